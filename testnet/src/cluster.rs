@@ -13,7 +13,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use dela_protocol::api::{CouncilReport, Status};
+use dela_protocol::api::{CouncilReport, NodeState, Status};
 
 pub use member::{KEY_FILES, Member, REPLACEABLE, memory};
 
@@ -220,7 +220,8 @@ impl Cluster {
     }
 
     /// Waits until all nodes hold the same, have it all, and can search it, and
-    /// returns their status.
+    /// returns their status. A node that recovers may hold what the others do and
+    /// still have something to publish again: that is no agreement yet.
     pub fn wait_for_agreement(&mut self, datasets: u64) -> anyhow::Result<Vec<Status>> {
         self.agree_within(PATIENCE, datasets)
     }
@@ -245,6 +246,7 @@ impl Cluster {
                     [one, other] => one.root == other.root,
                     _ => true,
                 })
+                && statuses.iter().all(|status| status.state != NodeState::Recovering)
                 && statuses.iter().all(|status| {
                     status.behind == 0 && status.search_behind == 0 && status.datasets >= datasets
                 });

@@ -67,9 +67,6 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         ensure!(told.elapsed() < HEALED_WITHIN, "not every node has heard of the fork");
         sleep(LOOK);
     }
-    for index in [ONE, TWIN] {
-        cluster.wait_for(index, "its gate to open", |status| status.recovery.is_none())?;
-    }
     let agreed = cluster.agree_within(HEALED_WITHIN, 1);
     report.measure_time("equal", begun.elapsed());
     let reported = reports(&cluster, &agency);
