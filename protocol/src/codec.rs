@@ -7,8 +7,10 @@
 //! compared, which catches whatever the crate's decoder is lenient about. See
 //! docs/decisions/0003-cbor-and-signed-bytes.md.
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use std::io::{self, Write};
+
+use serde::{Deserialize, Serialize};
+use serde_cbor::ser::{IoWrite, Serializer};
 
 /// Why bytes could not be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -44,16 +46,47 @@ pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
 /// moved eight times while they grow.
 pub(crate) fn encode_within<T: Serialize>(value: &T, bytes: usize) -> Vec<u8> {
     let mut encoded = Vec::with_capacity(bytes);
-    value
-        .serialize(&mut serde_cbor::Serializer::new(&mut encoded))
-        .expect("encoding to memory has no way to fail for our types");
+    encode_to(value, |piece| encoded.extend_from_slice(piece));
     encoded
+}
+
+/// Returns how long the encoding of `value` is.
+pub(crate) fn encoded_length<T: Serialize>(value: &T) -> usize {
+    let mut length = 0;
+    encode_to(value, |piece| length += piece.len());
+    length
+}
+
+/// Hands the encoding of `value` over piece by piece.
+fn encode_to<T: Serialize>(value: &T, take: impl FnMut(&[u8])) {
+    struct Pieces<F>(F);
+
+    impl<F: FnMut(&[u8])> Write for Pieces<F> {
+        #[inline]
+        fn write(&mut self, piece: &[u8]) -> io::Result<usize> {
+            self.write_all(piece).map(|()| piece.len())
+        }
+
+        #[inline]
+        fn write_all(&mut self, piece: &[u8]) -> io::Result<()> {
+            self.0(piece);
+            Ok(())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    value
+        .serialize(&mut Serializer::new(IoWrite::new(Pieces(take))))
+        .expect("encoding to memory has no way to fail for our types");
 }
 
 /// Decodes `bytes`, refusing more than `bytes_max` of them, trailing bytes, and
 /// anything that is not the deterministic form of the value.
-pub(crate) fn decode<T: Serialize + DeserializeOwned>(
-    bytes: &[u8],
+pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
+    bytes: &'a [u8],
     bytes_max: usize,
 ) -> Result<T, CodecError> {
     if bytes.len() > bytes_max {
@@ -61,8 +94,9 @@ pub(crate) fn decode<T: Serialize + DeserializeOwned>(
     }
     let value: T = serde_cbor::from_slice(bytes)
         .map_err(|error| CodecError::Malformed { offset: error.offset() })?;
-    let again = encode_within(&value, bytes.len());
-    if again == bytes { Ok(value) } else { Err(CodecError::NotDeterministic) }
+    let mut rest = Some(bytes);
+    encode_to(&value, |piece| rest = rest.and_then(|rest| rest.strip_prefix(piece)));
+    if rest.is_some_and(<[u8]>::is_empty) { Ok(value) } else { Err(CodecError::NotDeterministic) }
 }
 
 #[cfg(test)]

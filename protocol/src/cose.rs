@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_bytes::{ByteArray, ByteBuf};
+use serde_bytes::{ByteArray, Bytes};
 
 use crate::codec::{self, CodecError};
 use crate::id::FederationId;
@@ -63,7 +63,10 @@ impl Domain {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Sign1(ByteBuf, BTreeMap<u8, u8>, ByteBuf, ByteArray<64>);
+struct Sign1<'a>(#[serde(borrow)] &'a Bytes, BTreeMap<u8, u8>, &'a Bytes, ByteArray<64>);
+
+/// What follows the payload: the signature, and its length before it.
+pub(crate) const AFTER_PAYLOAD_BYTES: usize = 2 + 64;
 
 /// The parts of a `COSE_Sign1` whose form was checked and whose signature was
 /// not.
@@ -75,6 +78,15 @@ pub(crate) struct Opened {
 
 /// Takes a `COSE_Sign1` apart without checking its signature.
 pub(crate) fn open(bytes: &[u8], bytes_max: usize) -> Result<Opened, CodecError> {
+    let (payload, signature) = open_in_place(bytes, bytes_max)?;
+    Ok(Opened { payload: payload.to_vec(), signature })
+}
+
+/// Returns payload and signature as [`open`] does, without a copy.
+pub(crate) fn open_in_place(
+    bytes: &[u8],
+    bytes_max: usize,
+) -> Result<(&[u8], [u8; 64]), CodecError> {
     // The tag counts too: what is a byte longer than a store unpacks is lost there.
     if bytes.len() > bytes_max {
         return Err(CodecError::TooLarge { bytes: bytes.len(), bytes_max });
@@ -84,13 +96,13 @@ pub(crate) fn open(bytes: &[u8], bytes_max: usize) -> Result<Opened, CodecError>
         return Err(CodecError::Invalid("not a COSE_Sign1: tag 18 is missing"));
     }
     let Sign1(protected, unprotected, payload, signature) = codec::decode(rest, bytes_max)?;
-    if protected.as_slice() != PROTECTED {
+    if **protected != PROTECTED {
         return Err(CodecError::Invalid("a protected header other than EdDSA"));
     }
     if !unprotected.is_empty() {
         return Err(CodecError::Invalid("an unprotected header that is not empty"));
     }
-    Ok(Opened { payload: payload.into_vec(), signature: signature.into_array() })
+    Ok((payload, signature.into_array()))
 }
 
 /// Signs `payload` and returns the `COSE_Sign1`.
@@ -101,15 +113,14 @@ pub(crate) fn sign(
     payload: Vec<u8>,
 ) -> Vec<u8> {
     let signature = key.sign(&to_be_signed(domain, federation, &payload));
+    let payload = serde_bytes::ByteBuf::from(payload);
     let sign1 = Sign1(
-        ByteBuf::from(PROTECTED),
+        Bytes::new(&PROTECTED),
         BTreeMap::new(),
-        ByteBuf::from(payload),
+        Bytes::new(&payload),
         ByteArray::new(signature),
     );
-    let mut bytes = vec![TAG];
-    bytes.extend(codec::encode(&sign1));
-    bytes
+    [&[TAG], codec::encode(&sign1).as_slice()].concat()
 }
 
 /// Checks that `key` signed `payload` as an object of `domain` in `federation`.
@@ -128,12 +139,8 @@ fn to_be_signed(domain: Domain, federation: &FederationId, payload: &[u8]) -> Ve
     /// What stands around the payload takes less.
     const AROUND_BYTES: usize = 128;
     let external_aad = domain.external_aad(federation);
-    let structure = (
-        "Signature1",
-        serde_bytes::Bytes::new(&PROTECTED),
-        serde_bytes::Bytes::new(&external_aad),
-        serde_bytes::Bytes::new(payload),
-    );
+    let structure =
+        ("Signature1", Bytes::new(&PROTECTED), Bytes::new(&external_aad), Bytes::new(payload));
     codec::encode_within(&structure, payload.len() + AROUND_BYTES)
 }
 

@@ -167,9 +167,10 @@ impl Resource {
         let graph = Graph(description);
         let iri = description.iri().to_owned();
         let entity = Node::Iri(iri.clone());
-        let values = |predicate| graph.values(&entity, predicate);
-        let texts = |predicate| graph.texts(&entity, predicate);
-        let first = |predicate| graph.first(&entity, predicate);
+        let said = graph.said_of(&entity);
+        let values = |predicate| values(said(predicate));
+        let texts = |predicate| texts(said(predicate));
+        let first = |predicate| first(said(predicate));
         Self {
             title: texts(term::DCTERMS_TITLE),
             description: texts(term::DCTERMS_DESCRIPTION),
@@ -253,18 +254,31 @@ impl Text {
 /// Reads values out of a description.
 struct Graph<'a>(&'a Description);
 
-impl Graph<'_> {
+fn values(objects: &[Object]) -> Vec<String> {
+    objects.iter().filter_map(Object::text).map(str::to_owned).collect()
+}
+
+fn first(objects: &[Object]) -> Option<String> {
+    objects.iter().find_map(Object::text).map(str::to_owned)
+}
+
+fn texts(objects: &[Object]) -> Vec<Text> {
+    objects.iter().filter_map(Text::of).collect()
+}
+
+impl<'a> Graph<'a> {
+    /// Returns the objects of a subject by predicate: it is looked up once for all of them.
+    fn said_of(&self, subject: &Node) -> impl Fn(&str) -> &'a [Object] + use<'a> {
+        let subject = self.0.subject(subject);
+        move |predicate| subject.map_or(&[], |subject| subject.objects(predicate))
+    }
+
     fn values(&self, subject: &Node, predicate: &str) -> Vec<String> {
-        let objects = self.0.objects(subject, predicate);
-        objects.iter().filter_map(Object::text).map(str::to_owned).collect()
+        values(self.0.objects(subject, predicate))
     }
 
     fn first(&self, subject: &Node, predicate: &str) -> Option<String> {
-        self.0.objects(subject, predicate).iter().find_map(Object::text).map(str::to_owned)
-    }
-
-    fn texts(&self, subject: &Node, predicate: &str) -> Vec<Text> {
-        self.0.objects(subject, predicate).iter().filter_map(Text::of).collect()
+        first(self.0.objects(subject, predicate))
     }
 
     fn nested<T>(&self, subject: &Node, predicate: &str, read: fn(&Self, &Node) -> T) -> Vec<T> {
@@ -275,7 +289,7 @@ impl Graph<'_> {
     fn agent(&self, node: &Node) -> Agent {
         Agent {
             iri: node.iri().map(str::to_owned),
-            name: self.texts(node, term::FOAF_NAME),
+            name: texts(self.0.objects(node, term::FOAF_NAME)),
             agent_type: self.values(node, term::DCTERMS_TYPE),
             homepage: self.values(node, term::FOAF_HOMEPAGE),
         }
@@ -343,20 +357,21 @@ impl Graph<'_> {
     }
 
     fn distribution(&self, node: &Node) -> Distribution {
-        let values = |predicate| self.values(node, predicate);
+        let said = self.said_of(node);
+        let values = |predicate| values(said(predicate));
         Distribution {
             iri: node.iri().map(str::to_owned),
-            title: self.texts(node, term::DCTERMS_TITLE),
-            description: self.texts(node, term::DCTERMS_DESCRIPTION),
+            title: texts(said(term::DCTERMS_TITLE)),
+            description: texts(said(term::DCTERMS_DESCRIPTION)),
             access_url: values(term::DCAT_ACCESS_URL),
             download_url: values(term::DCAT_DOWNLOAD_URL),
             format: self.labelled(node, term::DCTERMS_FORMAT),
             media_type: self.labelled(node, term::DCAT_MEDIA_TYPE),
             license: values(term::DCTERMS_LICENSE),
             rights: values(term::DCTERMS_RIGHTS),
-            byte_size: self.first(node, term::DCAT_BYTE_SIZE),
-            issued: self.first(node, term::DCTERMS_ISSUED),
-            modified: self.first(node, term::DCTERMS_MODIFIED),
+            byte_size: first(said(term::DCAT_BYTE_SIZE)),
+            issued: first(said(term::DCTERMS_ISSUED)),
+            modified: first(said(term::DCTERMS_MODIFIED)),
             access_service: values(term::DCAT_ACCESS_SERVICE),
             page: values(term::FOAF_PAGE),
         }

@@ -15,14 +15,56 @@
 //! `[text, null, datatype]`.
 
 use core::fmt;
-use std::collections::{BTreeMap, BTreeSet};
+use std::borrow::Cow;
 
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::ser::SerializeSeq as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smallvec::{SmallVec, smallvec};
 
 use crate::codec::{self, CodecError};
+use crate::dcat::term;
 use crate::limits::{DESCRIPTION_BYTES_MAX, IRI_BYTES_MAX, TRIPLES_MAX};
+
+/// So many properties are looked through one by one: most differ from what is looked for in their
+/// length, while halving has to compare the namespaces that they all begin with.
+const SCANNED_MAX: usize = 48;
+
+/// The predicates of nearly all triples, the most frequent first. They are not copied for each.
+const COMMON: &[&str] = &[
+    term::RDF_TYPE,
+    term::DCTERMS_TITLE,
+    term::DCTERMS_DESCRIPTION,
+    term::DCAT_ACCESS_URL,
+    term::DCAT_DOWNLOAD_URL,
+    term::DCTERMS_FORMAT,
+    term::DCAT_MEDIA_TYPE,
+    term::DCTERMS_LICENSE,
+    term::DCTERMS_ISSUED,
+    term::DCTERMS_MODIFIED,
+    term::DCTERMS_LANGUAGE,
+    term::DCAT_BYTE_SIZE,
+    term::DCAT_KEYWORD,
+    term::DCAT_THEME,
+    term::DCAT_DISTRIBUTION,
+    term::DCAT_CONTACT_POINT,
+    term::DCAT_LANDING_PAGE,
+    term::DCAT_DATASET,
+    term::DCAT_START_DATE,
+    term::DCAT_END_DATE,
+    term::DCTERMS_PUBLISHER,
+    term::DCTERMS_IDENTIFIER,
+    term::DCTERMS_ACCESS_RIGHTS,
+    term::DCTERMS_ACCRUAL_PERIODICITY,
+    term::DCTERMS_SPATIAL,
+    term::DCTERMS_TEMPORAL,
+    term::DCTERMS_CONFORMS_TO,
+    term::DCTERMS_TYPE,
+    term::FOAF_NAME,
+    term::FOAF_HOMEPAGE,
+    term::VCARD_FN,
+    term::VCARD_HAS_EMAIL,
+];
 
 /// The subject of a triple.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -77,9 +119,9 @@ pub struct Subject {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Property {
     /// The predicate, an absolute IRI.
-    pub predicate: String,
+    pub predicate: Cow<'static, str>,
     /// The values, sorted.
-    pub objects: Vec<Object>,
+    pub objects: SmallVec<[Object; 1]>,
 }
 
 /// A graph about one entity. See the [module](self) for its form and bytes.
@@ -123,29 +165,30 @@ impl Description {
         iri: &str,
         triples: impl IntoIterator<Item = Triple>,
     ) -> Result<Self, DescriptionError> {
-        let mut graph: BTreeMap<Node, BTreeMap<String, BTreeSet<Object>>> = BTreeMap::new();
-        for (subject, predicate, object) in triples {
-            graph.entry(subject).or_default().entry(predicate).or_default().insert(object);
+        let mut triples: Vec<Triple> = triples.into_iter().collect();
+        triples.sort();
+        triples.dedup();
+        let mut subjects: Vec<Subject> = Vec::new();
+        for (name, predicate, object) in triples {
+            let predicate = Cow::Owned(predicate);
+            let Some(subject) = subjects.last_mut().filter(|last| last.name == name) else {
+                let properties = vec![Property { predicate, objects: smallvec![object] }];
+                subjects.push(Subject { name, properties });
+                continue;
+            };
+            match subject.properties.last_mut().filter(|last| last.predicate == predicate) {
+                Some(property) => property.objects.push(object),
+                None => subject.properties.push(Property { predicate, objects: smallvec![object] }),
+            }
         }
-        let entity = Node::Iri(iri.to_owned());
-        let of_entity =
-            graph.remove(&entity).ok_or_else(|| DescriptionError::NothingAbout(iri.to_owned()))?;
-        let subjects = core::iter::once((entity, of_entity))
-            .chain(graph)
-            .map(|(name, properties)| Subject {
-                name,
-                properties: properties
-                    .into_iter()
-                    .map(|(predicate, objects)| Property {
-                        predicate,
-                        objects: objects.into_iter().collect(),
-                    })
-                    .collect(),
-            })
-            .collect();
+        let entity = subjects.iter().position(|subject| subject.name.iri() == Some(iri));
+        let through_entity = entity.and_then(|entity| subjects.get_mut(..=entity));
+        through_entity
+            .ok_or_else(|| DescriptionError::NothingAbout(iri.to_owned()))?
+            .rotate_right(1);
         let description = Self { subjects };
         description.within_limits()?;
-        let bytes = description.encode().len();
+        let bytes = codec::encoded_length(&description.subjects);
         if bytes > DESCRIPTION_BYTES_MAX {
             return Err(DescriptionError::TooLarge { bytes });
         }
@@ -167,7 +210,7 @@ impl Description {
 
     /// Returns the one encoding of this description.
     pub fn encode(&self) -> Vec<u8> {
-        codec::encode(&self.subjects)
+        codec::encode_within(&self.subjects, codec::encoded_length(&self.subjects))
     }
 
     /// Returns the IRI of the entity described.
@@ -190,25 +233,18 @@ impl Description {
                 property
                     .objects
                     .iter()
-                    .map(move |object| (&subject.name, property.predicate.as_str(), object))
+                    .map(move |object| (&subject.name, &*property.predicate, object))
             })
         })
     }
 
     /// Returns the values of `predicate` for `subject`.
     pub fn objects(&self, subject: &Node, predicate: &str) -> &[Object] {
-        self.subject(subject)
-            .and_then(|subject| {
-                let found = subject
-                    .properties
-                    .binary_search_by(|property| property.predicate.as_str().cmp(predicate))
-                    .ok()?;
-                subject.properties.get(found)
-            })
-            .map_or(&[], |property| property.objects.as_slice())
+        self.subject(subject).map_or(&[], |subject| subject.objects(predicate))
     }
 
-    fn subject(&self, name: &Node) -> Option<&Subject> {
+    /// Returns all that is said of a node.
+    pub fn subject(&self, name: &Node) -> Option<&Subject> {
         let (first, rest) = self.subjects.split_first()?;
         if first.name == *name {
             return Some(first);
@@ -245,6 +281,19 @@ impl Description {
             }
         }
         Ok(())
+    }
+}
+
+impl Subject {
+    /// Returns the values of `predicate`.
+    pub fn objects(&self, predicate: &str) -> &[Object] {
+        let all = &self.properties;
+        let found = if all.len() <= SCANNED_MAX {
+            all.iter().position(|one| one.predicate == predicate)
+        } else {
+            all.binary_search_by(|one| (*one.predicate).cmp(predicate)).ok()
+        };
+        found.and_then(|found| all.get(found)).map_or(&[], |property| &property.objects)
     }
 }
 
@@ -403,14 +452,43 @@ impl<'de> Deserialize<'de> for Subject {
 
 impl Serialize for Property {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        (&self.predicate, &self.objects).serialize(serializer)
+        (&*self.predicate, self.objects.as_slice()).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Property {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (predicate, objects) = Deserialize::deserialize(deserializer)?;
+        let (predicate, Objects(objects)): (&str, _) = Deserialize::deserialize(deserializer)?;
+        let predicate = match COMMON.iter().find(|common| **common == predicate) {
+            Some(common) => Cow::Borrowed(*common),
+            None => Cow::Owned(predicate.to_owned()),
+        };
         Ok(Self { predicate, objects })
+    }
+}
+
+/// The values of a property. Room is made as they come, whatever length the bytes claim.
+#[derive(Default)]
+struct Objects(SmallVec<[Object; 1]>);
+
+impl<'de> Deserialize<'de> for Objects {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(Self::default())
+    }
+}
+
+impl<'de> Visitor<'de> for Objects {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list of values")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut seq: A) -> Result<Self, A::Error> {
+        while let Some(object) = seq.next_element()? {
+            self.0.push(object);
+        }
+        Ok(self)
     }
 }
 

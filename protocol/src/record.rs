@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
-use serde_bytes::ByteBuf;
+use serde_bytes::Bytes;
 
 use crate::agency::{Agency, Signer};
 use crate::codec::{self, CodecError};
@@ -179,9 +179,12 @@ pub struct Record(Arc<Parts>);
 #[derive(Debug)]
 struct Parts {
     bytes: Vec<u8>,
-    id: RecordId,
+    /// Once somebody has asked: who serves, checks or searches a record does not.
+    id: OnceLock<RecordId>,
     signature: [u8; 64],
-    payload: Payload,
+    /// With the length of the body, which is the end of it.
+    payload: Payload<usize>,
+    payload_bytes: usize,
     /// What the body describes, once somebody has asked: it is read to be checked, and then to
     /// be searched.
     description: OnceLock<Description>,
@@ -198,7 +201,7 @@ impl Eq for Record {}
 /// The payload on the wire: version, agency, entity, epoch, sequence number,
 /// key index, kind, time, body.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Payload(u8, AgencyId, EntityId, u32, u64, u32, u8, Timestamp, ByteBuf);
+struct Payload<Body>(u8, AgencyId, EntityId, u32, u64, u32, u8, Timestamp, Body);
 
 const VERSION: u8 = 1;
 
@@ -220,7 +223,7 @@ impl Record {
             signer.key_index,
             statement.kind.number(),
             now,
-            ByteBuf::from(statement.body.clone()),
+            Bytes::new(&statement.body),
         );
         let bytes = cose::sign(&signer.key, Domain::Record, federation, codec::encode(&payload));
         Self::read(bytes).expect("what we signed has the form we read")
@@ -237,18 +240,26 @@ impl Record {
 
     /// Reads one that is in form, whatever it claims.
     fn read(bytes: Vec<u8>) -> Result<Self, RecordError> {
-        let opened = cose::open(&bytes, RECORD_BYTES_MAX)?;
-        let payload: Payload = codec::decode(&opened.payload, RECORD_BYTES_MAX)?;
-        if payload.0 != VERSION {
+        let (signed, signature) = cose::open_in_place(&bytes, RECORD_BYTES_MAX)?;
+        let Payload::<&Bytes>(version, agency, entity, epoch, seq, key, kind, at, body) =
+            codec::decode(signed, RECORD_BYTES_MAX)?;
+        if version != VERSION {
             return Err(CodecError::Invalid("a record of another version").into());
         }
-        if payload.4 == 0 {
+        if seq == 0 {
             // No scan that begins at the start would ever reach it.
             return Err(CodecError::Invalid("a record before the first position").into());
         }
-        let id = RecordId::of(&bytes);
-        let (signature, description) = (opened.signature, OnceLock::new());
-        Ok(Self(Arc::new(Parts { bytes, id, signature, payload, description })))
+        let id = OnceLock::new();
+        let payload = Payload(version, agency, entity, epoch, seq, key, kind, at, body.len());
+        let (payload_bytes, description) = (signed.len(), OnceLock::new());
+        Ok(Self(Arc::new(Parts { bytes, id, signature, payload, payload_bytes, description })))
+    }
+
+    /// Returns the last so many bytes of the payload.
+    fn end_of_payload(&self, length: usize) -> &[u8] {
+        let end = self.0.bytes.len() - cose::AFTER_PAYLOAD_BYTES;
+        self.0.bytes.get(end - length..end).expect("it was read from there")
     }
 
     /// Checks that `agency` signed this record in `federation`, and that its
@@ -260,8 +271,8 @@ impl Record {
         let key = agency
             .key(self.key_index())
             .ok_or_else(|| RecordError::UnknownKey(self.key_index()))?;
-        let payload = codec::encode_within(&self.0.payload, self.0.bytes.len());
-        cose::verify(key, Domain::Record, federation, &payload, &self.0.signature)?;
+        let payload = self.end_of_payload(self.0.payload_bytes);
+        cose::verify(key, Domain::Record, federation, payload, &self.0.signature)?;
         if let Some(iri) = self.iri()?
             && EntityId::of(&self.agency(), &iri) != self.entity()
         {
@@ -283,7 +294,7 @@ impl Record {
 
     /// Returns the record's id, the hash of its bytes.
     pub fn id(&self) -> RecordId {
-        self.0.id
+        *self.0.id.get_or_init(|| RecordId::of(&self.0.bytes))
     }
 
     /// Returns who says it.
@@ -318,7 +329,7 @@ impl Record {
 
     /// Returns the body, whose meaning depends on the kind.
     pub fn body(&self) -> &[u8] {
-        self.0.payload.8.as_slice()
+        self.end_of_payload(self.0.payload.8)
     }
 
     /// Returns the description it carries; `None` for a withdrawal, for files, for counts and

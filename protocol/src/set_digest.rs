@@ -73,14 +73,17 @@ impl fmt::Debug for SetDigest {
 }
 
 /// Expands a record's id, itself a hash of its exact bytes, to all lanes.
-fn expand(record: &RecordId) -> impl Iterator<Item = u16> {
+fn expand(record: &RecordId) -> [u16; LANES] {
     let mut bytes = [0; STATE_BYTES];
     blake3::Hasher::new_derive_key("dela 1 set element")
         .update(record.as_bytes())
         .finalize_xof()
         .fill(&mut bytes);
-    let lanes: Vec<u16> = bytes.as_chunks::<2>().0.iter().map(|&b| u16::from_le_bytes(b)).collect();
-    lanes.into_iter()
+    let mut lanes = [0; LANES];
+    for (lane, pair) in lanes.iter_mut().zip(bytes.as_chunks().0) {
+        *lane = u16::from_le_bytes(*pair);
+    }
+    lanes
 }
 
 #[cfg(test)]

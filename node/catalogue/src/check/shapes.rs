@@ -63,10 +63,10 @@ impl Violation<'_> {
 pub(super) fn violations(description: &Description) -> impl Iterator<Item = Violation<'_>> {
     description.subjects().iter().flat_map(move |subject| {
         let node = &subject.name;
-        let classes = description.objects(node, RDF_TYPE).iter().filter_map(Object::text);
+        let classes = subject.objects(RDF_TYPE).iter().filter_map(Object::text);
         let applying = classes.filter_map(|class| SHAPES.get(class)).flatten();
         applying.filter_map(move |shape| {
-            let test = shape.failed(description.objects(node, &shape.property))?;
+            let test = shape.failed(subject.objects(&shape.property))?;
             Some(Violation { class: shape.class, node, property: &shape.property, test })
         })
     })

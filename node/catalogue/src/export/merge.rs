@@ -156,7 +156,7 @@ impl<'a> Trees<'a> {
         let subject = self.subjects.get(&name).copied();
         for property in subject.map(|subject| subject.properties.as_slice()).unwrap_or_default() {
             for object in &property.objects {
-                let mut bytes = property.predicate.clone().into_bytes();
+                let mut bytes = property.predicate.as_bytes().to_vec();
                 bytes.push(0);
                 match object {
                     Object::Blank(below) => bytes.extend(self.content(*below, depth + 1)?),
@@ -187,7 +187,7 @@ impl<'a> Trees<'a> {
 fn blanks_below(subject: Option<&Subject>) -> impl Iterator<Item = (&str, u32)> {
     subject.into_iter().flat_map(|subject| &subject.properties).flat_map(|property| {
         property.objects.iter().filter_map(|object| match object {
-            Object::Blank(blank) => Some((property.predicate.as_str(), *blank)),
+            Object::Blank(blank) => Some((&*property.predicate, *blank)),
             Object::Iri(_) | Object::Literal(_) => None,
         })
     })

@@ -104,7 +104,8 @@ impl Existing {
             for property in subject.properties.iter().filter(|one| one.predicate != term::RDF_TYPE)
             {
                 let is_hidden = |object: &&Object| {
-                    let triple = ((*node).clone(), property.predicate.clone(), (*object).clone());
+                    let triple =
+                        ((*node).clone(), property.predicate.to_string(), (*object).clone());
                     !self.written.contains(self.spelled(&triple))
                 };
                 let crowded = |object: &Object| {
@@ -121,7 +122,7 @@ impl Existing {
                 }
                 kept.extend(by_field.into_iter().map(|(field, values)| Kept {
                     field,
-                    property: property.predicate.clone(),
+                    property: property.predicate.to_string(),
                     distribution: number,
                     values,
                 }));
