@@ -25,6 +25,7 @@ use dela_protocol::time::Timestamp;
 use crate::subprocess::Program;
 
 mod acts;
+mod bundle;
 mod commit;
 mod compaction;
 mod compression;
@@ -32,12 +33,15 @@ mod error;
 mod examiner;
 mod folder;
 mod high_water;
+mod newest;
 mod reader;
+mod recent;
 mod tables;
 mod versions;
 
 pub use compaction::{Compacted, compact};
 pub(crate) use compaction::{compact_grown, serve as serve_compaction};
+pub use compression::packed_bytes;
 pub use error::StoreError;
 pub(crate) use examiner::examine;
 pub use reader::{Change, Reader};
@@ -45,6 +49,7 @@ pub use tables::Verified;
 pub use versions::Version;
 
 use acts::Acts;
+use bundle::{Label, Packed};
 use commit::Plan;
 use compression::Packer;
 use folder::{Condition, Folder, Witness};
@@ -276,7 +281,7 @@ fn attempt(
             .path(dir)
             .cache_capacity(options.cache_bytes)
             .flush_every_ms(Some(FLUSH_EVERY_MS));
-        let tables = open_engine(&engine).and_then(Tables::open)?;
+        let tables = Tables::open(open_engine(&engine)?)?;
         let mut directory = tables.directory()?;
         tables.check(&mut directory, federation, deep)?;
         let origin = origin(&tables, folder)?;
@@ -376,49 +381,38 @@ impl Shared {
         &self,
         agency: &AgencyId,
         after: Position,
-        mut visit: impl FnMut(Position, &[u8]) -> Result<bool, TableError>,
+        mut visit: impl FnMut(&Packed) -> Result<bool, TableError>,
     ) -> Result<(), StoreError> {
         let Some(number) = self.number(agency) else { return Ok(()) };
-        let end = Position { epoch: u32::MAX, seq: u64::MAX };
-        let begin = tables::record_key(number, after);
-        let range = (
-            core::ops::Bound::Excluded(begin),
-            core::ops::Bound::Included(tables::record_key(number, end)),
-        );
-        if after >= end {
-            return Ok(());
-        }
         let mut walk = || {
-            for entry in self.tables.records.range(range) {
-                let (key, value) = entry?;
-                if !visit(tables::key_position(&key)?, &value)? {
-                    break;
+            for bundle in self.tables.bundles_after(number, after) {
+                for packed in bundle?.records() {
+                    if !visit(&packed)? {
+                        return Ok(());
+                    }
                 }
             }
             Ok(())
         };
         self.check_damage(walk())
     }
-}
 
-impl Shared {
-    /// Returns the records after `after` whose values are wanted, until they
+    /// Returns the records after `after` whose labels are wanted, until they
     /// exceed `bytes_max`; at least one if there is one.
     fn records_after(
         &self,
         agency: &AgencyId,
         after: Position,
         bytes_max: usize,
-        is_wanted: impl Fn(&[u8]) -> Result<bool, TableError>,
-        read: fn(&[u8]) -> Result<Record, TableError>,
+        is_wanted: impl Fn(Label) -> bool,
     ) -> Result<Vec<Record>, StoreError> {
         let mut bytes: usize = 0;
         let mut records = Vec::new();
-        self.visit(agency, after, |_, value| {
-            if !is_wanted(value)? {
+        self.visit(agency, after, |packed| {
+            if !is_wanted(packed.label) {
                 return Ok(true);
             }
-            let record = read(value)?;
+            let record = packed.unpack()?;
             bytes = bytes.saturating_add(record.bytes().len());
             if bytes > bytes_max && !records.is_empty() {
                 return Ok(false);
@@ -443,15 +437,14 @@ impl Store for SledStore {
         agency: &AgencyId,
         entity: &EntityId,
     ) -> Result<Option<Position>, StoreError> {
-        self.shared.number(agency).map_or(Ok(None), |number| {
-            self.shared.check_damage(self.shared.tables.position(number, entity))
-        })
+        let number = self.shared.number(agency);
+        Ok(number.and_then(|number| self.shared.tables.newest().position(number, entity)))
     }
 
     fn record(&self, agency: &AgencyId, position: Position) -> Result<Option<Record>, StoreError> {
-        self.shared.number(agency).map_or(Ok(None), |number| {
-            self.shared.check_damage(self.shared.tables.record(number, position))
-        })
+        let Some(number) = self.shared.number(agency) else { return Ok(None) };
+        let found = self.shared.check_damage(self.shared.tables.record(number, position))?;
+        Ok(found.map(|(record, _)| record))
     }
 
     fn records_after(
@@ -460,7 +453,7 @@ impl Store for SledStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, StoreError> {
-        self.shared.records_after(agency, after, bytes_max, |_| Ok(true), tables::unpack)
+        self.shared.records_after(agency, after, bytes_max, |_| true)
     }
 
     fn unverified_after(
@@ -471,9 +464,16 @@ impl Store for SledStore {
     ) -> Result<Vec<Record>, StoreError> {
         let checked = self.shared.directory().of(agency).map(|catalogue| catalogue.checked);
         let after = after.max(checked.unwrap_or(Position::START));
-        let is_wanted = |value: &[u8]| Ok(tables::value_standing(value)? == Standing::Unverified);
+        let is_wanted = |label: Label| label.standing == Standing::Unverified;
+        let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
         // They are checked now, and searched then.
-        self.shared.records_after(agency, after, bytes_max, is_wanted, tables::unpack_to_remember)
+        if let Some(number) = self.shared.number(agency) {
+            let mut recent = self.shared.tables.recent();
+            for record in &records {
+                recent.add(number, record, Standing::Unverified);
+            }
+        }
+        Ok(records)
     }
 
     fn positions_after(
@@ -483,8 +483,8 @@ impl Store for SledStore {
         count_max: usize,
     ) -> Result<Vec<Position>, StoreError> {
         let mut positions = Vec::new();
-        self.shared.visit(agency, after, |position, _| {
-            positions.push(position);
+        self.shared.visit(agency, after, |packed| {
+            positions.push(packed.label.position);
             Ok(positions.len() < count_max)
         })?;
         Ok(positions)
@@ -497,8 +497,9 @@ impl Store for SledStore {
     ) -> Result<Vec<Position>, StoreError> {
         let withdrawal = RecordKind::Withdrawal.number();
         let mut positions = Vec::new();
-        self.shared.visit(agency, Position::START, |position, value| {
-            if position.seq <= seq && tables::value_kind(value)? == withdrawal {
+        self.shared.visit(agency, Position::START, |packed| {
+            let Label { position, kind, .. } = packed.label;
+            if position.seq <= seq && kind == withdrawal {
                 positions.push(position);
             }
             Ok(true)

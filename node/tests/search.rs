@@ -510,8 +510,8 @@ impl Source for Log {
         Ok(all.filter(|(at, _)| *at > number).take(limit).collect())
     }
 
-    fn entities(&self) -> Box<dyn Iterator<Item = Result<EntityId, SourceError>> + '_> {
-        let ids: Vec<_> = self.inner.lock().unwrap().documents.keys().copied().map(Ok).collect();
+    fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_> {
+        let ids: Vec<_> = self.inner.lock().unwrap().documents.keys().copied().collect();
         Box::new(ids.into_iter())
     }
 

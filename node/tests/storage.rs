@@ -15,7 +15,7 @@ use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::FederationId;
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::store::conformance::{self, Publisher, at};
-use dela_protocol::store::{Batch, HighWater, Standing, Store as _};
+use dela_protocol::store::{Batch, HighWater, MemoryStore, Standing, Store as _};
 use dela_protocol::time::Timestamp;
 use tempfile::TempDir;
 
@@ -79,6 +79,61 @@ fn step(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
 
 fn held(store: &SledStore, publisher: &Publisher) -> Vec<Record> {
     store.records_after(&publisher.id(), Position::START, usize::MAX).unwrap()
+}
+
+/// Records share their values on the disk: wherever they come and go, their neighbours stay, also
+/// for who is reading through them at that moment.
+#[test]
+fn records_come_and_go_anywhere_as_in_memory() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut store, mut model) = (open(dir.path()), MemoryStore::default());
+    let mut dice = sample::Dice::numbered(18);
+    for round in 0..60 {
+        let publisher = Publisher::numbered(round % 2);
+        let agency = publisher.id();
+        let all = |model: &MemoryStore| model.records_after(&agency, Position::START, usize::MAX);
+        let (Ok(before), reader) = (all(&model), store.reader());
+        let (mut remove, mut put) = (Vec::new(), Vec::new());
+        let (first, sparse) = (1 + dice.below(200), 1 + dice.below(8));
+        for seq in first..first + dice.below(100) {
+            if dice.below(sparse) == 0 {
+                remove.extend(model.record(&agency, at(seq)).unwrap());
+                let title = "Luft".repeat(usize::try_from(dice.below(2_000)).unwrap());
+                let iri = format!("urn:x:{seq}:{}", dice.below(2));
+                put.extend((dice.below(3) > 0).then(|| publisher.dataset(at(seq), &iri, &title)));
+            }
+        }
+        let catalogue = reader.catalogue(&agency);
+        let catalogue = catalogue.unwrap_or(Catalogue::new(publisher.agency.clone()).into());
+        let batch = publisher.batch(&catalogue, &remove, &put);
+        let mut reading = reader.records(&agency).map(Result::unwrap);
+        let mut read: Vec<Record> = reading.by_ref().take(before.len() / 2).collect();
+        model.commit(batch.clone()).unwrap();
+        store.commit(batch).unwrap();
+        read.extend(reading);
+        assert!(read.is_sorted_by(|one, next| one.position() < next.position()));
+        assert!(before.iter().all(|record| remove.contains(record) || read.contains(record)));
+        drop(reader);
+        if round % 15 == 14 {
+            store.flush().unwrap();
+            drop(store);
+            storage::compact(&dir.path().join("store")).unwrap();
+            store = open(dir.path());
+        }
+        assert_eq!(Ok(held(&store, &publisher)), all(&model));
+        for record in before.iter().chain(&put) {
+            let (entity, position) = (record.entity(), record.position());
+            assert_eq!(
+                Ok(store.position(&agency, &entity).unwrap()),
+                model.position(&agency, &entity)
+            );
+            assert_eq!(
+                Ok(store.record(&agency, position).unwrap()),
+                model.record(&agency, position)
+            );
+        }
+    }
+    store.reader().verify().unwrap();
 }
 
 #[test]
@@ -546,12 +601,13 @@ fn a_newer_format_is_left_alone() {
     let dir = tempfile::tempdir().unwrap();
     prepare(dir.path());
     let version = dir.path().join("store").join("version");
-    fs::write(&version, "2\n").unwrap();
+    fs::write(&version, "3\n").unwrap();
     let error = try_open(dir.path()).unwrap_err();
-    assert!(matches!(error, StoreError::NewerFormat { found: 2, known: 1, .. }));
+    assert!(matches!(error, StoreError::NewerFormat { found: 3, known: 2, .. }));
     assert!(error.to_string().contains("upgrade delad"), "{error}");
     fs::write(&version, "1\n").unwrap();
     open(dir.path());
+    assert_eq!(fs::read_to_string(&version).unwrap(), "2\n", "an older delad keeps off it now");
 }
 
 #[test]

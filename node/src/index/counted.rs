@@ -307,7 +307,7 @@ impl Index {
                 let known = whose.get(&one.dataset).copied();
                 let found = match known {
                     Some(agency) => Some(agency),
-                    None => self.parts.reader.agency_of(&one.dataset)?,
+                    None => self.parts.reader.agency_of(&one.dataset),
                 };
                 let Some(agency) = found else { continue };
                 if known.is_none() && whose.len() < DATASETS_MAX {

@@ -331,7 +331,7 @@ impl Index {
     /// Returns the newest records about entities whose id begins with `digits`.
     fn beginning_with(&self, digits: &str) -> Result<Vec<Record>, IndexError> {
         let mut found = Vec::new();
-        for id in self.parts.reader.beginning_with(digits, AMBIGUOUS_SHOWN_MAX + 1)? {
+        for id in self.parts.reader.beginning_with(digits, AMBIGUOUS_SHOWN_MAX + 1) {
             found.extend(self.parts.reader.newest(&id)?);
         }
         Ok(found)

@@ -148,7 +148,7 @@ impl Index {
         }
         let before = self.change_at(first)?.unwrap_or_default();
         let entities = reader.entities_after(after).take(ENTITIES_PER_PAGE_MAX);
-        let entities = entities.collect::<Result<Vec<EntityId>, _>>()?;
+        let entities: Vec<EntityId> = entities.collect();
         let is_last = entities.len() < ENTITIES_PER_PAGE_MAX;
         let end = entities.last().copied().filter(|_| !is_last);
         let marks = self.marks(entities.iter().copied())?;

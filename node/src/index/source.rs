@@ -123,8 +123,8 @@ impl Source for SearchSource {
         Ok(changes.into_iter().map(|change| (change.number, change.entity)).collect())
     }
 
-    fn entities(&self) -> Box<dyn Iterator<Item = Result<EntityId, SourceError>> + '_> {
-        Box::new(self.reader.entities().map(|entity| entity.map_err(Into::into)))
+    fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_> {
+        Box::new(self.reader.entities())
     }
 
     fn document(&self, entity: &EntityId) -> Result<Option<Document>, SourceError> {

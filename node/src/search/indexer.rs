@@ -64,7 +64,7 @@ pub trait Source: Send + 'static {
     -> Result<Vec<(u64, EntityId)>, SourceError>;
 
     /// Returns everything there is to index, each once.
-    fn entities(&self) -> Box<dyn Iterator<Item = Result<EntityId, SourceError>> + '_>;
+    fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_>;
 
     /// Returns what there is to index about an entity now; `None` if it is gone
     /// or is not to be found by searching.
@@ -198,7 +198,6 @@ impl<S: Source> Follower<S> {
         self.rebuilds += 1;
         self.writer.clear()?;
         for entity in self.source.entities() {
-            let entity = entity.map_err(IndexerError::Source)?;
             if let Some(document) = self.source.document(&entity).map_err(IndexerError::Source)? {
                 self.writer.put(&document)?;
             }

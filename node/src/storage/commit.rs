@@ -5,22 +5,28 @@
 //! before, so it may run any number of times. That is sound because the store
 //! has one writer: nothing changes between working out and writing.
 
+use core::ops::Bound;
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::id::{AgencyId, EntityId};
-use dela_protocol::record::Position;
+use dela_protocol::record::{Position, Record};
 use dela_protocol::store::{Batch, Standing};
 use dela_protocol::time::Timestamp;
 use sled::Transactional as _;
 use sled::transaction::{ConflictableTransactionError, TransactionError};
 
+use super::bundle::{Bundle, Bundler, Label};
 use super::compression::Packer;
-use super::tables::{self, Commit, Directory, TableError, Tables};
+use super::newest::Moves;
+use super::tables::{self, Commit, Directory, TableError, Tables, Writes};
 use super::versions::{self, Version};
 
 /// How many old entries of the log one commit drops: more than the one it
 /// adds, so the log shrinks to its bound, and few enough not to be felt.
 const DROPPED_PER_COMMIT_MAX: usize = 8;
+
+/// Records by position; `None` where one goes.
+type Records = BTreeMap<Position, Option<(Record, Standing)>>;
 
 /// All that one commit writes.
 #[derive(Debug)]
@@ -29,10 +35,11 @@ pub(super) struct Plan {
     pub(super) new_agency: Option<AgencyId>,
     pub(super) number: u32,
     catalogue: Vec<u8>,
-    /// Records by key; `None` where one goes.
-    records: BTreeMap<[u8; 16], Option<Vec<u8>>>,
-    /// The newest record of each entity whose newest changes.
-    entities: BTreeMap<EntityId, Option<Position>>,
+    records: Records,
+    entities: Moves,
+    /// The same two, as their tables have them.
+    bundles: Writes,
+    rows: Writes,
     /// What each entity had before, as it is kept; `None` where nothing is.
     versions: BTreeMap<EntityId, Option<Vec<u8>>>,
     log: Option<Commit>,
@@ -59,20 +66,19 @@ impl Plan {
         let mut changed = BTreeSet::new();
         let mut replaced: BTreeMap<EntityId, Vec<Version>> = BTreeMap::new();
         for position in &batch.remove {
-            let held = tables.record_and_standing(number, *position)?;
+            let held = tables.record(number, *position)?;
             let Some((record, standing)) = held else { continue };
             if standing != Standing::Quarantined {
                 replaced.entry(record.entity()).or_default().push(Version::of(&record));
             }
-            records.insert(tables::record_key(number, *position), None);
-            if tables.position(number, &record.entity())? == Some(*position) {
+            records.insert(*position, None);
+            if tables.newest().position(number, &record.entity()) == Some(*position) {
                 entities.insert(record.entity(), None);
                 changed.insert(record.entity());
             }
         }
         for (record, standing) in &batch.put {
-            let key = tables::record_key(number, record.position());
-            records.insert(key, Some(tables::pack(packer, record, *standing)));
+            records.insert(record.position(), Some((record.clone(), *standing)));
             entities.insert(record.entity(), Some(record.position()));
             if *standing == Standing::Verified {
                 changed.insert(record.entity());
@@ -82,10 +88,11 @@ impl Plan {
             changed.insert(record.entity());
             // That one holds is said by how far its catalogue is checked.
             if *standing == Standing::Quarantined
-                && tables.record(number, record.position())?.is_some_and(|held| held == *record)
+                && tables
+                    .record(number, record.position())?
+                    .is_some_and(|(held, _)| held == *record)
             {
-                let key = tables::record_key(number, record.position());
-                records.insert(key, Some(tables::pack(packer, record, *standing)));
+                records.insert(record.position(), Some((record.clone(), *standing)));
             }
         }
         let newest = tables.last_commit()?;
@@ -98,6 +105,8 @@ impl Plan {
             number,
             catalogue: batch.catalogue.encode(),
             versions: versions(tables, number, replaced, &entities)?,
+            bundles: bundles(tables, number, &records, packer)?,
+            rows: tables.newest().rows_after(number, &entities, &tables.rows)?,
             records,
             entities,
             log,
@@ -108,27 +117,38 @@ impl Plan {
 
     /// Writes everything, or nothing.
     pub(super) fn write(&self, tables: &Tables) -> Result<(), sled::Error> {
-        let Tables { agencies, catalogues, records, entities, versions, changes, .. } = tables;
-        let trees = (agencies, catalogues, records, entities, versions, changes);
+        let mut newest = tables.newest_mut();
+        self.transact(tables)?;
+        newest.apply(self.number, &self.entities);
+        let mut recent = tables.recent();
+        for (position, put) in &self.records {
+            match put {
+                Some((record, standing @ Standing::Verified)) => {
+                    recent.add(self.number, record, *standing);
+                }
+                Some(_) | None => drop(recent.take(self.number, *position)),
+            }
+        }
+        Ok(())
+    }
+
+    fn transact(&self, tables: &Tables) -> Result<(), sled::Error> {
+        let Tables { agencies, catalogues, records, rows, versions, changes, .. } = tables;
+        let trees = (agencies, catalogues, records, rows, versions, changes);
         let written = trees.transaction(|trees| {
-            let (agencies, catalogues, records, entities, versions, changes) = trees;
+            let (agencies, catalogues, records, rows, versions, changes) = trees;
             let number = self.number.to_be_bytes();
             if let Some(agency) = &self.new_agency {
                 agencies.insert(agency.as_bytes(), &number)?;
             }
             catalogues.insert(&number, self.catalogue.as_slice())?;
-            for (key, value) in &self.records {
-                match value {
-                    Some(value) => records.insert(key, value.as_slice())?,
-                    None => records.remove(key)?,
-                };
-            }
-            for (entity, newest) in &self.entities {
-                let key = tables::entity_key(entity, self.number);
-                match newest {
-                    Some(position) => entities.insert(&key, &tables::position_value(*position))?,
-                    None => entities.remove(&key)?,
-                };
+            for (table, writes) in [(records, &self.bundles), (rows, &self.rows)] {
+                for (key, value) in writes {
+                    match value {
+                        Some(value) => table.insert(key, value.as_slice())?,
+                        None => table.remove(key)?,
+                    };
+                }
             }
             for (entity, value) in &self.versions {
                 let key = tables::entity_key(entity, self.number);
@@ -150,6 +170,41 @@ impl Plan {
             Err(TransactionError::Storage(error)) => Err(error),
         }
     }
+}
+
+/// Returns the bundles that are to be written when records come and go: those that have one of
+/// their positions, anew, and new ones for what comes after the last.
+fn bundles(
+    tables: &Tables,
+    number: u32,
+    records: &Records,
+    packer: &mut Packer,
+) -> Result<Writes, TableError> {
+    let (mut writes, mut bundler) = (Writes::new(), Bundler::new(packer));
+    let written = |(last, value)| (tables::record_key(number, last), Some(value));
+    let mut changes = records.iter().peekable();
+    while let Some((first, _)) = changes.peek() {
+        let held = tables.bundle(number, Bound::Included(**first))?;
+        let end = held.as_ref().map(|bundle| bundle.last);
+        let mut all = Vec::new();
+        for packed in held.iter().flat_map(Bundle::records) {
+            if !records.contains_key(&packed.label.position) {
+                all.push((packed.label, packed.bytes()?));
+            }
+        }
+        while let Some((_, put)) = changes.next_if(|(at, _)| end.is_none_or(|end| **at <= end)) {
+            all.extend(
+                put.iter().map(|(record, standing)| (Label::of(record, *standing), record.bytes())),
+            );
+        }
+        all.sort_unstable_by_key(|(label, _)| label.position);
+        writes.extend(end.map(|end| (tables::record_key(number, end), None)));
+        for (label, bytes) in all {
+            writes.extend(bundler.add(label, bytes).map(written));
+        }
+        writes.extend(bundler.close().map(written));
+    }
+    Ok(writes)
 }
 
 /// Returns the commit of the log that follows the newest there is.
@@ -187,7 +242,7 @@ fn versions(
     tables: &Tables,
     number: u32,
     replaced: BTreeMap<EntityId, Vec<Version>>,
-    entities: &BTreeMap<EntityId, Option<Position>>,
+    entities: &Moves,
 ) -> Result<BTreeMap<EntityId, Option<Vec<u8>>>, TableError> {
     let mut kept = BTreeMap::new();
     for (entity, mut now) in replaced {

@@ -12,6 +12,7 @@ use std::process::{self, ExitCode, Stdio};
 use std::thread;
 use std::time::Instant;
 
+use super::bundle::{Bundle, Bundler};
 use super::compression::Packer;
 use super::error::StoreError;
 use super::folder::{Condition, Folder};
@@ -21,8 +22,8 @@ use crate::disk::space;
 use crate::durable::{DRAFT, folder_of, sync_all, sync_folder};
 use crate::subprocess::{Program, Role};
 
-/// How many entries are written at a time: as many as a page of records has.
-const ENTRIES_PER_BATCH: usize = 600;
+/// How many bundles are written at a time: thirty pages of the engine, one or two megabytes.
+const BUNDLES_AT_ONCE: usize = 256;
 
 /// How much of the engine's cache a copy needs: each entry is read and written once.
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
@@ -117,13 +118,13 @@ pub(super) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
 }
 
 /// Returns whether a store has much to give back. Where nothing was replaced yet, it takes less
-/// than what it holds has as it was signed.
+/// than half of what it holds has as it was signed.
 const fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
     let last = match last {
         Some(last) => last,
         None => 0,
     };
-    bytes >= GROWN_BYTES_MIN && bytes / 2 >= held && bytes / 2 >= last / 4 * 3
+    bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last / 4 * 3
 }
 
 /// Writes the store in `dir` anew where it was found to have grown, and there is room for both.
@@ -195,27 +196,19 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
         open_engine(&engine.flush_every_ms(Some(FLUSH_EVERY_MS)))
     };
     let (old, new) = (open(from)?, open(to)?);
-    let mut packer = Packer::anew().map_err(sled::Error::Io)?;
     for name in old.tree_names() {
-        let holds_records = name == tables::RECORDS.as_bytes();
         let (read, written) = (old.open_tree(&name)?, new.open_tree(&name)?);
-        make_room(&read, &written)?;
-        let mut batch = sled::Batch::default();
-        let mut count = 0_usize;
-        for entry in &read {
-            let (key, value) = entry?;
-            if holds_records {
-                batch.insert(key, tables::repack(&mut packer, &value)?);
-            } else {
-                batch.insert(key, value);
+        let is_whole = if name == tables::RECORDS.as_bytes() {
+            rebundle(&read, &written)?;
+            count_records(&written)? == count_records(&read)?
+        } else {
+            for entry in &read {
+                let (key, value) = entry?;
+                written.insert(key, value)?;
             }
-            count += 1;
-            if count.is_multiple_of(ENTRIES_PER_BATCH) {
-                written.apply_batch(core::mem::take(&mut batch))?;
-            }
-        }
-        written.apply_batch(batch)?;
-        if written.len() != count || read.len() != count {
+            written.len() == read.len()
+        };
+        if !is_whole {
             return Err(tables::damaged("a table was not copied whole"));
         }
     }
@@ -234,18 +227,47 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
     Ok(())
 }
 
-/// Writes the keys of a table, with nothing under them. The engine writes a page anew, with all
-/// its values, when it is divided: those that are put into pages that are there are written once.
-fn make_room(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
-    let mut batch = sled::Batch::default();
-    for (number, key) in (1_usize..).zip(read.iter().keys()) {
-        batch.insert(key?, &[]);
-        if number.is_multiple_of(ENTRIES_PER_BATCH) {
-            written.apply_batch(core::mem::take(&mut batch))?;
+/// Copies records into bundles that are full, whatever they lay in.
+fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
+    let mut packer = Packer::anew().map_err(sled::Error::Io)?;
+    let mut bundler = Bundler::new(&mut packer);
+    let (mut made, mut agency) = (Vec::new(), 0);
+    let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
+    for entry in read {
+        let (key, value) = entry?;
+        let before = core::mem::replace(&mut agency, tables::key_number(&key)?);
+        if agency != before {
+            made.extend(bundler.close().map(keyed(before)));
+        }
+        for record in Bundle::read(&key, &value)?.records() {
+            made.extend(bundler.add(record.label, record.bytes()?).map(keyed(agency)));
+        }
+        if made.len() >= BUNDLES_AT_ONCE {
+            write_once(written, core::mem::take(&mut made))?;
         }
     }
-    written.apply_batch(batch)?;
+    made.extend(bundler.close().map(keyed(agency)));
+    write_once(written, made)
+}
+
+/// Writes the keys first, with nothing under them. The engine writes a page anew, with all its
+/// values, when it is divided: those that are put into pages that are there are written once.
+fn write_once(table: &sled::Tree, entries: Vec<([u8; 16], Vec<u8>)>) -> Result<(), TableError> {
+    for (key, _) in &entries {
+        table.insert(key, &[])?;
+    }
+    for (key, value) in entries {
+        table.insert(key, value)?;
+    }
     Ok(())
+}
+
+fn count_records(table: &sled::Tree) -> Result<usize, TableError> {
+    let counts = table.iter().map(|entry| {
+        let (key, value) = entry?;
+        Ok(Bundle::read(&key, &value)?.records().count())
+    });
+    counts.sum()
 }
 
 fn has_let_go(dir: &Path) -> bool {
@@ -283,12 +305,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_store_has_grown_that_takes_twice_what_it_holds() {
+    fn a_store_has_grown_that_takes_what_it_holds_would_unpacked() {
         const MB: u64 = 1024 * 1024;
         for (bytes, held, last, expected) in [
             (60 * MB, MB, None, false),
-            (100 * MB, 60 * MB, None, false),
-            (100 * MB, 50 * MB, None, true),
+            (100 * MB, 101 * MB, None, false),
+            (100 * MB, 100 * MB, None, true),
             (100 * MB, 50 * MB, Some(90 * MB), false),
             (140 * MB, 50 * MB, Some(90 * MB), true),
         ] {
@@ -301,7 +323,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = fs::File::create(dir.path().join("db")).unwrap();
         file.set_len(GROWN_BYTES_MIN).unwrap();
-        note_growth(dir.path(), GROWN_BYTES_MIN).unwrap();
+        note_growth(dir.path(), GROWN_BYTES_MIN * 2).unwrap();
         assert!(!dir.path().join(GROWN).exists());
         note_growth(dir.path(), GROWN_BYTES_MIN / 2).unwrap();
         assert!(dir.path().join(GROWN).exists());

@@ -1,9 +1,8 @@
-//! How records lie on the disk: compressed one by one, with a dictionary.
+//! How bundles of records are compressed: with a dictionary.
 //!
-//! A record is too short to compress well alone, and records must be read one
-//! by one; a dictionary of what descriptions have in common (vocabularies,
-//! Swedish) gives both. Signatures and hashes do not compress, so this is for
-//! size, not for speed: see docs/decisions/0002-sled-behind-a-port.md.
+//! A bundle is short, and may be one record; a dictionary of what descriptions
+//! have in common (vocabularies, Swedish) makes up for that. See
+//! docs/decisions/0002-sled-behind-a-port.md.
 //!
 //! Invariant: a stored value names its codec, and a codec never changes. A
 //! better dictionary is a new codec beside the old ones;
@@ -14,6 +13,7 @@ use std::io;
 use std::sync::LazyLock;
 
 use dela_protocol::limits::RECORD_BYTES_MAX;
+use dela_protocol::record::Record;
 use zstd::bulk::{Compressor, Decompressor};
 use zstd::dict::{DecoderDictionary, EncoderDictionary};
 
@@ -70,7 +70,14 @@ impl Packer {
     }
 }
 
-/// Returns the record that was stored as `bytes` with this codec; never more
+/// Returns how many bytes records take when each is packed by itself, as small as it gets: what
+/// `dela-testnet bench` holds the size of a store against.
+pub fn packed_bytes(records: &[Record]) -> io::Result<usize> {
+    let mut packer = Packer::anew()?;
+    Ok(records.iter().map(|record| packer.pack(record.bytes()).1.len()).sum())
+}
+
+/// Returns what was stored as `bytes` with this codec; never more
 /// than a record may be long, whatever the bytes claim.
 pub(super) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
     thread_local! {
@@ -83,7 +90,9 @@ pub(super) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
                 Some(unpacker) => unpacker,
                 None => slot.insert(Decompressor::with_prepared_dictionary(&DECODER_1)?),
             };
-            unpacker.decompress(bytes, RECORD_BYTES_MAX)
+            let claimed = zstd::zstd_safe::get_frame_content_size(bytes).ok().flatten();
+            let claimed = claimed.and_then(|length| usize::try_from(length).ok());
+            unpacker.decompress(bytes, claimed.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
         }),
         _ => Err(io::Error::other(format!("a record stored with codec {codec}"))),
     }

@@ -20,7 +20,7 @@ use crate::durable::{replace, sync_folder};
 
 /// The format written here. It changes with any change that an older delad
 /// would misread.
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
 
 /// So many opens that did not end count as damage: a machine may be switched
 /// off once or twice during an open, and an engine that panics or is killed for
@@ -212,8 +212,9 @@ impl Folder {
             Ok(found) if found > FORMAT => {
                 Err(StoreError::NewerFormat { dir: self.dir.clone(), found, known: FORMAT })
             }
-            // There was none before the first. Whoever makes the next adds here how this one
-            // becomes it: what an older delad wrote is no damage.
+            // Its records are read as they lie, and its entities are taken over when the tables
+            // are opened. This comes first: an older delad must not meet what is written then.
+            Ok(1) => self.write(VERSION, &format!("{FORMAT}\n")).map(|()| true),
             Ok(found) => Ok(found == FORMAT),
             Err(_) => Ok(false),
         }

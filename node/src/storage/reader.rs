@@ -1,9 +1,8 @@
 //! The side of the store that other threads read from.
 //!
-//! Invariants: a reader sees each commit whole in each single lookup. Lookups
-//! that belong together (an entity, then its record) are repeated when a commit
-//! came between them. And a reader sees no record whose own signature has not
-//! been found to hold.
+//! Invariants: a reader sees each commit whole in each single lookup, also in
+//! that of an entity and then its record. And a reader sees no record whose own
+//! signature has not been found to hold.
 
 use std::sync::Arc;
 
@@ -14,13 +13,10 @@ use dela_protocol::store::Standing;
 use dela_protocol::time::Timestamp;
 
 use super::Shared;
+use super::bundle::Packed;
 use super::error::StoreError;
 use super::tables::{self, TableError, Verified};
 use super::versions::{self, Version};
-
-/// How often a lookup in two steps is tried again: a commit between the steps is
-/// rare, and a hundred in a row cannot be.
-const TRIES_MAX: usize = 100;
 
 /// Reads from the store, from any thread.
 #[derive(Debug, Clone)]
@@ -73,33 +69,28 @@ impl Reader {
     /// Returns the newest record about an entity, also where it is a
     /// withdrawal.
     pub fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
-        self.shared.check_damage(self.find_newest(entity))
+        self.shared.check_damage(self.find_newest(entity, |_| true))
     }
 
-    fn find_newest(&self, entity: &EntityId) -> Result<Option<Record>, TableError> {
-        let tables = &self.shared.tables;
+    fn find_newest(
+        &self,
+        entity: &EntityId,
+        is_wanted: impl Fn(u32) -> bool,
+    ) -> Result<Option<Record>, TableError> {
         let mut later = None;
-        'again: for _ in 0..TRIES_MAX {
-            for entry in tables.entities.scan_prefix(entity.as_bytes()) {
-                let (key, value) = entry?;
-                let (_, number) = tables::key_entity(&key)?;
-                let position = tables::read_position(&value)?;
-                let Some((record, standing)) = tables.record_and_standing(number, position)? else {
-                    continue 'again;
-                };
-                if !self.shared.is_shown(number, position, standing) {
-                    continue;
-                }
-                // What is shown was verified, and so found to be about the entity
-                // it names; only in a record of a later kind no IRI proves that.
-                match record.kind() {
-                    RecordKind::Later(_) => later = later.or(Some(record)),
-                    _ => return Ok(Some(record)),
-                }
+        for found in self.shared.tables.records_about(entity, is_wanted) {
+            let (number, record, standing) = found?;
+            if !self.shared.is_shown(number, record.position(), standing) {
+                continue;
             }
-            return Ok(later);
+            // What is shown was verified, and so found to be about the entity
+            // it names; only in a record of a later kind no IRI proves that.
+            match record.kind() {
+                RecordKind::Later(_) => later = later.or(Some(record)),
+                _ => return Ok(Some(record)),
+            }
         }
-        Err(tables::damaged("an entity whose record is missing"))
+        Ok(later)
     }
 
     /// Returns the newest record that an agency has about an entity of its own.
@@ -109,28 +100,14 @@ impl Reader {
         entity: &EntityId,
     ) -> Result<Option<Record>, StoreError> {
         let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let tables = &self.shared.tables;
-        let find = || {
-            for _ in 0..TRIES_MAX {
-                let Some(position) = tables.position(number, entity)? else { return Ok(None) };
-                if let Some((record, standing)) = tables.record_and_standing(number, position)? {
-                    let is_shown = self.shared.is_shown(number, position, standing);
-                    return Ok(Some(record).filter(|_| is_shown));
-                }
-            }
-            Err(tables::damaged("an entity whose record is missing"))
-        };
-        self.shared.check_damage(find())
+        self.shared.check_damage(self.find_newest(entity, |found| found == number))
     }
 
     /// Returns whose an entity is, without reading what was said of it.
-    pub fn agency_of(&self, entity: &EntityId) -> Result<Option<AgencyId>, StoreError> {
-        let entry = self.shared.tables.entities.scan_prefix(entity.as_bytes()).next();
-        let key = entry.transpose().map_err(TableError::from);
-        let found =
-            key.and_then(|entry| entry.map(|(key, _)| tables::key_entity(&key)).transpose());
-        let number = self.shared.check_damage(found)?.map(|(_, number)| number);
-        Ok(number.and_then(|number| self.shared.agency(number)))
+    pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
+        let first = self.shared.tables.newest().onwards(*entity).next();
+        let (_, number, _) = first.filter(|(found, ..)| found == entity)?;
+        self.shared.agency(number)
     }
 
     /// Returns what this node saw of an entity before its newest record, the
@@ -153,66 +130,55 @@ impl Reader {
     /// Returns all records held of an agency, by position. After an error there
     /// is nothing more.
     pub fn records(&self, agency: &AgencyId) -> impl Iterator<Item = Result<Record, StoreError>> {
-        let shared = Arc::clone(&self.shared);
-        let number = shared.number(agency);
-        let entries = number.map(|number| shared.tables.records.scan_prefix(number.to_be_bytes()));
-        let read = move |entry: sled::Result<(sled::IVec, sled::IVec)>| {
-            let (key, value) = entry?;
-            let position = tables::key_position(&key)?;
-            let standing = tables::value_standing(&value)?;
-            let is_shown = number.is_some_and(|number| shared.is_shown(number, position, standing));
-            is_shown.then(|| tables::unpack(&value)).transpose()
-        };
-        let shared = Arc::clone(&self.shared);
-        until_error(entries.into_iter().flatten(), move |entry| shared.check_damage(read(entry)))
-            .filter_map(Result::transpose)
+        let shared = &*self.shared;
+        let all = shared.number(agency).into_iter().flat_map(move |number| {
+            shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
+                let is_shown =
+                    |one: &Packed| shared.is_shown(number, one.label.position, one.label.standing);
+                match bundle {
+                    Ok(bundle) => {
+                        bundle.records().filter(is_shown).map(|one| one.unpack()).collect()
+                    }
+                    Err(error) => vec![Err(error)],
+                }
+            })
+        });
+        all.scan(false, |has_failed, record| {
+            (!core::mem::replace(has_failed, record.is_err())).then(|| shared.check_damage(record))
+        })
     }
 
     /// Returns every entity of which something is held, also a withdrawal, each
-    /// once. After an error there is nothing more.
-    pub fn entities(&self) -> impl Iterator<Item = Result<EntityId, StoreError>> {
+    /// once.
+    pub fn entities(&self) -> impl Iterator<Item = EntityId> {
         self.entities_after(None)
     }
 
     /// Returns the same by id, from the one that follows `after`.
-    pub fn entities_after(
-        &self,
-        after: Option<EntityId>,
-    ) -> impl Iterator<Item = Result<EntityId, StoreError>> {
-        let shared = Arc::clone(&self.shared);
-        let mut previous = after;
-        let begin = after.map_or([0; EntityId::BYTES], |after| *after.as_bytes());
-        let all = until_error(self.shared.tables.entities.range(begin..), move |entry| {
-            let found =
-                entry.map_err(TableError::from).and_then(|(key, _)| tables::key_entity(&key));
-            shared.check_damage(found.map(|(entity, _)| entity))
-        });
-        all.filter(move |entity| match entity {
-            Ok(entity) => previous.replace(*entity) != Some(*entity),
-            Err(_) => true,
+    pub fn entities_after(&self, after: Option<EntityId>) -> impl Iterator<Item = EntityId> {
+        let first = after.unwrap_or(EntityId::from_bytes([0; EntityId::BYTES]));
+        self.entities_from(first).filter(move |entity| Some(*entity) != after)
+    }
+
+    /// Each is looked up anew, so that who reads slowly keeps no commit waiting.
+    fn entities_from(&self, first: EntityId) -> impl Iterator<Item = EntityId> {
+        let mut before = None;
+        core::iter::from_fn(move || {
+            let newest = self.shared.tables.newest();
+            let mut onwards = newest.onwards(before.unwrap_or(first));
+            before = Some(onwards.find(|(entity, ..)| Some(*entity) != before)?.0);
+            before
         })
     }
 
     /// Returns the entities whose id begins with these hexadecimal digits, at
     /// most `limit` of them, each once.
-    pub fn beginning_with(&self, digits: &str, limit: usize) -> Result<Vec<EntityId>, StoreError> {
-        // A key has two digits a byte; an odd one is compared afterwards.
-        let whole = digits.get(..digits.len() / 2 * 2).unwrap_or_default();
-        let Ok(prefix) = data_encoding::HEXLOWER.decode(whole.as_bytes()) else {
-            return Ok(Vec::new());
+    pub fn beginning_with(&self, digits: &str, limit: usize) -> Vec<EntityId> {
+        let Ok(first) = format!("{digits:0<0$}", 2 * EntityId::BYTES).parse() else {
+            return Vec::new();
         };
-        let mut found = Vec::new();
-        for entry in self.shared.tables.entities.scan_prefix(prefix) {
-            let key = entry.map_err(TableError::from).and_then(|(key, _)| tables::key_entity(&key));
-            let (entity, _) = self.shared.check_damage(key)?;
-            if found.last() != Some(&entity) && entity.to_string().starts_with(digits) {
-                found.push(entity);
-            }
-            if found.len() >= limit {
-                break;
-            }
-        }
-        Ok(found)
+        let onwards = self.entities_from(first);
+        onwards.take_while(|entity| entity.to_string().starts_with(digits)).take(limit).collect()
     }
 
     /// Returns changes after the one of that number, in order, at most `limit`.
@@ -312,8 +278,7 @@ impl Reader {
         position: Position,
     ) -> Result<Option<Record>, StoreError> {
         let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let found =
-            self.shared.check_damage(self.shared.tables.record_and_standing(number, position))?;
+        let found = self.shared.check_damage(self.shared.tables.record(number, position))?;
         let shown = found.filter(|(_, at)| self.shared.is_shown(number, position, *at));
         Ok(shown.map(|(record, _)| record))
     }
@@ -332,21 +297,4 @@ impl Shared {
             }
         }
     }
-}
-
-/// Maps entries, and ends after the first error: the engine returns the same
-/// error for ever.
-fn until_error<I: Iterator, T>(
-    entries: I,
-    mut read: impl FnMut(I::Item) -> Result<T, StoreError>,
-) -> impl Iterator<Item = Result<T, StoreError>> {
-    let mut failed = false;
-    entries.map_while(move |entry| {
-        if failed {
-            return None;
-        }
-        let item = read(entry);
-        failed = item.is_err();
-        Some(item)
-    })
 }

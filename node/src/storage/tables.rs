@@ -5,17 +5,15 @@
 //! | `meta`       | name                                 | `origin`: 8 random bytes                |
 //! | `agencies`   | agency id, 32                        | agency number, 4                        |
 //! | `catalogues` | agency number, 4                     | [`Catalogue::encode`]                   |
-//! | `records`    | agency number, 4; epoch, 4; seq, 8   | kind, 1; codec, 1; the record, packed   |
-//! | `entities`   | entity id, 16; agency number, 4      | epoch, 4; seq, 8: the newest record     |
+//! | `records`    | agency number, 4; epoch, 4; seq, 8   | [records up to there](super::bundle)    |
+//! | `newest`     | agency number, 4; epoch, 4; seq, 8   | [entities from there](super::newest)    |
 //! | `versions`   | entity id, 16; agency number, 4      | [earlier records](super::versions)      |
 //! | `changes`    | number of the first change, 8        | time, 8; agency number, 4; entity ids   |
 //!
 //! All numbers are big-endian, so keys sort as numbers do. Agencies are
 //! numbered as they come: a key of 16 bytes instead of 44, and records of one
 //! agency arrive in the order of their keys, which the engine takes three times
-//! faster than random order. What is known of a record's own signature stands in
-//! the high bits of its codec. The kind stands outside the packed record so that
-//! withdrawals are found without unpacking. The agency is part of an entity's
+//! faster than random order. The agency is part of an entity's
 //! key because the id of an entity in a record of a later kind cannot be
 //! checked: an agency that takes another's id must not hide the other's record.
 //! Changes are kept by commit: the engine takes 150 bytes for the smallest
@@ -23,33 +21,42 @@
 //!
 //! Invariant: the tables change together, in one transaction.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use core::ops::Bound;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId, FederationId};
-use dela_protocol::limits::PAGE_BYTES;
 use dela_protocol::record::{Position, Record};
 use dela_protocol::set_digest::SetDigest;
 use dela_protocol::store::Standing;
 use dela_protocol::time::Timestamp;
 
-use super::compression;
+use super::bundle::Bundle;
+use super::newest::{self, Newest};
+use super::recent::Recent;
 
 /// The name of the table of records.
 pub(super) const RECORDS: &str = "records";
 
-/// The trees of the engine.
-#[derive(Debug, Clone)]
+/// Values by the key of a position; `None` where one goes.
+pub(super) type Writes = BTreeMap<[u8; 16], Option<Vec<u8>>>;
+
+/// The trees of the engine, and what is kept of them in memory.
+#[derive(Debug)]
 pub(super) struct Tables {
     pub(super) db: sled::Db,
     pub(super) meta: sled::Tree,
     pub(super) agencies: sled::Tree,
     pub(super) catalogues: sled::Tree,
     pub(super) records: sled::Tree,
-    pub(super) entities: sled::Tree,
+    pub(super) rows: sled::Tree,
     pub(super) versions: sled::Tree,
     pub(super) changes: sled::Tree,
+    /// A commit has it to itself, so who holds it finds the records that it names. It is taken
+    /// after the [`Directory`], never before.
+    newest: RwLock<Newest>,
+    recent: Mutex<Recent>,
 }
 
 /// Why a table could not be read: the engine, or bytes that we did not write.
@@ -136,17 +143,33 @@ impl Directory {
 
 impl Tables {
     /// Opens all trees.
-    pub(super) fn open(db: sled::Db) -> Result<Self, sled::Error> {
+    pub(super) fn open(db: sled::Db) -> Result<Self, TableError> {
+        let rows = db.open_tree("newest")?;
+        newest::take_over(&db, &rows)?;
         Ok(Self {
+            newest: RwLock::new(Newest::read(&rows)?),
+            recent: Mutex::default(),
             meta: db.open_tree("meta")?,
             agencies: db.open_tree("agencies")?,
             catalogues: db.open_tree("catalogues")?,
             records: db.open_tree(RECORDS)?,
-            entities: db.open_tree("entities")?,
+            rows,
             versions: db.open_tree("versions")?,
             changes: db.open_tree("changes")?,
             db,
         })
+    }
+
+    pub(super) fn newest(&self) -> RwLockReadGuard<'_, Newest> {
+        self.newest.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn newest_mut(&self) -> RwLockWriteGuard<'_, Newest> {
+        self.newest.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn recent(&self) -> MutexGuard<'_, Recent> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads which agency has which number.
@@ -216,13 +239,15 @@ impl Tables {
 
     /// Checks that the newest record of every entity is there.
     fn check_entities(&self) -> Result<(), TableError> {
-        for entry in &self.entities {
-            let (key, value) = entry?;
-            let (entity, number) = key_entity(&key)?;
-            let held = self.records.contains_key(record_key(number, read_position(&value)?))?;
-            // A commit between the two lookups changes both.
-            if !held && self.entities.get(entity_key(&entity, number))? == Some(value) {
-                return Err(damaged("an entity whose record is missing"));
+        let newest = self.newest();
+        let all = newest.onwards(EntityId::from_bytes([0; EntityId::BYTES]));
+        let mut places: Vec<_> = all.map(|(_, number, position)| (number, position)).collect();
+        // In this order each page of the engine is read once.
+        places.sort_unstable();
+        for (number, position) in places {
+            let bundle = self.bundle(number, Bound::Included(position))?;
+            if !bundle.iter().flat_map(Bundle::records).any(|one| one.label.position == position) {
+                return Err(missing());
             }
         }
         Ok(())
@@ -249,16 +274,15 @@ impl Tables {
     fn check_records(&self, number: u32, catalogue: &Catalogue) -> Result<u64, TableError> {
         let mut set = SetDigest::empty();
         let mut count = 0;
-        for entry in self.records.scan_prefix(number.to_be_bytes()) {
-            let (key, value) = entry?;
-            let record = unpack(&value)?;
-            if record_key(number, record.position())[..] != key[..]
-                || record.agency() != catalogue.id()
-            {
-                return Err(damaged("a record in another record's place"));
+        for bundle in self.bundles_after(number, Position::START) {
+            for packed in bundle?.records() {
+                let record = packed.unpack()?;
+                if record.position() != packed.label.position || record.agency() != catalogue.id() {
+                    return Err(damaged("a record in another record's place"));
+                }
+                set.add(&record.id());
+                count += 1;
             }
-            set.add(&record.id());
-            count += 1;
         }
         if set != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
             return Err(damaged("the records are not those the catalogue counts"));
@@ -266,35 +290,69 @@ impl Tables {
         Ok(count)
     }
 
-    /// Reads where the newest record about an entity stands.
-    pub(super) fn position(
+    /// Reads the first bundle of an agency that ends at a position or after it.
+    pub(super) fn bundle(
         &self,
         number: u32,
-        entity: &EntityId,
-    ) -> Result<Option<Position>, TableError> {
-        self.entities
-            .get(entity_key(entity, number))?
-            .map(|value| read_position(&value))
-            .transpose()
+        from: Bound<Position>,
+    ) -> Result<Option<Bundle>, TableError> {
+        let end = record_key(number, Position { epoch: u32::MAX, seq: u64::MAX });
+        let begin = from.map(|position| record_key(number, position));
+        if begin == Bound::Excluded(end) {
+            return Ok(None);
+        }
+        let first = self.records.range((begin, Bound::Included(end))).next().transpose()?;
+        first.map(|(key, value)| Bundle::read(&key, &value)).transpose()
     }
 
-    /// Reads the record at a position.
+    /// Reads the records of an agency after a position; after an error there is nothing more.
+    ///
+    /// Each bundle is looked up anew: a commit moves records that it does not change to other
+    /// keys, and a scan of the engine that is under way would pass them by.
+    pub(super) fn bundles_after(
+        &self,
+        number: u32,
+        after: Position,
+    ) -> impl Iterator<Item = Result<Bundle, TableError>> {
+        let mut next = Some(after);
+        core::iter::from_fn(move || {
+            let after = next.take()?;
+            let bundle = self.bundle(number, Bound::Excluded(after)).transpose()?;
+            next = bundle.as_ref().ok().map(|bundle| bundle.last);
+            Some(bundle.map(|bundle| bundle.after(after)))
+        })
+    }
+
+    /// Reads the record at a position, and what is known of its signature.
     pub(super) fn record(
         &self,
         number: u32,
         position: Position,
-    ) -> Result<Option<Record>, TableError> {
-        self.records.get(record_key(number, position))?.map(|value| unpack(&value)).transpose()
+    ) -> Result<Option<(Record, Standing)>, TableError> {
+        if let Some(found) = self.recent().take(number, position) {
+            return Ok(Some(found));
+        }
+        let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
+        let packed = bundle.records().find(|one| one.label.position == position);
+        packed.map(|packed| Ok((packed.unpack()?, packed.label.standing))).transpose()
     }
 
-    /// Reads the record at a position, and what is known of its signature.
-    pub(super) fn record_and_standing(
+    /// Reads the newest records about an entity, of the agencies whose numbers are wanted.
+    pub(super) fn records_about(
         &self,
-        number: u32,
-        position: Position,
-    ) -> Result<Option<(Record, Standing)>, TableError> {
-        let value = self.records.get(record_key(number, position))?;
-        value.map(|value| Ok((unpack(&value)?, value_standing(&value)?))).transpose()
+        entity: &EntityId,
+        is_wanted: impl Fn(u32) -> bool,
+    ) -> impl Iterator<Item = Result<(u32, Record, Standing), TableError>> {
+        let mut before = None;
+        core::iter::from_fn(move || {
+            let newest = self.newest();
+            let mut places = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
+            let (_, number, position) =
+                places.find(|(_, number, _)| Some(*number) > before && is_wanted(*number))?;
+            before = Some(number);
+            let found = self.record(number, position).and_then(|found| found.ok_or_else(missing));
+            Some(found.map(|(record, standing)| (number, record, standing)))
+        })
     }
 
     /// Returns the newest commit in the log of changes.
@@ -359,6 +417,11 @@ pub(super) fn record_key(number: u32, position: Position) -> [u8; 16] {
     key
 }
 
+/// Reads the number of the agency out of the key of a record.
+pub(super) fn key_number(key: &[u8]) -> Result<u32, TableError> {
+    key.first_chunk().copied().map(u32::from_be_bytes).ok_or_else(|| damaged("the key of a record"))
+}
+
 /// Reads the position out of the key of a record.
 pub(super) fn key_position(key: &[u8]) -> Result<Position, TableError> {
     key.get(4..).map_or_else(|| Err(damaged("the key of a record")), read_position)
@@ -381,7 +444,7 @@ pub(super) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
         .ok_or_else(|| damaged("an entity's key"))
 }
 
-/// Returns the value of an entity.
+/// Returns the bytes of a position.
 pub(super) fn position_value(position: Position) -> [u8; 12] {
     let mut value = [0; 12];
     value[..4].copy_from_slice(&position.epoch.to_be_bytes());
@@ -389,7 +452,7 @@ pub(super) fn position_value(position: Position) -> [u8; 12] {
     value
 }
 
-/// Reads the value of an entity.
+/// Reads the bytes of a position.
 pub(super) fn read_position(value: &[u8]) -> Result<Position, TableError> {
     let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position"))?;
     match (array(epoch), array(seq)) {
@@ -400,119 +463,8 @@ pub(super) fn read_position(value: &[u8]) -> Result<Position, TableError> {
     }
 }
 
-/// Bits of the codec that say that the record's own signature has yet to be
-/// checked, or that it does not hold.
-const UNVERIFIED: u8 = 0x80;
-const QUARANTINED: u8 = 0x40;
-
-/// Returns the value of a record.
-pub(super) fn pack(
-    packer: &mut compression::Packer,
-    record: &Record,
-    standing: Standing,
-) -> Vec<u8> {
-    let (codec, bytes) = packer.pack(record.bytes());
-    let mut value = Vec::with_capacity(bytes.len() + 2);
-    value.push(record.kind().number());
-    value.push(
-        codec
-            | match standing {
-                Standing::Verified => 0,
-                Standing::Unverified => UNVERIFIED,
-                Standing::Quarantined => QUARANTINED,
-            },
-    );
-    recent().add(&bytes, record);
-    value.extend(bytes);
-    value
-}
-
-/// Returns the value of a record, packed anew.
-pub(super) fn repack(
-    packer: &mut compression::Packer,
-    value: &[u8],
-) -> Result<Vec<u8>, TableError> {
-    let [kind, codec, packed @ ..] = value else { return Err(damaged("a record without bytes")) };
-    let standing = *codec & (UNVERIFIED | QUARANTINED);
-    let (codec, packed) = packer.pack(&unpacked(*codec, packed)?);
-    let mut value = vec![*kind, codec | standing];
-    value.extend(packed);
-    Ok(value)
-}
-
-/// Records that were packed a moment ago, by their packed bytes. What comes in is read again at
-/// once, to check its signature, and soon after to be searched for; to find it here takes a tenth
-/// of unpacking and reading it.
-#[derive(Debug, Default)]
-struct Recent {
-    records: HashMap<Arc<[u8]>, Record>,
-    /// The packed bytes, in the order in which they came.
-    order: VecDeque<Arc<[u8]>>,
-    bytes: usize,
-}
-
-/// How many bytes of records are remembered: four pages of what a peer sends.
-const RECENT_BYTES_MAX: usize = 4 * PAGE_BYTES;
-
-fn recent() -> MutexGuard<'static, Recent> {
-    static RECENT: LazyLock<Mutex<Recent>> = LazyLock::new(Mutex::default);
-    RECENT.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-impl Recent {
-    fn add(&mut self, packed: &[u8], record: &Record) {
-        let packed: Arc<[u8]> = packed.into();
-        if self.records.insert(Arc::clone(&packed), record.clone()).is_some() {
-            return;
-        }
-        self.order.push_back(packed);
-        self.bytes += record.bytes().len();
-        while self.bytes > RECENT_BYTES_MAX
-            && let Some(oldest) = self.order.pop_front()
-        {
-            let gone = self.records.remove(&oldest);
-            self.bytes -= gone.map_or(0, |record| record.bytes().len());
-        }
-    }
-}
-
-/// Reads what is known of a record's own signature out of its value.
-pub(super) fn value_standing(value: &[u8]) -> Result<Standing, TableError> {
-    let codec = value.get(1).ok_or_else(|| damaged("a record without bytes"))?;
-    Ok(match codec & (UNVERIFIED | QUARANTINED) {
-        0 => Standing::Verified,
-        UNVERIFIED => Standing::Unverified,
-        _ => Standing::Quarantined,
-    })
-}
-
-/// Reads the kind, as a number, out of the value of a record.
-pub(super) fn value_kind(value: &[u8]) -> Result<u8, TableError> {
-    value.first().copied().ok_or_else(|| damaged("a record without bytes"))
-}
-
-/// Reads the value of a record.
-pub(super) fn unpack(value: &[u8]) -> Result<Record, TableError> {
-    let [_kind, codec, packed @ ..] = value else { return Err(damaged("a record without bytes")) };
-    if let Some(record) = recent().records.get(packed) {
-        return Ok(record.clone());
-    }
-    Record::decode(unpacked(*codec, packed)?)
-        .map_err(|error| TableError::Damaged(error.to_string()))
-}
-
-/// Reads the value of a record that is soon to be read again.
-pub(super) fn unpack_to_remember(value: &[u8]) -> Result<Record, TableError> {
-    let record = unpack(value)?;
-    if let Some(packed) = value.get(2..) {
-        recent().add(packed, &record);
-    }
-    Ok(record)
-}
-
-fn unpacked(codec: u8, packed: &[u8]) -> Result<Vec<u8>, TableError> {
-    compression::unpack(codec & !(UNVERIFIED | QUARANTINED), packed)
-        .map_err(|error| TableError::Damaged(format!("a record cannot be unpacked: {error}")))
+fn missing() -> TableError {
+    damaged("an entity whose record is missing")
 }
 
 /// Says that a table holds what we would not write.

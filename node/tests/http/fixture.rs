@@ -462,7 +462,7 @@ impl Source for Nothing {
         Ok(Vec::new())
     }
 
-    fn entities(&self) -> Box<dyn Iterator<Item = Result<EntityId, SourceError>> + '_> {
+    fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_> {
         Box::new(core::iter::empty())
     }
 

@@ -287,7 +287,7 @@ fn searchable(folder: &Path, reader: &Reader, records: usize) -> anyhow::Result<
     let bare = Bare::of(&alone)?;
     let documents: Vec<_> = reader
         .entities()
-        .map(|entity| source.document(&entity?).map_err(|error| anyhow::anyhow!("{error}")))
+        .map(|entity| source.document(&entity).map_err(|error| anyhow::anyhow!("{error}")))
         .filter_map(Result::transpose)
         .collect::<Result<_, _>>()?;
     let prepared = bare.prepare(&documents);

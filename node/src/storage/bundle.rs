@@ -1,0 +1,274 @@
+//! Records that follow each other in a catalogue, packed together as one value.
+//!
+//! Neighbours say much the same: publisher, contact, licence, half of each address. Together they
+//! pack to less than half, and the engine has a tenth as many entries to keep; see
+//! docs/decisions/0017-bundles.md.
+//!
+//! | value              | bytes                                                             |
+//! | ------------------ | ----------------------------------------------------------------- |
+//! | a bundle           | count, 1; codec with [`BUNDLE`], 1; the labels; the records, packed |
+//! | a label            | epoch, 4; seq, 8; length, 4; kind, 1; standing, 1                 |
+//! | format 1, one each | kind, 1; codec with its standing, 1; the record, packed           |
+//!
+//! Invariant: a bundle stands under the position of its last record, and all its records after the
+//! bundle before it. So a position is in the first bundle at or after it, or nowhere.
+
+use core::cell::{OnceCell, RefCell};
+use core::ops::Range;
+use std::sync::Arc;
+
+use dela_protocol::record::{Position, Record, RecordKind};
+use dela_protocol::store::Standing;
+
+use super::compression::{self, Packer};
+use super::tables::{self, TableError};
+
+/// How many bytes of records are packed together, unless one is longer: to read or replace one,
+/// all of them are unpacked, which takes about as long as to read its description.
+const BYTES_MAX: usize = 32 * 1024;
+
+/// How many records at most: their count is one byte.
+const RECORDS_MAX: usize = u8::MAX as usize;
+
+const LABEL_BYTES: usize = 18;
+
+/// Bits beside the codec: the record's own signature has yet to be checked; it does not hold; this
+/// is a bundle.
+const UNVERIFIED: u8 = 0x80;
+const QUARANTINED: u8 = 0x40;
+const BUNDLE: u8 = 0x20;
+
+/// What is known of a record without unpacking it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Label {
+    pub(super) position: Position,
+    /// The number of its kind.
+    pub(super) kind: u8,
+    pub(super) standing: Standing,
+}
+
+impl Label {
+    pub(super) fn of(record: &Record, standing: Standing) -> Self {
+        Self { position: record.position(), kind: record.kind().number(), standing }
+    }
+}
+
+/// A bundle that was read; it is unpacked when the first record is asked for.
+#[derive(Debug)]
+pub(super) struct Bundle {
+    /// The position of its last record.
+    pub(super) last: Position,
+    labels: Vec<(Label, Place)>,
+    codec: u8,
+    packed: sled::IVec,
+    unpacked: OnceCell<Unpacked>,
+}
+
+/// Where a record lies once its bundle is unpacked; in format 1 it is all of that.
+type Place = Option<Range<usize>>;
+
+type Unpacked = Arc<Vec<u8>>;
+
+/// One record in a bundle.
+#[derive(Debug)]
+pub(super) struct Packed<'a> {
+    pub(super) label: Label,
+    place: Place,
+    bundle: &'a Bundle,
+}
+
+impl Bundle {
+    /// Reads an entry of the table of records.
+    pub(super) fn read(key: &[u8], value: &sled::IVec) -> Result<Self, TableError> {
+        let last = tables::key_position(key)?;
+        let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
+        let (labels, begin) = if codec & BUNDLE == 0 {
+            (vec![(Label { position: last, kind: *first, standing: standing(*codec) }, None)], 2)
+        } else {
+            let bytes = rest.get(..usize::from(*first) * LABEL_BYTES).ok_or_else(damaged)?;
+            (labels(bytes)?, 2 + bytes.len())
+        };
+        if !labels.is_sorted_by(|(one, _), (next, _)| one.position < next.position)
+            || labels.last().is_none_or(|(label, _)| label.position != last)
+        {
+            return Err(damaged());
+        }
+        Ok(Self {
+            last,
+            labels,
+            codec: codec & !(UNVERIFIED | QUARANTINED | BUNDLE),
+            packed: value.subslice(begin, value.len() - begin),
+            unpacked: OnceCell::new(),
+        })
+    }
+
+    /// Returns its records, by position.
+    pub(super) fn records(&self) -> impl Iterator<Item = Packed<'_>> {
+        let labels = self.labels.iter().cloned();
+        labels.map(|(label, place)| Packed { label, place, bundle: self })
+    }
+
+    /// Leaves out the records up to a position.
+    pub(super) fn after(mut self, position: Position) -> Self {
+        self.labels.retain(|(label, _)| label.position > position);
+        self
+    }
+
+    fn unpacked(&self) -> Result<&[u8], TableError> {
+        thread_local! {
+            /// Who asks for records one by one, as a peer may for thousands, asks for neighbours.
+            static LAST: RefCell<(u8, sled::IVec, Unpacked)> = RefCell::default();
+        }
+        if let Some(bytes) = self.unpacked.get() {
+            return Ok(bytes);
+        }
+        let known = LAST.with_borrow(|(codec, packed, bytes)| {
+            (*codec == self.codec && *packed == self.packed).then(|| Arc::clone(bytes))
+        });
+        let bytes = known
+            .map_or_else(|| compression::unpack(self.codec, &self.packed).map(Arc::new), Ok)
+            .map_err(|error| {
+                TableError::Damaged(format!("a record cannot be unpacked: {error}"))
+            })?;
+        if bytes.len() <= BYTES_MAX {
+            LAST.set((self.codec, self.packed.clone(), Arc::clone(&bytes)));
+        }
+        Ok(self.unpacked.get_or_init(|| bytes))
+    }
+}
+
+impl<'a> Packed<'a> {
+    /// Returns the bytes that were signed.
+    pub(super) fn bytes(&self) -> Result<&'a [u8], TableError> {
+        let all = self.bundle.unpacked()?;
+        self.place.clone().map_or(Some(all), |place| all.get(place)).ok_or_else(damaged)
+    }
+
+    /// Returns the record.
+    pub(super) fn unpack(&self) -> Result<Record, TableError> {
+        Record::decode(self.bytes()?.to_vec())
+            .map_err(|error| TableError::Damaged(error.to_string()))
+    }
+}
+
+fn labels(bytes: &[u8]) -> Result<Vec<(Label, Place)>, TableError> {
+    let (all, _) = bytes.as_chunks::<LABEL_BYTES>();
+    let (mut labels, mut begin) = (Vec::with_capacity(all.len()), 0_usize);
+    for [position @ .., a, b, c, d, kind, bits] in all {
+        let position = tables::read_position(position)?;
+        let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
+        let end = begin.saturating_add(length.unwrap_or(usize::MAX));
+        labels.push((Label { position, kind: *kind, standing: standing(*bits) }, Some(begin..end)));
+        begin = end;
+    }
+    Ok(labels)
+}
+
+const fn standing(bits: u8) -> Standing {
+    match bits & (UNVERIFIED | QUARANTINED) {
+        0 => Standing::Verified,
+        UNVERIFIED => Standing::Unverified,
+        _ => Standing::Quarantined,
+    }
+}
+
+fn damaged() -> TableError {
+    tables::damaged("a bundle of records")
+}
+
+/// Bundles the records of one agency, which it is given by position.
+pub(super) struct Bundler<'a> {
+    packer: &'a mut Packer,
+    labels: Vec<u8>,
+    records: Vec<u8>,
+    last: Position,
+    has_profile: bool,
+}
+
+impl<'a> Bundler<'a> {
+    pub(super) const fn new(packer: &'a mut Packer) -> Self {
+        Self {
+            packer,
+            labels: Vec::new(),
+            records: Vec::new(),
+            last: Position::START,
+            has_profile: false,
+        }
+    }
+
+    /// Adds a record, and returns the bundle before it where that has no room for it.
+    pub(super) fn add(&mut self, label: Label, record: &[u8]) -> Option<(Position, Vec<u8>)> {
+        // Profiles lie alone: a page of hits reads those of fifty agencies.
+        let is_profile = label.kind == RecordKind::Profile.number();
+        let is_full = core::mem::replace(&mut self.has_profile, is_profile)
+            || is_profile
+            || self.records.len() + record.len() > BYTES_MAX
+            || self.labels.len() == RECORDS_MAX * LABEL_BYTES;
+        let full = if is_full { self.close() } else { None };
+        let bits = match label.standing {
+            Standing::Verified => 0,
+            Standing::Unverified => UNVERIFIED,
+            Standing::Quarantined => QUARANTINED,
+        };
+        self.labels.extend(tables::position_value(label.position));
+        self.labels.extend(u32::try_from(record.len()).unwrap_or(u32::MAX).to_be_bytes());
+        self.labels.extend([label.kind, bits]);
+        self.records.extend_from_slice(record);
+        self.last = label.position;
+        full
+    }
+
+    /// Returns the bundle that was begun, if one was, and where it is to stand.
+    pub(super) fn close(&mut self) -> Option<(Position, Vec<u8>)> {
+        let count =
+            u8::try_from(self.labels.len() / LABEL_BYTES).ok().filter(|count| *count > 0)?;
+        let (codec, packed) = self.packer.pack(&self.records);
+        let value = [&[count, codec | BUNDLE], self.labels.as_slice(), &packed].concat();
+        self.labels.clear();
+        self.records.clear();
+        Some((self.last, value))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::limits::RECORD_BYTES_MAX;
+    use dela_protocol::store::conformance::at;
+
+    use super::*;
+
+    fn read(last: Position, value: &[u8]) -> Result<Vec<(Label, Vec<u8>)>, TableError> {
+        let bundle = Bundle::read(&tables::record_key(0, last), &value.into())?;
+        bundle.records().map(|one| Ok((one.label, one.bytes()?.to_vec()))).collect()
+    }
+
+    #[test]
+    fn records_of_any_length_and_number_come_back() {
+        let lengths = [3; 600].into_iter().chain([RECORD_BYTES_MAX, 1, BYTES_MAX - 1, 1]);
+        let standings = [Standing::Verified, Standing::Unverified, Standing::Quarantined];
+        let records = (1..).zip(lengths).zip(standings.into_iter().cycle());
+        let records = records.map(|((seq, length), standing)| {
+            let [.., byte] = u64::to_be_bytes(seq);
+            (Label { position: at(seq), kind: byte % 2, standing }, vec![byte; length])
+        });
+        let records: Vec<_> = records.collect();
+        let mut packer = Packer::at_once().unwrap();
+        let mut bundler = Bundler::new(&mut packer);
+        let mut values: Vec<_> =
+            records.iter().filter_map(|(label, bytes)| bundler.add(*label, bytes)).collect();
+        values.extend(bundler.close());
+        let back: Vec<_> = values.iter().map(|(last, value)| read(*last, value).unwrap()).collect();
+        assert_eq!(back.iter().map(Vec::len).collect::<Vec<_>>(), [255, 255, 90, 1, 2, 1]);
+        assert_eq!(back.concat(), records);
+
+        let (last, value) = &values[4];
+        assert!(read(last.next(), value).is_err(), "under another key");
+        assert!((0..value.len()).all(|cut| read(*last, &value[..cut]).is_err()));
+    }
+
+    #[test]
+    fn a_record_of_format_1_is_a_bundle_of_one() {
+        let label = Label { position: at(7), kind: 5, standing: Standing::Quarantined };
+        assert_eq!(read(at(7), b"\x05\x40Luft").unwrap(), [(label, b"Luft".to_vec())]);
+    }
+}
