@@ -148,6 +148,18 @@ pub const REQUESTS_PER_PEER_MAX: usize = 4;
 /// in memory to 16 MiB.
 pub const PULLS_MAX: usize = 16;
 
+/// Of how many agencies changes are asked for in one round before their heads were seen. They come
+/// four at a time, so this is 32 round trips; more heads are known sooner by asking for them.
+pub const PROMISES_PER_ROUND_MAX: usize = 128;
+
+/// How many positions further such a head may stand: beside more records, the 400 bytes that are
+/// spared do not count.
+pub const PROMISED_POSITIONS_MAX: u64 = 64;
+
+/// How many heads are taken back to see whether a peer's bucket is one that we had before. Each
+/// costs a hash of the bucket, whatever the peer sends.
+pub const BUCKET_STEPS_BACK_MAX: usize = 4;
+
 /// Peers remembered as able to serve a claimed head; the next round of
 /// reconciliation names others.
 pub const SOURCES_PER_AGENCY_MAX: usize = 8;

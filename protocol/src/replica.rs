@@ -4,7 +4,8 @@
 //! [`Replica::handle`] is told what happened and returns what is to be done; it
 //! has no clock, no chance and no network of its own, so the node, the tests
 //! and the simulator drive the same code. Each concern has its file: `announce`
-//! judges gossip, `reconcile` compares with a peer, `heads` takes
+//! judges gossip, `reconcile` compares with a peer, `promise` asks it for a few
+//! changes without asking for their head, `heads` takes
 //! note of what is shown, `room` keeps strangers from taking all there is for
 //! agencies, `chase` fetches what is missing, `repair` mends a set whose digest
 //! does not agree, `serve` answers peers, `publish` signs for our own agency,
@@ -32,6 +33,7 @@ mod gate;
 mod heads;
 mod membership;
 mod policy;
+mod promise;
 mod publish;
 mod quota;
 mod reconcile;
@@ -53,6 +55,7 @@ pub use gate::{GateState, Recovery};
 use membership::Applicants;
 pub use membership::{ChangeKeyError, TakenHere};
 pub use policy::{Policy, PolicyError};
+use promise::Promise;
 pub use publish::{PublishError, Published};
 use quota::Quotas;
 pub use quota::{Quota, ThrottledAgency};
@@ -359,6 +362,7 @@ struct Own {
 
 /// What a replica remembers of a connected peer.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each holds whatever the others are")]
 struct Peer {
     /// When we last began to compare with it.
     last_round: Option<Timestamp>,
@@ -370,6 +374,10 @@ struct Peer {
     has_own_bucket: bool,
     /// Agencies whose heads are still to be asked for in this round.
     wanted: Vec<AgencyId>,
+    /// Changes that are still to be asked for in this round.
+    promised: Vec<Promise>,
+    /// Whether it was not asked for something in the last round, since another peer was.
+    has_stood_back: bool,
     /// When we last said who we are.
     greeted: Option<Timestamp>,
     /// The agency it has shown to belong to.

@@ -14,4 +14,5 @@ mod policy;
 mod publishing;
 mod rekeyed;
 mod room;
+mod rounds;
 mod statements;

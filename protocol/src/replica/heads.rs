@@ -389,13 +389,16 @@ impl<S: Store> Replica<S> {
     /// has not ended; zeros where there is none; nothing of an agency that has
     /// signed none, since nobody else can know of it.
     pub(super) fn known_of(&self, catalogue: &Catalogue) -> Vec<u8> {
-        let id = |head: Option<&Head>| head.map_or(HeadId::NONE, Head::id);
         let (held, claimed) = self.counted_heads(catalogue);
         if held.is_none() && claimed.is_none() {
             return Vec::new();
         }
-        let lost = id(self.open_fork(catalogue).map(Fork::loser));
-        let heads = [id(held), id(claimed), lost].map(|head| *head.as_bytes()).concat();
-        [catalogue.id().as_bytes().as_slice(), &heads].concat()
+        digested(&catalogue.id(), [held, claimed, self.open_fork(catalogue).map(Fork::loser)])
     }
+}
+
+/// Returns the bytes of [`Replica::known_of`] for these heads.
+pub(super) fn digested(agency: &AgencyId, heads: [Option<&Head>; 3]) -> Vec<u8> {
+    let heads = heads.map(|head| *head.map_or(HeadId::NONE, Head::id).as_bytes());
+    [agency.as_bytes(), heads.as_flattened()].concat()
 }

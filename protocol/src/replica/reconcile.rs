@@ -2,19 +2,25 @@
 //! only what differs.
 //!
 //! A round pulls in one direction. A peer whose root differs from ours begins a
-//! round of its own.
+//! round of its own, which ends at the buckets where we are only behind.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::heads::{Judgement, Way};
+use super::heads::{Judgement, Way, digested};
+use super::promise::Promise;
 use super::{Event, Output, Replica, Sabotage};
+use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
 use crate::fork::Fork;
 use crate::head::{Head, Rank};
 use crate::id::{AgencyId, HeadId, NodeId, hash};
-use crate::limits::{AGENCIES_PER_MESSAGE_MAX, RECONCILE_INTERVAL_MIN, RECONCILE_RETRY};
+use crate::limits::{
+    AGENCIES_PER_MESSAGE_MAX, BUCKET_STEPS_BACK_MAX, PROMISES_PER_ROUND_MAX,
+    RECONCILE_INTERVAL_MIN, RECONCILE_RETRY,
+};
 use crate::record::Position;
 use crate::store::Store;
+use crate::time::Timestamp;
 use crate::wire::membership::Answer;
 use crate::wire::{AgencyHead, BUCKETS, Request, Response, Summary};
 
@@ -27,6 +33,8 @@ pub(super) enum Asked {
     Summaries,
     /// Heads we want in full.
     Heads,
+    /// Changes whose head we have not seen.
+    Promised(Promise),
     /// What the peer knows of our own catalogue.
     OwnHead,
     /// What the peer has of our own of before the epoch we are in.
@@ -82,7 +90,7 @@ impl<S: Store> Replica<S> {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let earliest = state.last_round.map_or(now, |last| last.after(RECONCILE_INTERVAL_MIN));
         if earliest > now {
-            state.round_at = Some(state.round_at.map_or(earliest, |at| at.min(earliest)));
+            self.plan_round(peer, earliest);
             return;
         }
         state.last_round = Some(now);
@@ -127,9 +135,14 @@ impl<S: Store> Replica<S> {
             Asked::OwnHead => self.own_head_failed(peer),
             Asked::Rescue { .. } => self.rescue_failed(),
             Asked::Membership => self.greet_again(peer),
-            Asked::Status | Asked::Summaries | Asked::Heads => {}
+            Asked::Status | Asked::Summaries | Asked::Heads | Asked::Promised(_) => {}
         }
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
+        self.plan_round(peer, at);
+    }
+
+    /// Has a round with a peer begin at `at`, unless one is planned for before.
+    pub(super) fn plan_round(&mut self, peer: NodeId, at: Timestamp) {
         if let Some(state) = self.peers.get_mut(&peer) {
             state.round_at = Some(state.round_at.map_or(at, |planned| planned.min(at)));
         }
@@ -165,6 +178,9 @@ impl<S: Store> Replica<S> {
                     self.ask_for_the_rest(peer, &answered);
                 }
             }
+            (Asked::Promised(promise), Response::Page(page)) => {
+                self.promised_page(peer, promise, page)?;
+            }
             (Asked::OwnHead, Response::Heads(heads)) => self.own_head_answered(peer, heads),
             (Asked::Catalogue(agency, Part::Page { after }), Response::Page(page)) => {
                 self.page(peer, (agency, after), page)?;
@@ -193,25 +209,61 @@ impl<S: Store> Replica<S> {
             Asked::OwnHead => self.own_head_failed(peer),
             Asked::Rescue { .. } => self.rescue_failed(),
             Asked::Membership => self.greet_again(peer),
+            Asked::Promised(promise) => self.ask_heads_instead(peer, Some(promise.agency)),
             // The next round comes.
             Asked::Status | Asked::Summaries | Asked::Heads => {}
         }
     }
 
     fn compare_buckets(&mut self, peer: NodeId, theirs: &[[u8; 8]]) {
-        let ours = self.buckets();
-        let buckets: Vec<u8> = (0..=u8::MAX)
-            .zip(ours.iter().zip(theirs))
-            .filter(|(_, (ours, theirs))| ours != theirs)
-            .map(|(bucket, _)| bucket)
-            .collect();
         let own = self.own_agency().map(|own| *own.as_bytes());
+        let (mut buckets, mut knows_own, mut same) = (Vec::new(), own.is_some(), true);
+        for ((bucket, held), theirs) in (0..=u8::MAX).zip(self.by_bucket()).zip(theirs) {
+            let heads: Vec<_> = held.iter().map(|held| self.known_of(held)).collect();
+            if digest(&heads) == *theirs {
+                continue;
+            }
+            // What a peer has of our own matters also where it is old.
+            let is_own = own.is_some_and(|[first, ..]| first == bucket);
+            (knows_own, same) = (knows_own && !is_own, false);
+            if is_own || !self.was_ours(&held, heads, *theirs) {
+                buckets.push(bucket);
+            }
+        }
         if let Some(state) = self.peers.get_mut(&peer) {
-            state.has_own_bucket = own.is_some_and(|[bucket, ..]| !buckets.contains(&bucket));
+            state.has_own_bucket = knows_own;
         }
         if !buckets.is_empty() {
             self.ask(peer, Asked::Summaries, Request::Summaries { buckets });
+        } else if !same {
+            self.outputs.push(Output::Event(Event::Reconciled { peer, same, knows_own }));
         }
+    }
+
+    /// Returns whether a peer's bucket is ours without the heads that were signed last. Then it has
+    /// no head that we have not seen, and its summaries would tell nothing.
+    fn was_ours(&self, held: &[&Catalogue], mut heads: Vec<Vec<u8>>, theirs: [u8; 8]) -> bool {
+        // Where something is still to be fetched, they tell who can be asked.
+        if held.iter().any(|held| held.claimed.is_some()) {
+            return false;
+        }
+        let mut steps = Vec::new();
+        for (index, catalogue) in held.iter().enumerate() {
+            if !matches!(self.admittance(&catalogue.id()), Admittance::Full) {
+                continue;
+            }
+            let former = self.former.get(&catalogue.id()).into_iter().flatten().rev();
+            let replaced = former.clone().zip(catalogue.head.iter().chain(former));
+            let replaced = replaced.take(BUCKET_STEPS_BACK_MAX);
+            steps.extend(replaced.map(|(head, by)| (by.commitment().issued_at, index, head)));
+        }
+        steps.sort_by_key(|(at, ..)| core::cmp::Reverse(*at));
+        steps.into_iter().take(BUCKET_STEPS_BACK_MAX).any(|(_, index, head)| {
+            if let Some(known) = heads.get_mut(index) {
+                *known = digested(&head.agency(), [Some(head), None, None]);
+            }
+            digest(&heads) == theirs
+        })
     }
 
     /// Returns whether these heads have the newest of our own agency.
@@ -223,24 +275,27 @@ impl<S: Store> Replica<S> {
 
     /// Returns the digests of the heads known, by the first byte of the agency.
     pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
-        let mut heads: BTreeMap<u8, Vec<u8>> = BTreeMap::new();
-        let counted = self.catalogues.iter().filter(|held| self.counts(&held.id()));
-        for catalogue in counted {
-            let [bucket, ..] = *catalogue.id().as_bytes();
-            heads.entry(bucket).or_default().extend(self.known_of(catalogue));
-        }
-        let digest = |bucket| {
-            heads.get(&bucket).map_or([0; 8], |heads| first_eight(&hash("dela 2 bucket", &[heads])))
+        let of = |held: &Vec<&Catalogue>| {
+            digest(&held.iter().map(|held| self.known_of(held)).collect::<Vec<_>>())
         };
-        let digests: Vec<[u8; 8]> = (0..=u8::MAX).map(digest).collect();
-        debug_assert_eq!(digests.len(), BUCKETS);
-        digests
+        self.by_bucket().iter().map(of).collect()
+    }
+
+    fn by_bucket(&self) -> Vec<Vec<&Catalogue>> {
+        let mut buckets = vec![Vec::new(); BUCKETS];
+        for catalogue in self.catalogues.iter().filter(|held| self.counts(&held.id())) {
+            let [bucket, ..] = *catalogue.id().as_bytes();
+            if let Some(bucket) = buckets.get_mut(usize::from(bucket)) {
+                bucket.push(catalogue);
+            }
+        }
+        buckets
     }
 
     /// Asks for the heads that are newer than ours, and for those of the same
     /// epoch that we have never seen: they may contradict what we have.
     fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
-        let mut wanted = Vec::new();
+        let (mut wanted, mut promised) = (Vec::new(), Vec::new());
         for Summary(agency, key_index, epoch, seq, id) in theirs {
             let position = Position { epoch: *epoch, seq: *seq };
             let known = self.catalogues.get(agency);
@@ -285,16 +340,27 @@ impl<S: Store> Replica<S> {
             }
             let forked = known.open_fork().into_iter().flat_map(Fork::heads);
             if !former.chain(&known.head).chain(forked).any(is_it) {
-                wanted.push(*agency);
+                match self.promise(known, *key_index, position) {
+                    Some(promise) => promised.push(promise),
+                    None => wanted.push(*agency),
+                }
             }
         }
-        if let Some(state) = self.peers.get_mut(&peer) {
-            state.wanted = wanted;
+        let Some(state) = self.peers.get_mut(&peer) else { return };
+        // Two heads of one agency are a fork, whose proof comes with no page.
+        let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
+        if core::mem::take(&mut state.has_stood_back)
+            || has_fork
+            || promised.len() > PROMISES_PER_ROUND_MAX
+        {
+            wanted.extend(promised.drain(..).map(|promise| promise.agency));
         }
+        (state.wanted, state.promised) = (wanted, promised);
         self.ask_heads(peer);
+        self.ask_promised(peer);
     }
 
-    fn ask_heads(&mut self, peer: NodeId) {
+    pub(super) fn ask_heads(&mut self, peer: NodeId) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let agencies: Vec<AgencyId> =
             state.wanted.iter().take(AGENCIES_PER_MESSAGE_MAX).copied().collect();
@@ -361,6 +427,11 @@ pub(super) fn summary(agency: &AgencyId, head: &Head) -> Summary {
     let position = head.position();
     let id = serde_bytes::ByteArray::new(first_eight(head.id().as_bytes()));
     Summary(*agency, head.key_index(), position.epoch, position.seq, id)
+}
+
+/// Returns the digest of a bucket, by what is known of each agency in it.
+fn digest(heads: &[Vec<u8>]) -> [u8; 8] {
+    if heads.is_empty() { [0; 8] } else { first_eight(&hash("dela 2 bucket", &[&heads.concat()])) }
 }
 
 fn first_eight(bytes: &[u8; HeadId::BYTES]) -> [u8; 8] {

@@ -12,7 +12,7 @@ use dela_protocol::limits::{RECONCILE_INTERVAL_MIN, RECOVERY_SETTLE};
 use dela_protocol::replica::{Input, PublishError};
 use dela_protocol::store::{HighWater, MemoryStore, Store as _};
 use dela_protocol::time::Timestamp;
-use dela_protocol::wire::{AgencyHead, Request, Response, Summary};
+use dela_protocol::wire::{AgencyHead, Page, Request, Response, Summary};
 
 use super::harness::{LUFT, SKOG, Town, VATTEN, scribe, stranger};
 use crate::agencies::{Scribe, at, dataset};
@@ -204,6 +204,10 @@ fn shown_by_a_round(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
     town.pass(RECONCILE_INTERVAL_MIN);
     town.asked.retain(|(_, _, request)| matches!(request, Request::Status { .. }));
     town.stranger_answers(Response::Summaries(vec![summary]));
+    if matches!(town.asked.last(), Some((_, _, Request::Since { .. }))) {
+        let page = Page { head: newest.bytes().to_vec(), records: Vec::new(), more: false };
+        town.stranger_answers(Response::Page(page));
+    }
     town.stranger_answers(Response::Heads(heads));
 }
 

@@ -1,0 +1,125 @@
+//! Asking for a few changes at once, on a peer's word that there are some.
+//!
+//! A summary says that an agency has gone on a little. Its page brings the head anyway, and the
+//! agency's statements are known: to ask for the head first would have both sent for nothing.
+//!
+//! Invariant: a summary is signed by nobody, so a promise begins no chase and holds up none. Where
+//! anything is not as promised, the peer is asked for its heads, as if it had promised nothing.
+
+use super::Replica;
+use super::reconcile::Asked;
+use crate::catalogue::Catalogue;
+use crate::id::{AgencyId, NodeId};
+use crate::limits::{
+    PROMISED_POSITIONS_MAX, PULLS_MAX, RECONCILE_INTERVAL_MIN, REQUESTS_PER_PEER_MAX,
+};
+use crate::record::Position;
+use crate::store::Store;
+use crate::wire::{Page, Request};
+
+/// Changes that a peer says it has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Promise {
+    pub(super) agency: AgencyId,
+    /// Where the head stands that we hold, and the one it told of.
+    after: Position,
+    until: Position,
+}
+
+impl<S: Store> Replica<S> {
+    /// Returns the promise in a head that a peer told of, if that goes on a little from one that
+    /// is held in full. One position further is a head alone, and those come many in an answer.
+    pub(super) fn promise(
+        &self,
+        held: &Catalogue,
+        key_index: u32,
+        until: Position,
+    ) -> Option<Promise> {
+        let head = held.head.as_ref().filter(|_| held.claimed.is_none())?;
+        let (agency, after) = (held.id(), head.position());
+        let goes_on = head.key_index() == key_index
+            && after.epoch == until.epoch
+            && (2..=PROMISED_POSITIONS_MAX).contains(&until.seq.saturating_sub(after.seq));
+        let is_wanted = !self.is_short_of_room
+            && !self.is_blocked(&agency)
+            && self.own_agency() != Some(agency);
+        (goes_on && is_wanted).then_some(Promise { agency, after, until })
+    }
+
+    /// Asks a peer for what it has promised, as much as there is room for; and for the heads of
+    /// the rest, where no answer is on its way that would make room.
+    pub(super) fn ask_promised(&mut self, peer: NodeId) {
+        loop {
+            let asked = || {
+                self.asked.values().filter_map(|(to, asked)| {
+                    if let Asked::Promised(promise) = asked { Some((*to, *promise)) } else { None }
+                })
+            };
+            let Some(state) = self.peers.get_mut(&peer) else { return };
+            if state.in_flight >= REQUESTS_PER_PEER_MAX || asked().count() >= PULLS_MAX {
+                if !state.promised.is_empty() && asked().all(|(to, _)| to != peer) {
+                    self.ask_heads_instead(peer, None);
+                }
+                return;
+            }
+            let Some(promise) = state.promised.pop() else { return };
+            let Promise { agency, after, until } = promise;
+            let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
+            let held = held.map(|held| held.cursor);
+            let coming = asked().find(|(_, other)| other.agency == agency);
+            match coming.map(|(_, other)| other.until).or(held) {
+                Some(known) if known >= until => {
+                    // Records must not come from every peer. The other one may lie, so this one
+                    // is asked again, and then waits for nobody.
+                    state.has_stood_back = true;
+                    self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
+                }
+                Some(known) if known == after => {
+                    self.ask(peer, Asked::Promised(promise), Request::Since { agency, after });
+                }
+                Some(_) | None => return self.ask_heads_instead(peer, Some(agency)),
+            }
+        }
+    }
+
+    /// Takes in the page that was promised: its head as any other, and then its records as those
+    /// of the chase that the head has begun.
+    pub(super) fn promised_page(
+        &mut self,
+        peer: NodeId,
+        Promise { agency, after, until }: Promise,
+        page: Page,
+    ) -> Result<(), S::Error> {
+        let was_chased = self.chases.get(&agency).is_some();
+        let head = match self.read_head(peer, agency, page.head.clone()) {
+            Ok(head) => head,
+            Err(reason) => {
+                self.blame(peer, reason);
+                return Ok(());
+            }
+        };
+        if !was_chased && self.chases.get(&agency).is_some() {
+            self.found_by_round(agency);
+            if self.may_fetch_at(&agency) <= self.now {
+                self.page(peer, (agency, after), page)?;
+            }
+        }
+        if head.is_some_and(|head| head.position() >= until) {
+            self.ask_promised(peer);
+        } else {
+            self.ask_heads_instead(peer, Some(agency));
+        }
+        Ok(())
+    }
+
+    /// Asks a peer for the heads of all it has promised, and for that of one agency more.
+    pub(super) fn ask_heads_instead(&mut self, peer: NodeId, agency: Option<AgencyId>) {
+        let Some(state) = self.peers.get_mut(&peer) else { return };
+        let promised = state.promised.drain(..).map(|promise| promise.agency);
+        state.wanted.extend(promised.chain(agency));
+        // Else the rest is asked for when that is answered.
+        if !self.asked.values().any(|asked| *asked == (peer, Asked::Heads)) {
+            self.ask_heads(peer);
+        }
+    }
+}

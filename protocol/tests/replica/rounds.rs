@@ -1,0 +1,97 @@
+//! What is not said when two replicas compare.
+
+use dela_protocol::id::HeadId;
+use dela_protocol::limits::{AGENCIES_WITHOUT_BUCKETS_MAX, RECONCILE_INTERVAL_MIN};
+use dela_protocol::replica::Event;
+use dela_protocol::wire::{Request, Response};
+
+use super::harness::{LUFT, SKOG, Town, VATTEN};
+use crate::agencies::{Scribe, dataset};
+
+/// Returns a town that knows so many agencies that it compares by buckets, in which Vatten was
+/// away while Luft published twice.
+fn after_an_absence() -> Town {
+    let mut town = Town::connected(3);
+    (0..3).for_each(|index| town.stranger_connects(index));
+    for number in 0..=AGENCIES_WITHOUT_BUCKETS_MAX {
+        let other = Scribe::new(100 + u8::try_from(number).unwrap());
+        for index in 0..3 {
+            town.announced(index, other.announcement(&other.head(1, HeadId::NONE, &[]), &[]));
+        }
+    }
+    town.publish(LUFT, vec![dataset("luft", "Luft")]);
+    town.settle();
+    town.disconnect(VATTEN, LUFT);
+    town.disconnect(VATTEN, SKOG);
+    for name in ["ozon", "sot"] {
+        town.publish(LUFT, vec![dataset(name, "Luft")]);
+        town.settle();
+    }
+    town.look_away();
+    town
+}
+
+/// Returns how often a replica asked for summaries, for heads and for pages.
+fn asked(town: &Town, index: usize) -> [usize; 3] {
+    let count = |is: fn(&&Request) -> bool| town.requests(index).into_iter().filter(is).count();
+    [
+        count(|request| matches!(request, Request::Summaries { .. })),
+        count(|request| matches!(request, Request::Heads { .. })),
+        count(|request| matches!(request, Request::Since { .. })),
+    ]
+}
+
+#[test]
+fn a_few_changes_come_with_their_head_and_who_is_ahead_does_not_ask_back() {
+    let mut town = after_an_absence();
+    town.connect(VATTEN, SKOG);
+    town.settle();
+    assert!(town.agrees());
+    assert_eq!((asked(&town, VATTEN), asked(&town, SKOG)), ([1, 0, 1], [0, 0, 0]));
+    assert!(town.events(SKOG).any(|event| matches!(event, Event::Reconciled { same: false, .. })));
+}
+
+#[test]
+fn who_is_ahead_in_one_thing_and_behind_in_another_asks_at_once() {
+    let mut town = after_an_absence();
+    town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
+    town.connect(VATTEN, SKOG);
+    town.settle();
+    assert_eq!((town.live(SKOG, VATTEN).len(), town.live(VATTEN, LUFT).len()), (1, 3));
+}
+
+#[test]
+fn what_two_peers_promise_is_fetched_once() {
+    let mut town = after_an_absence();
+    town.connect(VATTEN, SKOG);
+    town.connect(VATTEN, LUFT);
+    town.pass(RECONCILE_INTERVAL_MIN);
+    assert!(town.agrees());
+    assert_eq!(asked(&town, VATTEN), [2, 0, 1]);
+}
+
+#[test]
+fn who_promises_and_falls_silent_holds_up_another_for_one_round() {
+    let mut town = after_an_absence();
+    town.lie(SKOG, |response| match response {
+        Response::Page(_) | Response::Heads(_) => None,
+        other => Some(other),
+    });
+    town.connect(VATTEN, SKOG);
+    town.connect(VATTEN, LUFT);
+    town.pass(RECONCILE_INTERVAL_MIN);
+    assert_eq!(town.live(VATTEN, LUFT).len(), 3);
+}
+
+#[test]
+fn who_has_not_got_what_it_told_of_is_asked_for_the_head() {
+    let mut town = after_an_absence();
+    town.lie(SKOG, |response| match response {
+        Response::Page(_) => Some(Response::NotReady),
+        other => Some(other),
+    });
+    town.connect(VATTEN, SKOG);
+    town.settle();
+    assert_eq!(town.replicas[VATTEN].behind(), 1);
+    assert_eq!(town.blamed(VATTEN), []);
+}
