@@ -20,7 +20,7 @@ use dela_catalogue::fetch::{Answer, Fetch, NoWeb, Request};
 use dela_catalogue::reading::{self, Account, Place, Reading, Task, Unreadable};
 use dela_protocol::description::Description;
 use dela_protocol::record::{RecordKind, Statement};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::oneshot;
 
@@ -51,6 +51,9 @@ const ADDRESS_SECONDS: u64 = 8 * FILE_SECONDS;
 /// The most bytes of statements that one reading brings: as many as are read of an
 /// address.
 const STATEMENT_BYTES_MAX: usize = 512 * 1024 * 1024;
+
+/// As much as a pipe holds is written and read at a time: twenty statements.
+const PIPE_BYTES: usize = 64 * 1024;
 
 /// How much is kept of what a reader says to its operator.
 const SAID_BYTES_MAX: u64 = 4 * 1024;
@@ -210,7 +213,7 @@ fn died(death: Death, said: &str, task: &Task) -> Unreadable {
 /// The node's end of the pipes.
 struct Talk {
     to: ChildStdin,
-    from: ChildStdout,
+    from: BufReader<ChildStdout>,
     web: Web,
     statements: Vec<Statement>,
     statement_bytes: usize,
@@ -220,7 +223,7 @@ impl Talk {
     fn with(child: &mut Child, web: Web) -> Result<Self, ReadError> {
         let none = || ReadError::NotStarted(io::Error::other("it has no pipes"));
         let to = child.stdin.take().ok_or_else(none)?;
-        let from = child.stdout.take().ok_or_else(none)?;
+        let from = BufReader::with_capacity(PIPE_BYTES, child.stdout.take().ok_or_else(none)?);
         Ok(Self { to, from, web, statements: Vec::new(), statement_bytes: 0 })
     }
 

@@ -155,7 +155,7 @@ fn last<'a>(dates: impl IntoIterator<Item = &'a Option<String>>) -> Option<&'a s
 
 /// What values were read as. A thread that reads thousands of descriptions meets the same few
 /// values in each: to look one up here takes a fifth of reading it.
-struct Remembered<T>(HashMap<String, T>);
+struct Remembered<T>(HashMap<String, T, foldhash::fast::RandomState>);
 
 /// More than all formats or licences that one agency uses; what comes then, begins anew.
 const REMEMBERED_MAX: usize = 500;
@@ -165,7 +165,7 @@ const REMEMBERED_BYTES_MAX: usize = 200;
 
 impl<T: Clone> Remembered<T> {
     fn new() -> RefCell<Self> {
-        RefCell::new(Self(HashMap::new()))
+        RefCell::new(Self(HashMap::default()))
     }
 
     /// Returns what `raw` was read as, or reads it.

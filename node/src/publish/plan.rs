@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::{Change, ChangeKind, DatasetKind, ImportReport};
-use dela_protocol::dcat::Resource;
+use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
@@ -235,5 +235,7 @@ pub(super) fn change(
 
 /// Returns the title of an entry, in Swedish where there is one.
 pub(super) fn title_of(description: &Description) -> String {
-    Resource::of(description).title_in(&["sv", "en"]).unwrap_or_default().to_owned()
+    let titles = description.subjects().first().map(|entity| entity.objects(term::DCTERMS_TITLE));
+    let titles: Vec<Text> = titles.into_iter().flatten().filter_map(Text::of).collect();
+    Text::in_languages(&titles, &["sv", "en"]).unwrap_or_default().to_owned()
 }

@@ -37,7 +37,10 @@ struct Pipes {
 
 impl Pipes {
     fn new() -> Self {
-        Self { from: io::stdin().lock(), to: BufWriter::new(io::stdout().lock()) }
+        Self {
+            from: io::stdin().lock(),
+            to: BufWriter::with_capacity(super::PIPE_BYTES, io::stdout().lock()),
+        }
     }
 
     fn serve(mut self) -> io::Result<()> {

@@ -63,9 +63,10 @@ impl NamedGraphs {
 #[derive(Debug)]
 pub(crate) struct Builder {
     terms: Vec<Arc<Object>>,
-    ids: HashMap<Arc<Object>, TermId>,
+    ids: HashMap<Arc<Object>, TermId, foldhash::fast::RandomState>,
     blank_nodes: HashMap<String, TermId>,
     blanks: u32,
+    subject: Option<(NamedOrBlankNode, TermId)>,
     text_bytes: usize,
     triples: Vec<[TermId; 3]>,
     named: BTreeMap<TermId, Vec<[TermId; 3]>>,
@@ -96,9 +97,10 @@ impl Builder {
     fn on(base: Iri<String>) -> Self {
         Self {
             terms: Vec::new(),
-            ids: HashMap::new(),
+            ids: HashMap::default(),
             blank_nodes: HashMap::new(),
             blanks: 0,
+            subject: None,
             text_bytes: 0,
             triples: Vec::new(),
             named: BTreeMap::new(),
@@ -119,7 +121,15 @@ impl Builder {
 
     /// Takes what a parser says.
     pub(super) fn take(&mut self, quad: Quad) -> Result<(), ParseError> {
-        let subject = self.node(quad.subject);
+        // Most triples have the subject of the one before.
+        let subject = match &self.subject {
+            Some((before, id)) if *before == quad.subject => *id,
+            Some(_) | None => {
+                let id = self.node(quad.subject.clone());
+                self.subject = Some((quad.subject, id));
+                id
+            }
+        };
         let predicate = self.iri(quad.predicate.into_string());
         let object = match quad.object {
             Term::NamedNode(node) => self.iri(node.into_string()),
@@ -206,9 +216,13 @@ impl Builder {
     }
 
     fn id(&mut self, object: Object) -> TermId {
-        if let Some(id) = self.ids.get(&object) {
-            return *id;
+        match self.ids.get(&object) {
+            Some(id) => *id,
+            None => self.new_term(object),
         }
+    }
+
+    fn new_term(&mut self, object: Object) -> TermId {
         let id = u32::try_from(self.terms.len()).unwrap_or(u32::MAX);
         self.text_bytes = self.text_bytes.saturating_add(object.text().map_or(0, str::len));
         let object = Arc::new(object);
@@ -250,7 +264,7 @@ impl Builder {
         let relative = iri::reference(&text).map(Cow::into_owned);
         if relative.is_none() && Iri::parse(text.as_str()).is_ok() {
             self.suspect(&text);
-            return self.id(Object::Iri(text));
+            return self.new_term(Object::Iri(text));
         }
         let reference = relative.as_deref().unwrap_or(&text);
         let id = if iri::is_media_type(reference) {

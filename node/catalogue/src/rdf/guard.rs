@@ -114,11 +114,16 @@ fn remarks(
 /// read: the parser leaves that to us, and a text of two lines would be another
 /// one when the file was written on another system.
 fn xml_lines(text: &str) -> Cow<'_, str> {
-    if text.contains('\r') {
-        Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n"))
-    } else {
-        Cow::Borrowed(text)
+    let Some((first, rest)) = text.split_once('\r') else { return Cow::Borrowed(text) };
+    let mut ended = String::with_capacity(text.len());
+    ended.push_str(first);
+    for line in rest.split('\r') {
+        if !line.starts_with('\n') {
+            ended.push('\n');
+        }
+        ended.push_str(line);
     }
+    Cow::Owned(ended)
 }
 
 impl Checked<'_> {

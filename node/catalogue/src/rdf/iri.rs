@@ -37,7 +37,7 @@ pub(crate) fn shown(text: &str) -> Cow<'_, str> {
 
 /// Returns the relative IRI that a parser resolved against [`UNRESOLVED`].
 pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
-    let (scheme, _) = UNRESOLVED.split_once("//")?;
+    let (scheme, _) = UNRESOLVED.split_once('/')?;
     let rest = iri.strip_prefix(scheme).filter(|rest| rest.starts_with("//"))?;
     let Some(path) = rest.strip_prefix("//file") else { return Some(rest.into()) };
     let (_, file) = UNRESOLVED.split_once("//file")?;
