@@ -83,6 +83,8 @@ struct Inner {
     divisions: breakdown::Kept,
     /// Which values there are to count.
     numberings: facets::Kept,
+    /// How they were counted without words.
+    browsed: facets::Browsed,
 }
 
 /// Why a search was refused or failed.
@@ -338,6 +340,7 @@ impl Search {
         let after = query.after.as_deref().map(|cursor| Place::read(cursor, fingerprint));
         let limit = query.limit.min(LIMIT_MAX);
         let page = Page { sort, after: after.transpose()?, limit: limit + 1 };
+        let has_words = found.is_some();
         let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
         let hits = filtered(&*found, &query.filters, &inner.fields);
 
@@ -350,12 +353,17 @@ impl Search {
         let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
         let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
         let both = (page, facets);
-        let (hits, counts) = if is_narrowed {
+        let (hits, counts) = if is_narrowed || !has_words {
             // The facets apply their own filters, each but one.
             let others = Term::FACETS.into_iter().fold(query.filters.clone(), Filters::without);
             let counted = filtered(&*found, &others, &inner.fields);
             let hits = inner.check_damage(searcher.search(&hits, &both.0))?;
-            (hits, inner.check_damage(searcher.search(&counted, &both.1))?)
+            let counts = if has_words {
+                searcher.search(&counted, &both.1)
+            } else {
+                inner.browsed.count(&query.filters, &counted, &both.1, &searcher)
+            };
+            (hits, inner.check_damage(counts)?)
         } else {
             inner.check_damage(searcher.search(&hits, &both))?
         };
@@ -502,6 +510,7 @@ impl Search {
             tallies: tally::Kept::default(),
             divisions: breakdown::Kept::default(),
             numberings: facets::Kept::default(),
+            browsed: facets::Browsed::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
     }

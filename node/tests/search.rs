@@ -13,13 +13,15 @@ use dela_node::search::indexer::{
 use dela_node::search::{
     Condition, Document, Filters, Hits, Key, Order, Query, Search, SearchError, Selection, Term,
 };
-use dela_protocol::api::{DatasetKind, Facet, Sort};
-use dela_protocol::dcat::{Agent, Distribution, Resource, Text};
+use dela_protocol::api::{DatasetKind, Sort};
+use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::time::Timestamp;
 use tempfile::TempDir;
 
 use crate::sample;
+
+mod facets;
 
 fn text(text: &str, language: Option<&str>) -> Text {
     Text { text: text.to_owned(), language: language.map(str::to_owned) }
@@ -245,90 +247,6 @@ fn pages_join_without_gap_or_repetition() {
     let garbage = Query { after: Some("../../etc".to_owned()), ..words_query("") };
     assert!(matches!(search.query(&garbage), Err(SearchError::BadCursor)));
     assert_eq!(search.query(&Query { limit: 0, ..words_query("") }).unwrap().ids, []);
-}
-
-fn with_facets(number: u8, theme: &str, licence: &str, formats: &[&str]) -> Document {
-    let mut document = document(number, "Mätdata", "värden");
-    document.resource.theme =
-        vec![format!("http://publications.europa.eu/resource/authority/data-theme/{theme}")];
-    document.resource.distribution = formats
-        .iter()
-        .map(|format| Distribution {
-            license: vec![licence.to_owned()],
-            format: vec![(*format).to_owned()],
-            ..Distribution::default()
-        })
-        .collect();
-    document.resource.publisher =
-        vec![Agent { name: vec![text("Ekeby kommun", None)], ..Agent::default() }];
-    document
-}
-
-fn counts<'a>(facets: &'a [Facet], name: &str) -> Vec<(&'a str, u64)> {
-    let facet = facets.iter().find(|facet| facet.name == name).unwrap();
-    facet.values.iter().map(|value| (value.value.as_str(), value.count)).collect()
-}
-
-#[test]
-fn facets_count_what_choosing_another_value_would_give() {
-    let cc0 = "https://creativecommons.org/publicdomain/zero/1.0/deed.sv";
-    let by = "http://creativecommons.org/licenses/by/4.0/";
-    let library = Library::of(&[
-        with_facets(0, "ENVI", cc0, &["text/csv", "application/json"]),
-        with_facets(1, "ENVI", by, &["CSV"]),
-        with_facets(2, "TRAN", cc0, &["text/csv"]),
-        with_facets(3, "TRAN", by, &["WMS"]),
-    ]);
-    let all = Query { facets: true, ..words_query("mätdata") };
-    let hits = library.hits(&all);
-    assert_eq!(counts(&hits.facets, "theme"), [("ENVI", 2), ("TRAN", 2)]);
-    assert_eq!(counts(&hits.facets, "format"), [("CSV", 3), ("JSON", 1), ("WMS", 1)]);
-    assert_eq!(counts(&hits.facets, "kind"), [("dataset", 4)]);
-    assert_eq!(counts(&hits.facets, "agency").len(), 2);
-    let theme = hits.facets.iter().find(|facet| facet.name == "theme").unwrap();
-    assert_eq!(theme.values[0].label, "Environment");
-
-    let csv = Query { filters: Filters::default().with(Term::Format, ["CSV"]), ..all.clone() };
-    let hits = library.hits(&csv);
-    assert_eq!(hits.total, 3);
-    assert_eq!(counts(&hits.facets, "format"), [("CSV", 3), ("JSON", 1), ("WMS", 1)]);
-    assert_eq!(counts(&hits.facets, "theme"), [("ENVI", 2), ("TRAN", 1)]);
-
-    let both = Query { filters: csv.filters.clone().with(Term::Theme, ["TRAN"]), ..csv.clone() };
-    let hits = library.hits(&both);
-    assert_eq!(hits.total, 1);
-    assert_eq!(counts(&hits.facets, "theme"), [("ENVI", 2), ("TRAN", 1)]);
-    assert_eq!(counts(&hits.facets, "format"), [("CSV", 1), ("WMS", 1)]);
-    assert_eq!(counts(&hits.facets, "licence"), [("CC0-1.0", 1)]);
-
-    let licences = Filters::default().with(Term::Licence, ["CC0-1.0", "CC-BY-4.0"]);
-    let either = Query { filters: licences, ..all };
-    assert_eq!(library.hits(&either).total, 4, "values of one filter are alternatives");
-    let none = Query { filters: csv.filters.clone().with(Term::Theme, ["X"]), ..csv };
-    assert_eq!(library.hits(&none).total, 0);
-}
-
-#[test]
-fn what_is_said_in_codes_of_the_eu_is_counted_in_any_writing() {
-    let authority = "http://publications.europa.eu/resource/authority";
-    let mut one = document(0, "Luft", "x");
-    one.resource.access_rights = vec![format!("{authority}/access-right/PUBLIC")];
-    one.resource.accrual_periodicity = vec![format!("{authority}/frequency/MONTHLY")];
-    one.resource.language = vec![format!("{authority}/language/SWE"), "en".to_owned()];
-    one.resource.distribution =
-        vec![Distribution { format: vec!["WMS".to_owned()], ..Distribution::default() }];
-    let mut other = document(1, "Vatten", "x");
-    other.resource.language = vec!["sv-SE".to_owned()];
-    let library = Library::of(&[one, other]);
-    let all = Query { facets: true, ..words_query("") };
-    let hits = library.hits(&all);
-    assert_eq!(counts(&hits.facets, "access_rights"), [("PUBLIC", 1)]);
-    assert_eq!(counts(&hits.facets, "frequency"), [("MONTHLY", 1)]);
-    assert_eq!(counts(&hits.facets, "language"), [("SWE", 2), ("ENG", 1)]);
-    assert_eq!(counts(&hits.facets, "api"), [("true", 1)]);
-    assert_eq!(counts(&hits.facets, "quality"), [("bad", 2)]);
-    let by_api = Query { filters: Filters::default().with(Term::Api, ["true"]), ..all };
-    assert_eq!(library.titles(&by_api), ["Luft"]);
 }
 
 #[test]

@@ -6,20 +6,29 @@
 //! everywhere, and one that a single filter stops counts in that facet alone.
 
 use core::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_protocol::api::{Facet, FacetValue};
 use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::StrColumn;
+use tantivy::index::SegmentId;
+use tantivy::query::{EnableScoring, Query};
 use tantivy::{DocId, Score, Searcher, SegmentOrdinal, SegmentReader};
 
-use super::Term;
+use super::{Filters, Term};
 use dela_catalogue::language::Language;
 
 /// How many values of a facet are returned: more than fit beside a list of
 /// hits, and what clients of CKAN get.
 pub(super) const VALUES_MAX: usize = 50;
+
+/// So many hits are counted together, column by column, which the engine reads faster.
+const HITS_AT_ONCE: usize = 512;
+
+/// For how many sets of filters counts are remembered: all there is, and the first clicks from
+/// there. Each takes eight bytes for every value in every segment.
+const BROWSED_MAX: usize = 8;
 
 /// Which values there are of a term, numbered in their order, the same in all segments. The
 /// engine numbers them in each segment anew.
@@ -161,6 +170,45 @@ impl<'a> Facets<'a> {
     }
 }
 
+/// The counts of searches without words, the latest first, by segment and how much of it is
+/// removed. Their hits are as many as the index is large; a segment never changes otherwise, so
+/// only what came since is counted.
+#[derive(Debug, Default)]
+pub(super) struct Browsed(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
+
+type BySegment = BTreeMap<(SegmentId, u32), Counts>;
+
+impl Browsed {
+    /// Counts [`Term::FACETS`] in what `query` finds, which follows from `filters` alone.
+    pub(super) fn count(
+        &self,
+        filters: &Filters,
+        query: &dyn Query,
+        facets: &Facets,
+        searcher: &Searcher,
+    ) -> tantivy::Result<Counts> {
+        let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = all().iter().find(|(of, _)| of == filters).map(|(_, kept)| Arc::clone(kept));
+        let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
+        let (mut now, mut segments) = (BySegment::new(), Vec::new());
+        for (ordinal, segment) in (0..).zip(searcher.segment_readers()) {
+            let state = (segment.segment_id(), segment.num_deleted_docs());
+            let counts = match before.as_ref().and_then(|before| before.get(&state)) {
+                Some(counts) => counts.clone(),
+                None => facets.collect_segment(&*weight, ordinal, segment)?.1,
+            };
+            now.insert(state, counts.clone());
+            segments.push((ordinal, counts));
+        }
+        let counts = facets.merge_fruits(segments);
+        let mut all = all();
+        all.retain(|(of, _)| of != filters);
+        all.push_front((filters.clone(), Arc::new(now)));
+        all.truncate(BROWSED_MAX);
+        counts
+    }
+}
+
 impl Collector for Facets<'_> {
     type Fruit = Counts;
     type Child = FacetsOfSegment;
@@ -175,7 +223,8 @@ impl Collector for Facets<'_> {
         for (filter, numbering) in &self.terms {
             columns.push(Counted::of(numbering.column(segment).cloned(), filter)?);
         }
-        Ok(FacetsOfSegment { ordinal, columns })
+        let is_narrowed = columns.iter().any(|column| column.allowed.is_some());
+        Ok(FacetsOfSegment { ordinal, columns, is_narrowed, hits: Vec::new() })
     }
 
     fn requires_scoring(&self) -> bool {
@@ -233,13 +282,16 @@ impl Counted {
         })
     }
 
-    fn count(&mut self, doc: DocId) {
-        if let Some(column) = &self.column {
-            for value in column.ords().values_for_doc(doc) {
-                let slot = usize::try_from(value).ok().and_then(|value| self.counts.get_mut(value));
-                if let Some(count) = slot {
-                    *count += 1;
-                }
+    fn count(&mut self, hits: &[DocId]) {
+        let Some(column) = self.column.as_ref().map(|column| column.ords()) else { return };
+        let [mut having, mut rows] = [(); 2].map(|()| Vec::with_capacity(hits.len()));
+        column.row_ids_for_docs(hits, &mut having, &mut rows);
+        let mut values = vec![0; rows.len()];
+        column.values.get_vals(&rows, &mut values);
+        for value in values {
+            if let Some(count) = usize::try_from(value).ok().and_then(|at| self.counts.get_mut(at))
+            {
+                *count += 1;
             }
         }
     }
@@ -249,27 +301,41 @@ impl Counted {
 pub(super) struct FacetsOfSegment {
     ordinal: SegmentOrdinal,
     columns: Vec<Counted>,
+    is_narrowed: bool,
+    /// Those that are not counted yet.
+    hits: Vec<DocId>,
+}
+
+impl FacetsOfSegment {
+    fn count(&mut self) {
+        if self.is_narrowed {
+            let mut stopped = vec![Vec::new(); self.columns.len()];
+            self.hits.retain(|hit| {
+                let each = self.columns.iter().zip(&mut stopped);
+                let mut stopping = each.filter(|(column, _)| !column.lets_through(*hit));
+                let Some((_, by_it)) = stopping.next() else { return true };
+                by_it.extend(stopping.next().is_none().then_some(*hit));
+                false
+            });
+            self.columns.iter_mut().zip(stopped).for_each(|(column, hits)| column.count(&hits));
+        }
+        self.columns.iter_mut().for_each(|column| column.count(&self.hits));
+        self.hits.clear();
+    }
 }
 
 impl SegmentCollector for FacetsOfSegment {
     type Fruit = OfSegment;
 
     fn collect(&mut self, doc: DocId, _: Score) {
-        let mut stopped_by = None;
-        let narrowed = self.columns.iter().enumerate().filter(|(_, one)| one.allowed.is_some());
-        for (index, column) in narrowed {
-            if !column.lets_through(doc) && stopped_by.replace(index).is_some() {
-                return;
-            }
-        }
-        for (index, column) in self.columns.iter_mut().enumerate() {
-            if stopped_by.is_none_or(|only| only == index) {
-                column.count(doc);
-            }
+        self.hits.push(doc);
+        if self.hits.len() >= HITS_AT_ONCE {
+            self.count();
         }
     }
 
-    fn harvest(self) -> Self::Fruit {
+    fn harvest(mut self) -> Self::Fruit {
+        self.count();
         (self.ordinal, self.columns.into_iter().map(|column| column.counts).collect())
     }
 }
