@@ -27,6 +27,7 @@ mod facets;
 #[cfg(feature = "fuzz")]
 pub(crate) mod fuzz;
 pub mod indexer;
+mod lexicon;
 mod listing;
 mod marking;
 mod page;
@@ -498,7 +499,7 @@ fn make(dir: &Path) -> Result<Search, SearchError> {
 
 impl Search {
     fn of(dir: &Path, mut index: Index, fields: Fields) -> Result<Self, SearchError> {
-        index.set_tokenizers(text::analyzers());
+        index.set_tokenizers(lexicon::tokenizers());
         // The writer reloads: it knows when there is something new.
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into();
         let reader = reader.map_err(|error| SearchError::Engine(error.to_string()))?;

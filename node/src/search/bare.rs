@@ -13,7 +13,7 @@ use tantivy::{IndexReader, TantivyDocument};
 
 use super::schema::Filler;
 use super::writer::MEMORY_BYTES;
-use super::{Document, Search, SearchError, Term};
+use super::{Document, Search, SearchError, Term, text};
 
 /// How many values of each facet are counted out: as many as we return.
 const FACET_VALUES: usize = 50;
@@ -49,7 +49,8 @@ impl Bare {
         let of_words = [fields.title, fields.keyword, fields.body];
         let of_words = of_words.iter().flat_map(|field| [field.swedish, field.english]);
         let of_words = of_words.chain([fields.title_words, fields.name_words, fields.body_words]);
-        let mut parser = QueryParser::for_index(&inner.index, of_words.collect());
+        let mut parser =
+            QueryParser::new(inner.index.schema(), of_words.collect(), text::analyzers());
         parser.set_conjunction_by_default();
         let terms: serde_json::Map<_, _> = Term::FACETS
             .iter()
@@ -79,19 +80,22 @@ impl Bare {
 
     /// Makes documents ready for the engine.
     pub fn prepare(&self, documents: &[Document]) -> Prepared {
-        let mut filler = Filler::new(self.search.inner.fields);
+        let mut filler = Filler::verbatim(self.search.inner.fields);
         Prepared(documents.iter().map(|document| filler.fill(document)).collect())
     }
 
-    /// Has the engine index documents, and commits.
+    /// Has the engine index documents with its own analyzers, commit, and end its merges.
     pub fn index(&self, prepared: Prepared) -> Result<(), SearchError> {
         let inner = &self.search.inner;
-        let writer = inner.index.writer_with_num_threads(1, MEMORY_BYTES);
+        let mut index = inner.index.clone();
+        index.set_tokenizers(text::analyzers());
+        let writer = index.writer_with_num_threads(1, MEMORY_BYTES);
         let mut writer = inner.check_damage(writer)?;
         for document in prepared.0 {
             inner.check_damage(writer.add_document(document))?;
         }
         inner.check_damage(writer.commit())?;
+        inner.check_damage(writer.wait_merging_threads())?;
         inner.check_damage(inner.reader.reload())
     }
 }

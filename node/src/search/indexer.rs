@@ -128,13 +128,18 @@ impl<S: Source> Follower<S> {
         self.read
     }
 
+    /// Returns whether so much was read since the last commit that more is likely to follow.
+    fn has_many(&self) -> bool {
+        self.read.saturating_sub(self.writer.cursor()) > MANY
+    }
+
     /// Returns when what was read is to be committed.
     fn due(&self, now: Instant) -> Instant {
         let Some(at) = self.committed_at else { return now };
         let times =
             u32::try_from(1 + self.writer.entries() / COMMIT_INTERVAL_PER).unwrap_or(u32::MAX);
         let soonest = at + COMMIT_INTERVAL.saturating_mul(times).min(COMMIT_INTERVAL_MAX);
-        if self.read.saturating_sub(self.writer.cursor()) <= MANY {
+        if !self.has_many() {
             return soonest;
         }
         (self.read_at + PAUSE).clamp(soonest, at + COMMIT_INTERVAL_MAX)
@@ -168,6 +173,7 @@ impl<S: Source> Follower<S> {
         }
         let due = self.due(now);
         if now >= due {
+            self.writer.set_behind(self.has_many() && now < self.read_at + PAUSE);
             self.writer.commit(self.read)?;
             self.committed_at = Some(now);
             return Ok(if drained { Step::Idle } else { Step::More });
@@ -197,11 +203,13 @@ impl<S: Source> Follower<S> {
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         self.rebuilds += 1;
         self.writer.clear()?;
+        self.writer.set_behind(true);
         for entity in self.source.entities() {
             if let Some(document) = self.source.document(&entity).map_err(IndexerError::Source)? {
                 self.writer.put(&document)?;
             }
         }
+        self.writer.set_behind(false);
         self.writer.commit(last)?;
         self.read = last;
         Ok(())

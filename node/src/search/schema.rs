@@ -5,7 +5,7 @@
 //! beginnings of words. A text that does not say its language counts as both.
 //! Nothing is stored but what hits are ordered, counted and named by.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::{Resource, Text};
@@ -15,20 +15,18 @@ use tantivy::schema::{
     BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
 };
 
+use super::lexicon::{Forms, Lexicon};
 use super::term::YES;
-use super::text::{self, Analysis};
+use super::text;
 use super::{Document, FILTER_BYTES_MAX, Term};
 use dela_catalogue::vocabulary::{self, ckan};
 
 /// Grows with every change of what is indexed or how: an index of another
 /// version is built anew.
-pub(super) const VERSION: u32 = 7;
+pub(super) const VERSION: u32 = 8;
 
 /// How many words of addresses are kept of one entry: those of a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
-
-/// Words shorter than this are not made of others that somebody would look for.
-const COMPOUND_CHARS_MIN: usize = 7;
 
 /// Text of one weight.
 #[derive(Debug, Clone, Copy)]
@@ -37,13 +35,23 @@ pub(super) struct Weighted {
     pub(super) english: Field,
 }
 
+impl Weighted {
+    /// Returns the fields for the Swedish and for the English stems of a text, unless it says that
+    /// it is in the other language.
+    fn of(self, text: &Text) -> [Option<Field>; 2] {
+        let language = text.language.as_deref().and_then(|tag| tag.split('-').next());
+        let is_not = |other| !language.is_some_and(|language| language.eq_ignore_ascii_case(other));
+        [is_not("en").then_some(self.swedish), is_not("sv").then_some(self.english)]
+    }
+}
+
 /// All fields.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fields {
     pub(super) id: Field,
     pub(super) id_high: Field,
     pub(super) id_low: Field,
-    /// Whatever names the dataset exactly: id, IRI, identifiers.
+    /// Whatever names the dataset exactly beside its id, as [`exact_key`]: IRI, identifiers.
     pub(super) exact: Field,
     pub(super) title: Weighted,
     pub(super) keyword: Weighted,
@@ -129,12 +137,14 @@ pub(super) fn schema() -> (Schema, Fields) {
     // Positions cost a tenth, so only words as they are written have them: those
     // are what phrases are made of.
     let words = || indexed(text::WORDS, IndexRecordOption::WithFreqsAndPositions);
-    let raw = TextOptions::default().set_indexing_options(
-        TextFieldIndexing::default()
-            .set_tokenizer("raw")
-            .set_fieldnorms(false)
-            .set_index_option(IndexRecordOption::Basic),
-    );
+    let whole = |tokenizer: &str| {
+        TextOptions::default().set_indexing_options(
+            TextFieldIndexing::default()
+                .set_tokenizer(tokenizer)
+                .set_fieldnorms(false)
+                .set_index_option(IndexRecordOption::Basic),
+        )
+    };
     let mut weighted = |name: &str| Weighted {
         swedish: builder.add_text_field(&format!("{name}_sv"), text(text::SWEDISH)),
         english: builder.add_text_field(&format!("{name}_en"), text(text::ENGLISH)),
@@ -144,21 +154,29 @@ pub(super) fn schema() -> (Schema, Fields) {
         id: builder.add_bytes_field("id", BytesOptions::default().set_indexed()),
         id_high: builder.add_u64_field("id_high", FAST),
         id_low: builder.add_u64_field("id_low", FAST),
-        exact: builder.add_text_field("exact", raw.clone()),
+        exact: builder.add_bytes_field("exact", BytesOptions::default().set_indexed()),
         title,
         keyword,
         body,
         title_words: builder.add_text_field("title_words", words()),
         name_words: builder.add_text_field("name_words", words()),
         body_words: builder.add_text_field("body_words", words()),
-        endings: builder.add_text_field("endings", raw.clone()),
+        endings: builder.add_text_field("endings", whole("whitespace")),
         modified: builder.add_u64_field("modified", FAST),
         title_key: builder.add_text_field("title_key", TextOptions::default().set_fast("raw")),
         marks: builder.add_u64_field("marks", FAST),
         form_marks: builder.add_u64_field("form_marks", FAST),
         points: builder.add_u64_field("points", FAST),
         signed: builder.add_u64_field("signed", FAST),
-        terms: Terms::new(|term| builder.add_text_field(term.name(), raw.clone().set_fast("raw"))),
+        terms: Terms::new(|term| {
+            let options = match term {
+                // Nothing is counted or ordered by these, and they have most of the values.
+                Term::Address => whole("whitespace"),
+                Term::Refers | Term::About => whole("raw"),
+                _ => whole("raw").set_fast("raw"),
+            };
+            builder.add_text_field(term.name(), options)
+        }),
     };
     (builder.build(), fields)
 }
@@ -198,6 +216,14 @@ pub(super) fn halves(id: &EntityId) -> (u64, u64) {
     ((id >> 64) as u64, low)
 }
 
+/// Returns what stands in the index for a name that is only ever looked for whole. Each byte of a
+/// term that no other entry has costs more than a whole word that many have. Who makes two names
+/// collide could as well have given an entry the other name.
+pub(super) fn exact_key(name: &str) -> [u8; 7] {
+    let hash = blake3::hash(name.trim().to_lowercase().as_bytes());
+    hash.as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
 /// Returns what a kind is called in queries, and in the API.
 pub const fn kind_name(kind: DatasetKind) -> &'static str {
     match kind {
@@ -224,37 +250,55 @@ pub(super) fn kind_named(name: &str) -> Option<DatasetKind> {
 /// Fills the fields of one document.
 pub(super) struct Filler {
     fields: Fields,
-    analysis: Analysis,
+    lexicon: Lexicon,
+    /// Whether texts are left as they are, for the analyzers of the engine.
+    is_verbatim: bool,
+    /// The terms of all texts, by field: the engine has some work with each value, however short.
+    gathered: BTreeMap<Field, String>,
 }
+
+/// As much as most documents take, which else would be moved three times while they grow.
+const DOCUMENT_BYTES: usize = 4 * 1024;
 
 impl Filler {
     /// Returns a filler of these fields.
     pub(super) fn new(fields: Fields) -> Self {
-        Self { fields, analysis: Analysis::new() }
+        Self { fields, lexicon: Lexicon::new(), is_verbatim: false, gathered: BTreeMap::new() }
+    }
+
+    /// Returns a filler for an engine that takes texts apart by itself.
+    pub(super) fn verbatim(fields: Fields) -> Self {
+        Self { is_verbatim: true, ..Self::new(fields) }
     }
 
     /// Returns what is indexed of a dataset.
     pub(super) fn fill(&mut self, document: &Document) -> TantivyDocument {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = self.fields;
         let resource = &document.resource;
-        let mut filled = TantivyDocument::new();
+        let mut filled = TantivyDocument::with_capacity(DOCUMENT_BYTES);
         self.identify(&mut filled, document);
-        self.texts(&mut filled, title, title_words, &resource.title);
-        self.texts(&mut filled, keyword, body_words, &resource.keyword);
-        self.texts(&mut filled, body, body_words, &resource.description);
-        for form in &resource.distribution {
-            self.texts(&mut filled, body, body_words, &form.title);
-            self.texts(&mut filled, body, body_words, &form.description);
+        let mut endings = String::new();
+        for (texts, words, stems) in
+            [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
+        {
+            for said in texts {
+                endings
+                    .push_str(&self.text(&mut filled, &said.text, words, stems.of(said)).endings);
+            }
+        }
+        let forms = resource.distribution.iter();
+        let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
+        for said in resource.description.iter().chain(of_forms) {
+            self.text(&mut filled, &said.text, body_words, body.of(said));
         }
         for table in &document.tables {
             let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
             for said in columns.chain([&table.title]).filter(|said| !said.is_empty()) {
-                let said = Text { text: said.clone(), language: None };
-                self.texts(&mut filled, body, body_words, core::slice::from_ref(&said));
+                self.text(&mut filled, said, body_words, [body.swedish, body.english].map(Some));
             }
         }
         for place in resource.spatial.iter().filter(|place| !place.contains("://")) {
-            self.words(&mut filled, body_words, place);
+            self.text(&mut filled, place, body_words, [None; 2]);
         }
         let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
         let names: BTreeSet<&str> = publishers
@@ -262,28 +306,16 @@ impl Filler {
             .chain(core::iter::once(document.agency_name.as_str()))
             .collect();
         for name in names {
-            self.words(&mut filled, name_words, name);
+            self.text(&mut filled, name, name_words, [None; 2]);
         }
-        self.endings(&mut filled, resource);
+        filled.add_text(self.fields.endings, endings);
+        for (field, terms) in self.gathered.iter_mut().filter(|(_, terms)| !terms.is_empty()) {
+            filled.add_text(*field, &terms);
+            terms.clear();
+        }
         self.count(&mut filled, document);
         self.package(&mut filled, document);
         filled
-    }
-
-    /// Adds the ends of long words of titles and keywords.
-    fn endings(&mut self, filled: &mut TantivyDocument, resource: &Resource) {
-        let texts = resource.title.iter().chain(&resource.keyword);
-        let mut endings = BTreeSet::new();
-        for Text { text, .. } in texts {
-            for word in self.analysis.words(&text::composed(text)) {
-                if word.chars().count() >= COMPOUND_CHARS_MIN {
-                    endings.extend(self.analysis.swedish(&word).map(|stem| text::reversed(&stem)));
-                }
-            }
-        }
-        for ending in endings {
-            filled.add_text(self.fields.endings, ending);
-        }
     }
 
     /// Adds what names the dataset and what orders it.
@@ -293,10 +325,9 @@ impl Filler {
         filled.add_bytes(id, document.id.as_bytes());
         filled.add_u64(id_high, high);
         filled.add_u64(id_low, low);
-        filled.add_text(exact, document.id.to_string());
-        filled.add_text(exact, document.resource.iri.to_lowercase());
+        filled.add_bytes(exact, &exact_key(&document.resource.iri));
         for identifier in &document.resource.identifier {
-            filled.add_text(exact, identifier.trim().to_lowercase());
+            filled.add_bytes(exact, &exact_key(identifier));
         }
         filled.add_u64(modified, seconds(&document.modified));
         let title = document.resource.title_in(&["sv", "en"]).unwrap_or_default();
@@ -343,9 +374,7 @@ impl Filler {
         for iri in &resource.conforms_to {
             add(Term::ConformsTo, iri);
         }
-        for word in address_words(resource) {
-            add(Term::Address, &word);
-        }
+        add(Term::Address, &address_words(resource).join(" ").to_lowercase());
         if let Some(note) = &document.note {
             add(Term::Note, note.kind.name());
             for iri in note.about.iter().chain(&note.dataset) {
@@ -373,34 +402,31 @@ impl Filler {
         filled.add_text(fields.term(Term::LicenceId), licence.id);
     }
 
-    fn texts(
+    /// Adds a text as its words, also without their dots and accents, and as Swedish and English
+    /// stems where there are fields for those.
+    fn text(
         &mut self,
         filled: &mut TantivyDocument,
-        stems: Weighted,
+        text: &str,
         words: Field,
-        texts: &[Text],
-    ) {
-        for Text { text, language } in texts {
-            let composed = text::composed(text);
-            let language = language.as_deref().and_then(|tag| tag.split('-').next());
-            if !language.is_some_and(|language| language.eq_ignore_ascii_case("en")) {
-                filled.add_text(stems.swedish, &composed);
+        [swedish, english]: [Option<Field>; 2],
+    ) -> &Forms {
+        let text = text::composed(text);
+        let forms = self.lexicon.forms(&text);
+        for (field, terms, verbatim) in [
+            (swedish, &forms.swedish, &*text),
+            (english, &forms.english, &*text),
+            (Some(words), &forms.words, &*text),
+            (Some(words), &forms.folded, &*forms.folded),
+        ] {
+            match field.filter(|_| !terms.is_empty()) {
+                Some(field) if self.is_verbatim => filled.add_text(field, verbatim),
+                // With one space more, no phrase reaches from one text into the next.
+                Some(field) => self.gathered.entry(field).or_default().extend([terms, " "]),
+                None => {}
             }
-            if !language.is_some_and(|language| language.eq_ignore_ascii_case("sv")) {
-                filled.add_text(stems.english, &composed);
-            }
-            self.words(filled, words, &composed);
         }
-    }
-
-    /// Adds words as they are written, and without their dots and accents.
-    fn words(&mut self, filled: &mut TantivyDocument, field: Field, text: &str) {
-        let composed = text::composed(text);
-        let folded = self.analysis.folded(&composed);
-        filled.add_text(field, composed);
-        if !folded.is_empty() {
-            filled.add_text(field, folded);
-        }
+        forms
     }
 }
 
@@ -412,13 +438,16 @@ pub fn publishers_of(resource: &Resource) -> Vec<&str> {
 }
 
 /// Returns the words in the addresses of an entry's files and services, each once.
-fn address_words(resource: &Resource) -> BTreeSet<String> {
+fn address_words(resource: &Resource) -> Vec<&str> {
     let forms = resource.distribution.iter();
     let forms = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
     let all = forms.chain(&resource.endpoint_url).chain(&resource.landing_page);
     let words = all.flat_map(|address| address.split(|c: char| !c.is_alphanumeric()));
     let words = words.filter(|word| word.len() >= 2 && word.len() <= FILTER_BYTES_MAX);
-    words.map(str::to_lowercase).take(ADDRESS_WORDS_MAX).collect()
+    let mut words: Vec<&str> = words.take(ADDRESS_WORDS_MAX).collect();
+    words.sort_unstable_by_key(|word| (word.len(), *word));
+    words.dedup();
+    words
 }
 
 /// Returns a moment as agencies write it, as seconds since 1970; what lies

@@ -5,7 +5,6 @@
 
 use core::ops::Range;
 use std::borrow::Cow;
-use std::collections::HashMap;
 
 use tantivy::tokenizer::{
     AsciiFoldingFilter, Language, LowerCaser, RemoveLongFilter, SimpleTokenizer, Stemmer,
@@ -14,7 +13,7 @@ use tantivy::tokenizer::{
 
 /// The longest word: Swedish ones reach 50 letters, and what is longer is an
 /// address or a key.
-const WORD_BYTES_MAX: usize = 100;
+pub(super) const WORD_BYTES_MAX: usize = 100;
 
 /// The longest part of a title that decides its place in the alphabet.
 const SORT_CHARS_MAX: usize = 60;
@@ -59,12 +58,7 @@ pub(super) struct Analysis {
     swedish: TextAnalyzer,
     english: TextAnalyzer,
     folded: TextAnalyzer,
-    /// Words without their dots and accents: the same few hundred stand in most texts.
-    known: HashMap<String, String>,
 }
-
-/// More different words than a language uses often; what comes then, begins anew.
-const KNOWN_MAX: usize = 5_000;
 
 impl Analysis {
     /// Returns an analysis.
@@ -79,7 +73,6 @@ impl Analysis {
             swedish: stems(Language::Swedish),
             english: stems(Language::English),
             folded,
-            known: HashMap::new(),
         }
     }
 
@@ -111,28 +104,8 @@ impl Analysis {
     /// Returns the words of a text that lose their dots and accents, without
     /// them, with spaces between.
     pub(super) fn folded(&mut self, text: &str) -> String {
-        if text.is_ascii() {
-            return String::new();
-        }
-        let mut folded = String::new();
-        // Longer ones are no words, and would be remembered all the same.
-        let is_meant = |word: &&str| !word.is_ascii() && word.len() < WORD_BYTES_MAX;
-        for word in text.split(|c: char| !c.is_alphanumeric()).filter(is_meant) {
-            let without = if let Some(known) = self.known.get(word) {
-                known
-            } else {
-                if self.known.len() >= KNOWN_MAX {
-                    self.known.clear();
-                }
-                let without = all(&mut self.folded, word).join(" ");
-                self.known.entry(word.to_owned()).or_insert(without)
-            };
-            if !folded.is_empty() && !without.is_empty() {
-                folded.push(' ');
-            }
-            folded.push_str(without);
-        }
-        folded
+        let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_ascii());
+        words.flat_map(|word| all(&mut self.folded, word)).collect::<Vec<_>>().join(" ")
     }
 }
 
@@ -150,7 +123,8 @@ pub(super) fn reversed(word: &str) -> String {
 /// Joins letters and dots that stand as characters of their own, as in the file
 /// names of some systems: they would part words.
 pub(super) fn composed(text: &str) -> Cow<'_, str> {
-    if text.is_ascii() || !text.contains(['\u{300}', '\u{301}', '\u{308}', '\u{30a}']) {
+    // All of them begin with this byte.
+    if !text.as_bytes().contains(&0xcc) {
         return Cow::Borrowed(text);
     }
     let mut joined = String::with_capacity(text.len());
@@ -229,7 +203,6 @@ mod tests {
         assert_eq!(analysis.folded("Förskolor i Åmossa"), "forskolor amossa");
         assert_eq!(analysis.folded("data"), "");
         assert_eq!(analysis.folded(&"ö".repeat(WORD_BYTES_MAX)), "");
-        assert!(analysis.known.keys().all(|word| word.len() < WORD_BYTES_MAX));
         assert_eq!(composed("fo\u{308}rskola i A\u{30a}mossa"), "förskola i Åmossa");
     }
 }

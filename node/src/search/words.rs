@@ -13,6 +13,7 @@
 
 use core::ops::Bound;
 
+use dela_protocol::id::EntityId;
 use tantivy::Term;
 use tantivy::query::{
     BooleanQuery, BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, EmptyQuery, Occur, PhraseQuery,
@@ -21,7 +22,7 @@ use tantivy::query::{
 use tantivy::schema::{Field, IndexRecordOption};
 
 use super::SearchError;
-use super::schema::Fields;
+use super::schema::{Fields, exact_key};
 use super::text::{self, Analysis};
 
 /// The longest text: as long as an address, and longer than any question.
@@ -189,7 +190,10 @@ impl<'a> Builder<'a> {
                 Box::new(BooleanQuery::intersection(words.into_iter().chain(last).collect()))
             }
         };
-        let exact = term(self.fields.exact, &chunk.to_lowercase());
+        let mut names = vec![Term::from_field_bytes(self.fields.exact, &exact_key(chunk))];
+        let id = chunk.parse::<EntityId>();
+        names.extend(id.map(|id| Term::from_field_bytes(self.fields.id, id.as_bytes())));
+        let exact = Box::new(BooleanQuery::new_multiterms_query(names));
         let exact: Clause = Box::new(ConstScoreQuery::new(exact, EXACT_BOOST));
         Some(Box::new(DisjunctionMaxQuery::with_tie_breaker(vec![exact, words], TIE_BREAKER)))
     }

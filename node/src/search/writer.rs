@@ -6,21 +6,74 @@
 use core::fmt;
 
 use dela_protocol::id::EntityId;
-use tantivy::{IndexWriter, Term};
+use tantivy::indexer::LogMergePolicy;
+use tantivy::{IndexWriter, Searcher, Term};
 
-use super::schema::Filler;
+use super::schema::{self, Filler};
 use super::{Document, Search, SearchError};
 
-/// Memory for documents that are not yet written. More makes larger segments
-/// and indexes a little faster; a node as a whole should stay under 150 MB.
-pub(super) const MEMORY_BYTES: usize = 30_000_000;
+/// Memory for documents that are not yet written. It is taken as they come, so only while
+/// very many do: a segment then has some 25,000, and all of Sweden is not merged at all.
+pub(super) const MEMORY_BYTES: usize = 45_000_000;
+
+/// How many segments of a size are merged while more keep coming, where else it is eight: two
+/// million entries are then merged once instead of twice, and searches meanwhile stay usable.
+const SEGMENTS_WHILE_BEHIND: usize = 32;
+
+/// Segments up to so many entries count as of one size. With the engine's 10,000, every seventh
+/// single change would have as many entries merged again.
+const SMALL_SEGMENT_MAX: u32 = 1_000;
 
 /// Writes to the index. There is one at a time.
 pub struct Writer {
     search: Search,
     engine: IndexWriter,
     filler: Filler,
+    seen: Seen,
     progress: Progress,
+}
+
+/// The ids that may be in the index: a Bloom filter, whose hashes are the halves of an id.
+///
+/// To remove an id the engine looks for it in every segment, and most that are put are new. Who
+/// fills the filter gains no more than that it does so for all.
+struct Seen(Vec<u8>);
+
+impl Seen {
+    /// Of two million ids, one in twenty new ones then seems known.
+    const BYTES: usize = 2 * 1024 * 1024;
+
+    fn of(searcher: &Searcher) -> tantivy::Result<Self> {
+        let mut seen = Self(vec![0; Self::BYTES]);
+        for segment in searcher.segment_readers() {
+            for name in ["id_high", "id_low"] {
+                segment.fast_fields().u64(name)?.values.iter().for_each(|half| seen.set(half));
+            }
+        }
+        Ok(seen)
+    }
+
+    fn place(half: u64) -> (usize, u8) {
+        (usize::try_from(half / 8 % Self::BYTES as u64).unwrap_or(0), 1 << (half % 8))
+    }
+
+    fn set(&mut self, half: u64) {
+        let (byte, bit) = Self::place(half);
+        if let Some(byte) = self.0.get_mut(byte) {
+            *byte |= bit;
+        }
+    }
+
+    fn add(&mut self, id: &EntityId) {
+        let (high, low) = schema::halves(id);
+        self.set(high);
+        self.set(low);
+    }
+
+    fn may_have(&self, id: &EntityId) -> bool {
+        let places = <[u64; 2]>::from(schema::halves(id)).map(Self::place);
+        places.iter().all(|(byte, bit)| self.0.get(*byte).is_none_or(|byte| byte & bit != 0))
+    }
 }
 
 /// How far a log of changes was followed.
@@ -56,7 +109,11 @@ impl Writer {
         let payload = inner.check_damage(inner.index.load_metas())?.payload;
         let progress = payload.as_deref().and_then(Progress::read).unwrap_or_default();
         let filler = Filler::new(inner.fields);
-        Ok(Self { search, engine, filler, progress })
+        inner.check_damage(inner.reader.reload())?;
+        let seen = inner.check_damage(Seen::of(&inner.reader.searcher()))?;
+        let mut writer = Self { search, engine, filler, seen, progress };
+        writer.set_behind(false);
+        Ok(writer)
     }
 
     /// Returns how far the log of changes was followed at the last commit; 0 for
@@ -85,6 +142,7 @@ impl Writer {
     /// Adds a dataset, in place of what was indexed under its id.
     pub fn put(&mut self, document: &Document) -> Result<(), SearchError> {
         self.remove(&document.id);
+        self.seen.add(&document.id);
         let filled = self.filler.fill(document);
         self.search.inner.check_damage(self.engine.add_document(filled)).map(drop)
     }
@@ -92,7 +150,20 @@ impl Writer {
     /// Removes what is indexed under an id, if anything is.
     pub fn remove(&mut self, id: &EntityId) {
         let field = self.search.inner.fields.id;
-        self.engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
+        if self.seen.may_have(id) {
+            self.engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
+        }
+    }
+
+    /// Says whether much more is to come: then segments are left as they are for longer, and merged
+    /// with the first commit after that.
+    pub fn set_behind(&mut self, is_behind: bool) {
+        let mut policy = LogMergePolicy::default();
+        policy.set_min_layer_size(SMALL_SEGMENT_MAX);
+        if is_behind {
+            policy.set_min_num_segments(SEGMENTS_WHILE_BEHIND);
+        }
+        self.engine.set_merge_policy(Box::new(policy));
     }
 
     /// Removes everything.
