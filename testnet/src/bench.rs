@@ -16,6 +16,7 @@ mod differences;
 mod disk;
 mod engine;
 mod exchange;
+mod floor;
 mod import;
 mod memory;
 mod newcomer;
@@ -56,7 +57,7 @@ pub struct Arguments {
     /// memory, disk and pages, ten times as many for differences
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(4..=2_000_000))]
     records: Option<u32>,
-    /// Also catch up with, and search, ten times as many records
+    /// Also search ten times as many records, and have a newcomer meet twenty times as many
     #[arg(long)]
     large: bool,
     /// Measure next to nothing, to see whether everything runs

@@ -190,7 +190,8 @@ impl Cluster {
                     member.last_words()
                 );
             }
-            sleep(POLL);
+            // Exact to a hundredth: to be asked is work for a node, and the bench counts that.
+            sleep(POLL.max(begun.elapsed() / 100));
         }
     }
 

@@ -26,7 +26,8 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         of_it.filter(|row| row["target"].is_object()).count()
     };
     let found = [
-        ("catch-up", 3),
+        ("catch-up", 1),
+        ("newcomer", 1),
         ("round", 2),
         ("differences", 2),
         ("visible", 1),
@@ -53,7 +54,9 @@ fn the_table_says_whether_a_target_is_met() {
         .unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
-    let rows = text.lines().filter(|line| line.starts_with("| differences"));
+    let rows = text
+        .lines()
+        .filter(|line| line.starts_with("| differences") && line.contains("changes in"));
     let mut count = 0;
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();

@@ -18,7 +18,7 @@ use dela_protocol::store::{MemoryStore, Store as _};
 use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
 
-use super::exchange::{Pair, Traffic};
+use super::exchange::{HEADS, Pair, Traffic};
 use super::population::{federation, fill, head_after, short};
 use super::table::{Row, Unit, figure};
 use super::written::Dice;
@@ -70,6 +70,9 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             format!("{changes} changes in {changed} of {agencies} agencies, {total} records");
         let row = Row::new(NAME, what, Unit::Bytes, values).at_most(15.0 * 1024.0);
         rows.push(row.note(found.first().map_or(String::new(), told)));
+        let heads = found.iter().filter_map(|traffic| traffic.beside.get(HEADS).copied());
+        let what = format!("of it the {changed} signed heads");
+        rows.push(Row::new(NAME, what, Unit::Bytes, heads.map(figure).collect()));
     }
     Ok(rows)
 }

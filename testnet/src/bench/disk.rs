@@ -27,7 +27,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (statements, source) = statements(settings);
     let wanted = (settings.records / 4).max(1);
     let (mut on_disk, mut anew) = (Vec::new(), Vec::new());
-    let (mut packed, mut signed) = (Vec::new(), Vec::new());
+    let (mut packed, mut bundled, mut signed) = (Vec::new(), Vec::new(), Vec::new());
     let mut count = 0;
     for _ in 0..settings.repeats {
         let folder = tempfile::tempdir()?;
@@ -35,7 +35,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mark = folder.path().join("high-water");
         let mut store = SledStore::open(&dir, &mark, federation())?.store;
         count = 0;
-        let mut bytes = 0;
+        let (mut bytes, mut alone) = (0, 0);
         for agency in 0.. {
             if count >= wanted {
                 break;
@@ -47,6 +47,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             let records: Vec<_> = records.collect();
             count += records.len();
             bytes += records.iter().map(|record| record.bytes().len()).sum::<usize>();
+            alone += storage::packed_bytes(&records)?;
             fill(&mut store, &publisher, records.into_iter())?;
         }
         store.flush()?;
@@ -56,14 +57,20 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         anew.push(figure(bytes_in(&dir)?) / figure(count));
         let entries = records_of(&dir)?;
         let values = entries.iter().map(|(_, value)| value.len()).sum::<usize>();
-        packed.push(figure(values) / figure(entries.len()));
+        bundled.push(figure(values) / figure(count));
+        packed.push(figure(alone) / figure(count));
         signed.push(figure(bytes) / figure(count));
     }
     let note = format!("{count} records, {source}");
+    let ratios = on_disk.iter().zip(&packed).map(|(store, packed)| store / packed).collect();
     Ok(vec![
-        Row::new(NAME, "a record in the store", Unit::Bytes, on_disk).at_most(900.0).note(note),
+        Row::new(NAME, "the store by its records, each packed alone", Unit::Ratio, ratios)
+            .at_most(1.3)
+            .note(note),
+        Row::new(NAME, "a record in the store", Unit::Bytes, on_disk),
         Row::new(NAME, "the same after `delad compact`", Unit::Bytes, anew),
-        Row::new(NAME, "of it the packed record itself", Unit::Bytes, packed),
+        Row::new(NAME, "of it its part of a bundle", Unit::Bytes, bundled),
+        Row::new(NAME, "the same record packed alone", Unit::Bytes, packed),
         Row::new(NAME, "the same record as it is signed and sent", Unit::Bytes, signed),
     ])
 }

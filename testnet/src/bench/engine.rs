@@ -9,8 +9,6 @@ use std::time::{Duration, Instant};
 
 use dela_node::storage::Options;
 
-use super::processor::Watch;
-
 /// Records that sled is given at a time: as many as a page has.
 const RECORDS_PER_BATCH: usize = 600;
 
@@ -60,12 +58,10 @@ pub(super) fn records_of(store: &Path) -> anyhow::Result<Entries> {
     Ok(entries)
 }
 
-/// Returns how long sled alone takes for records, by the clock and of processor
-/// time.
-pub(super) fn alone(entries: &Entries, fresh: &Path) -> anyhow::Result<(Duration, Duration)> {
+/// Has sled alone store records.
+pub(super) fn alone(entries: &Entries, fresh: &Path) -> anyhow::Result<()> {
     let fresh = open(fresh)?;
     let table = fresh.open_tree("records")?;
-    let watch = Watch::start();
     for entries in entries.chunks(RECORDS_PER_BATCH) {
         let mut batch = sled::Batch::default();
         for (key, value) in entries {
@@ -74,5 +70,5 @@ pub(super) fn alone(entries: &Entries, fresh: &Path) -> anyhow::Result<(Duration
         table.apply_batch(batch)?;
     }
     fresh.flush()?;
-    Ok(watch.stop())
+    Ok(())
 }

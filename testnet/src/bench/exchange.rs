@@ -1,12 +1,12 @@
 //! Two replicas that exchange messages as bytes, with every byte and the work
-//! of each side counted.
+//! of the far side counted.
 //!
 //! Invariant: what one side says reaches the other only through the encoding
 //! that goes over the wire, and time stands still, so that nothing happens but
 //! what follows from their meeting.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::bail;
 use dela_protocol::id::NodeId;
@@ -19,6 +19,9 @@ use super::processor::Watch;
 
 /// What the network puts in front of each message.
 pub(super) const FRAME_BYTES: usize = 9;
+
+/// What the bytes of heads are counted as.
+pub(super) const HEADS: &str = "signed heads";
 
 /// Which of the two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,31 +47,8 @@ pub(super) struct Traffic {
     pub(super) records: usize,
     /// All other bytes, by what they are.
     pub(super) beside: BTreeMap<&'static str, usize>,
-    /// What the near side's work took.
-    pub(super) near: Work,
-    /// What the far side's work took.
-    pub(super) far: Work,
-}
-
-/// What work took, by the clock, and the time of processors as far as the
-/// system tells it.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Work {
-    /// Reading and writing messages, and storing what came.
-    pub(super) handling: Duration,
-    /// Checking signatures, on all cores.
-    pub(super) checking: Duration,
-    /// Processor time of the former.
-    pub(super) handling_busy: Duration,
-    /// Processor time of the latter.
-    pub(super) checking_busy: Duration,
-}
-
-impl Work {
-    /// Returns how long it took in all.
-    pub(super) fn whole(&self) -> Duration {
-        self.handling + self.checking
-    }
+    /// What the far side's work took of processors.
+    pub(super) far_busy: Duration,
 }
 
 impl Traffic {
@@ -112,13 +92,13 @@ impl Traffic {
                 let statements = heads.iter().map(|one| sum(&one.statements)).sum();
                 let signed = heads.iter().map(|one| one.head.len()).sum();
                 self.count("statements of agencies", statements);
-                self.count("signed heads", signed);
+                self.count(HEADS, signed);
                 statements + signed
             }
             Response::Page(page) => {
                 let records = sum(&page.records);
                 self.records += records;
-                self.count("signed heads, again with each page", page.head.len());
+                self.count(HEADS, page.head.len());
                 records + page.head.len()
             }
             Response::Membership(_) => {
@@ -190,18 +170,10 @@ impl<N: Store, F: Store> Pair<N, F> {
         self.tell(to, input)
     }
 
-    fn work(&mut self, side: Side) -> &mut Work {
-        match side {
-            Side::Near => &mut self.traffic.near,
-            Side::Far => &mut self.traffic.far,
-        }
-    }
-
     fn handled(&mut self, side: Side, watch: Watch) {
-        let (took, busy) = watch.stop();
-        let work = self.work(side);
-        work.handling += took;
-        work.handling_busy += busy;
+        if side == Side::Far {
+            self.traffic.far_busy += watch.stop().1;
+        }
     }
 
     /// Tells one side something, and sends what it has to say to that.
@@ -228,11 +200,9 @@ impl<N: Store, F: Store> Pair<N, F> {
                     self.send(Letter { to: other, id: token, answers: true, bytes });
                 }
                 Output::Verify { id, checks } => {
-                    let begun = Instant::now();
-                    let (holds, busy) = check(&checks);
-                    let work = self.work(side);
-                    work.checking += begun.elapsed();
-                    work.checking_busy += busy;
+                    let watch = Watch::start();
+                    let holds = checks.iter().map(Check::holds).collect();
+                    self.handled(side, watch);
                     self.tell(side, Input::Verified { id, holds })?;
                 }
                 Output::Event(Event::Blamed { reason, .. }) => bail!("blamed for {reason}"),
@@ -246,31 +216,6 @@ impl<N: Store, F: Store> Pair<N, F> {
         self.traffic.messages += 1;
         self.letters.push_back(letter);
     }
-}
-
-/// Checks signatures on all cores, as the node's driver has it done, and returns
-/// also how long they were busy with it. Nothing else is done meanwhile, which
-/// the node does not wait with.
-fn check(checks: &[Check]) -> (Vec<bool>, Duration) {
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let share = checks.len().div_ceil(cores).max(1);
-    std::thread::scope(|scope| {
-        let parts = checks.chunks(share).map(|part| {
-            scope.spawn(move || {
-                let watch = Watch::start();
-                (part.iter().map(Check::holds).collect::<Vec<bool>>(), watch.stop().1)
-            })
-        });
-        let parts: Vec<_> = parts.collect();
-        let (mut holds, mut busy) = (Vec::new(), Duration::ZERO);
-        for part in parts {
-            // What panicked is not answered, and so counts as not checked.
-            let (part, time) = part.join().unwrap_or_default();
-            holds.extend(part);
-            busy += time;
-        }
-        (holds, busy)
-    })
 }
 
 fn node(side: Side) -> NodeId {

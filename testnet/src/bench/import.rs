@@ -8,10 +8,13 @@ use anyhow::{Context as _, ensure};
 use dela_catalogue::rdf::Format;
 use dela_catalogue::{export, import};
 use dela_cli::{ImportOptions, InputFormat, Upload};
+use dela_node::storage::SledStore;
+use dela_protocol::record::{Position, Statement};
+use dela_protocol::store::Store as _;
 use dela_protocol::store::conformance::Publisher;
 use oxrdfxml::RdfXmlParser;
 
-use super::population::corpus;
+use super::population::{corpus, federation, fill};
 use super::processor::{self, Watch};
 use super::table::{Row, Unit, figure};
 use super::{Settings, talk, written};
@@ -33,6 +36,8 @@ struct Took {
     parsing: Duration,
     parsing_busy: Option<Duration>,
     reading_busy: Option<Duration>,
+    /// To sign what was read and have it on the disk, with nothing around it.
+    keeping: Duration,
     whole: Duration,
     whole_busy: Option<Duration>,
 }
@@ -58,6 +63,13 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             .at_most(3.0)
             .note(source),
     ];
+    let least = took.iter().map(|one| by(one.parsing + one.keeping, one.parsing)).collect();
+    rows.push(Row::new(
+        NAME,
+        "parsing, signing and storing alone, by the same",
+        Unit::Ratio,
+        least,
+    ));
     let of_processor = [
         ("over HTTP, processor time by that of parsing", busy(|one| one.whole_busy)),
         ("reading and dividing into records, by the same", busy(|one| one.reading_busy)),
@@ -93,12 +105,13 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
         ensure!(triples > 0, "the file has no triples");
         Ok(())
     })?;
-    let mut entries = 0;
+    let mut entries = Vec::new();
     let (reading, reading_busy) = timed(|| {
         let own = Publisher::numbered(0).id();
-        entries = import::read(bytes, &import::ImportOptions::default(), &own)?.entries.len();
+        entries = import::read(bytes, &import::ImportOptions::default(), &own)?.entries;
         Ok(())
     })?;
+    let keeping = keeping(&entries)?;
 
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let client = &cluster.members.first().context("two nodes")?.client;
@@ -117,12 +130,27 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     let whole = begun.elapsed();
     let after = process.and_then(processor::of_process);
     let whole_busy = before.zip(after).map(|(before, after)| after.saturating_sub(before));
-    ensure!(figure(report.created) >= figure(entries), "not all was imported");
+    ensure!(figure(report.created) >= figure(entries.len()), "not all was imported");
     talk(&format!(
         "{NAME}: {} datasets in {whole:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
         report.datasets
     ));
-    Ok(Took { parsing, parsing_busy, reading_busy, whole, whole_busy })
+    Ok(Took { parsing, parsing_busy, reading_busy, keeping, whole, whole_busy })
+}
+
+/// Returns how long it takes to sign entries and to store them durably, which no import is spared.
+fn keeping(entries: &[import::Entry]) -> anyhow::Result<Duration> {
+    let (folder, publisher) = (tempfile::tempdir()?, Publisher::numbered(0));
+    let [dir, mark] = ["store", "high-water"].map(|name| folder.path().join(name));
+    let mut store = SledStore::open(&dir, &mark, federation())?.store;
+    let said = entries.iter().map(|entry| Statement::describe(entry.kind, &entry.description));
+    let said: Vec<Statement> = said.collect();
+    let begun = Instant::now();
+    let records =
+        (1..).zip(&said).map(|(seq, said)| publisher.sign(Position { epoch: 0, seq }, said));
+    fill(&mut store, &publisher, records)?;
+    store.flush()?;
+    Ok(begun.elapsed())
 }
 
 /// Returns how long something took, by the clock and of processor time.

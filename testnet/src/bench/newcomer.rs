@@ -5,16 +5,16 @@
 //! hundred agencies, and it has made all of it searchable before the second begins: what is timed
 //! is the second, while the first does nothing but serve.
 
-use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use dela_cli::SearchQuery;
 
+use super::floor::{self, Parts};
 use super::memory::resident;
 use super::pages::fill_store;
 use super::population::{FEDERATION, bytes_in};
-use super::processor::of_process;
+use super::processor::{at_rest, of_process};
 use super::table::{Row, Unit, figure, quantile};
 use super::{Settings, search, talk};
 use crate::cluster::Cluster;
@@ -26,20 +26,44 @@ pub(super) const NAME: &str = "newcomer";
 /// How long either node may take for a thousand records: a hundred times what it should.
 const PATIENCE_A_THOUSAND: Duration = Duration::from_secs(20);
 
+/// From a hundred thousand to the two million of all Europe.
+const LARGE_TIMES: usize = 20;
+
 /// What was found of one newcomer.
 struct Arrival {
     stored: f64,
     searchable: f64,
-    busy: f64,
+    busy: Duration,
+    cores: f64,
     resident: f64,
     store: f64,
     index: f64,
     query: f64,
+    browsing: f64,
 }
 
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let datasets = u64::try_from(settings.records.max(4))?;
+    let parts = Parts::of(settings.records)?;
+    let (mut rows, each) = of(settings, &parts, settings.records, settings.repeats)?;
+    if settings.large {
+        let many = settings.records * LARGE_TIMES;
+        let (more, each_of_many) = of(settings, &parts, many, 1)?;
+        rows.extend(more);
+        let what = format!("time for a record with {many} by that with {}", settings.records);
+        rows.push(Row::new(NAME, what, Unit::Ratio, vec![each_of_many / each]).at_most(1.5));
+    }
+    Ok(rows)
+}
+
+/// Returns the rows for so many records, and after how long for each of them all were searchable.
+fn of(
+    settings: &Settings,
+    parts: &Parts,
+    records: usize,
+    repeats: usize,
+) -> anyhow::Result<(Vec<Row>, f64)> {
+    let datasets = u64::try_from(records)?;
     let patience = PATIENCE_A_THOUSAND.saturating_mul(u32::try_from(datasets / 1_000 + 1)?);
     let mut cluster = Cluster::prepare(&settings.program, sample::agencies(1), None)?;
     let member = cluster.member(0)?;
@@ -50,42 +74,31 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     cluster.wait_longer_for(0, patience, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    wait_for_rest(&mut cluster)?;
-    let mut arrivals = Vec::new();
-    for repeat in 0..settings.repeats {
-        talk(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
-        arrivals.push(arrive(settings, &mut cluster, (datasets, patience))?);
+    at_rest(cluster.member(0)?.process_id().context("a node that runs")?);
+    let (mut arrivals, mut took) = (Vec::new(), Vec::new());
+    for repeat in 0..repeats {
+        talk(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
+        let arrival = arrive(settings, &mut cluster, (datasets, patience))?;
+        took.push((arrival.busy, parts.floor()?));
+        arrivals.push(arrival);
     }
     let row = |what: &str, unit, of: fn(&Arrival) -> f64| {
-        let what = format!("{what}, {datasets} datasets");
+        let what = format!("{what}, {records} records");
         Row::new(NAME, what, unit, arrivals.iter().map(of).collect())
     };
-    Ok(vec![
+    let mut rows = floor::rows(NAME, records, &took);
+    rows.extend([
         row("everything stored", Unit::Seconds, |one| one.stored),
         row("everything searchable", Unit::Seconds, |one| one.searchable),
-        row("processor time for a thousand records", Unit::Milliseconds, |one| one.busy),
+        row("cores that it kept busy until then", Unit::Ratio, |one| one.cores),
         row("resident then", Unit::Megabytes, |one| one.resident),
         row("a record in its store", Unit::Bytes, |one| one.store),
         row("a record in its search index", Unit::Bytes, |one| one.index),
         row("p99 of searches by HTTP", Unit::Milliseconds, |one| one.query),
-    ])
-}
-
-/// Waits until the first node does nothing any more: its search goes on merging what it has
-/// written after everything can be found.
-fn wait_for_rest(cluster: &mut Cluster) -> anyhow::Result<()> {
-    const LOOK_AFTER: Duration = Duration::from_secs(1);
-    const BUSY_MAX: Duration = Duration::from_millis(50);
-    let process = cluster.member(0)?.process_id().context("a node that runs")?;
-    let mut before = Duration::ZERO;
-    loop {
-        let busy = of_process(process).unwrap_or_default();
-        if busy.saturating_sub(before) <= BUSY_MAX {
-            return Ok(());
-        }
-        before = busy;
-        sleep(LOOK_AFTER);
-    }
+        row("a search without words, median", Unit::Milliseconds, |one| one.browsing),
+    ]);
+    let mut times: Vec<f64> = arrivals.iter().map(|one| one.searchable).collect();
+    Ok((rows, quantile(&mut times, 500) / figure(records)))
 }
 
 /// Has a node begin with nothing, and stops it when it has everything.
@@ -102,31 +115,35 @@ fn arrive(
     let begun = Instant::now();
     cluster.launch(index)?;
     cluster.wait_longer_for(index, patience, "everything to be stored", |status| {
-        status.datasets >= datasets
+        status.records >= datasets && status.behind == 0
     })?;
     let stored = begun.elapsed().as_secs_f64();
     cluster.wait_longer_for(index, patience, "everything to be searchable", |status| {
-        status.search_behind == 0
+        status.search_behind == 0 && status.datasets >= datasets
     })?;
     let searchable = begun.elapsed().as_secs_f64();
     let process = cluster.member(index)?.process_id().context("a node that runs")?;
-    let busy = of_process(process).unwrap_or_default();
+    let cores = of_process(process).unwrap_or_default().as_secs_f64() / searchable;
+    let busy = at_rest(process);
     let client = cluster.member(index)?.client.clone();
-    let mut times = Vec::new();
-    for query in search::queries(settings, datasets) {
-        let query = SearchQuery { words: query.words, ..SearchQuery::default() };
+    let timed = |words: String| {
         let begun = Instant::now();
-        client.search(&query)?;
-        times.push(begun.elapsed().as_secs_f64() * 1_000.0);
-    }
+        client.search(&SearchQuery { words, ..SearchQuery::default() })?;
+        anyhow::Ok(begun.elapsed().as_secs_f64() * 1_000.0)
+    };
+    let queries = search::queries(settings, datasets).into_iter();
+    let mut times = queries.map(|query| timed(query.words)).collect::<Result<Vec<_>, _>>()?;
+    let mut without_words = (0..9).map(|_| timed(String::new())).collect::<Result<Vec<_>, _>>()?;
     let arrival = Arrival {
         stored,
         searchable,
-        busy: busy.as_secs_f64() * 1e6 / figure(datasets),
+        busy,
+        cores,
         resident: resident(cluster, index)?.total,
         store: figure(bytes_in(&folder.join("store"))?) / figure(datasets),
         index: figure(bytes_in(&folder.join("search"))?) / figure(datasets),
         query: quantile(&mut times, 990),
+        browsing: quantile(&mut without_words, 500),
     };
     cluster.member(index)?.kill()?;
     cluster.members.pop();

@@ -2,7 +2,7 @@
 //! however busy the machine is. Only Linux tells it, in `/proc`.
 
 use std::fs;
-use std::path::Path;
+use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 /// Measures what a thread does, by the clock and of processor time.
@@ -27,31 +27,40 @@ impl Watch {
     }
 }
 
-/// Returns how long this process has been on processors, with all its threads, also those that
-/// have ended. The system counts it in hundredths of a second.
+/// Returns how long this process has been on processors.
 pub(super) fn of_all_threads() -> Duration {
-    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // The name of the program stands in brackets, and may have spaces. The eleventh and twelfth
-    // numbers after the state are what it took for itself and in the system.
-    let numbers = stat.rsplit_once(')').map_or("", |(_, numbers)| numbers);
-    let ticks = numbers.split_whitespace().skip(11).take(2);
-    let ticks: u64 = ticks.filter_map(|ticks| ticks.parse::<u64>().ok()).sum();
-    Duration::from_millis(ticks * 10)
+    of_process(std::process::id()).unwrap_or_default()
 }
 
-/// Returns the time of this thread.
-fn of_this_thread() -> Option<Duration> {
-    read(Path::new("/proc/thread-self"))
-}
-
-/// Returns the time of all threads of a process that are still there.
+/// Returns how long a process has been on processors, with the threads and children that have
+/// ended. The system counts it in hundredths of a second.
 pub(super) fn of_process(process: u32) -> Option<Duration> {
-    let threads = fs::read_dir(format!("/proc/{process}/task")).ok()?;
-    threads.map(|thread| read(&thread.ok()?.path())).sum()
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    // The name of the program stands in brackets, and may have spaces. From the eleventh number
+    // after the state on stands what it took for itself and in the system, and its children.
+    let ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).take(4);
+    let ticks: u64 = ticks.filter_map(|ticks| ticks.parse::<u64>().ok()).sum();
+    Some(Duration::from_millis(ticks * 10))
 }
 
-/// The first number of `schedstat` is the time on a processor, in nanoseconds.
-fn read(thread: &Path) -> Option<Duration> {
-    let text = fs::read_to_string(thread.join("schedstat")).ok()?;
+/// Returns the same once it does nothing any more: a search goes on merging what it has written
+/// after everything can be found.
+pub(super) fn at_rest(process: u32) -> Duration {
+    const LOOK_AFTER: Duration = Duration::from_secs(1);
+    const BUSY_MAX: Duration = Duration::from_millis(50);
+    let mut before = Duration::ZERO;
+    loop {
+        let busy = of_process(process).unwrap_or_default();
+        if busy.saturating_sub(before) <= BUSY_MAX {
+            return busy;
+        }
+        before = busy;
+        sleep(LOOK_AFTER);
+    }
+}
+
+/// Returns the time of this thread: the first number of `schedstat`, in nanoseconds.
+fn of_this_thread() -> Option<Duration> {
+    let text = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split(' ').next()?.parse().ok().map(Duration::from_nanos)
 }

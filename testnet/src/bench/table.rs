@@ -16,12 +16,12 @@ pub(super) enum Unit {
     Ratio,
     /// Bytes.
     Bytes,
+    /// Microseconds.
+    Microseconds,
     /// Milliseconds.
     Milliseconds,
     /// Seconds.
     Seconds,
-    /// Things in a second.
-    PerSecond,
     /// Megabytes, of a million bytes.
     Megabytes,
     /// Hundredths of one core.
@@ -34,8 +34,6 @@ pub(super) enum Unit {
 pub(super) enum Target {
     /// So much or less.
     AtMost(f64),
-    /// So much or more.
-    AtLeast(f64),
 }
 
 /// One figure, measured several times.
@@ -82,13 +80,6 @@ impl Row {
     pub(super) fn at_most(mut self, bound: f64) -> Self {
         self.target = Some(Target::AtMost(bound));
         self.met = Some(self.median <= bound);
-        self
-    }
-
-    /// Demands at least so much.
-    pub(super) fn at_least(mut self, bound: f64) -> Self {
-        self.target = Some(Target::AtLeast(bound));
-        self.met = Some(self.median >= bound);
         self
     }
 
@@ -167,7 +158,6 @@ impl Target {
     fn written(self, unit: Unit) -> String {
         match self {
             Self::AtMost(bound) => format!("≤ {}", written(bound, unit)),
-            Self::AtLeast(bound) => format!("≥ {}", written(bound, unit)),
         }
     }
 }
@@ -177,14 +167,14 @@ fn written(value: f64, unit: Unit) -> String {
     let digits = match unit {
         Unit::Ratio => 2,
         Unit::Seconds | Unit::Milliseconds | Unit::Percent | Unit::Megabytes => 1,
-        Unit::Bytes | Unit::PerSecond => 0,
+        Unit::Bytes | Unit::Microseconds => 0,
     };
     let suffix = match unit {
         Unit::Ratio => "",
         Unit::Bytes => " B",
         Unit::Seconds => " s",
         Unit::Milliseconds => " ms",
-        Unit::PerSecond => "/s",
+        Unit::Microseconds => " µs",
         Unit::Megabytes => " MB",
         Unit::Percent => " %",
     };
@@ -214,8 +204,7 @@ mod tests {
         let row = Row::new("a", "b", Unit::Ratio, vec![3.0, 1.0, 2.0]);
         assert_eq!((row.min, row.median, row.max), (1.0, 2.0, 3.0));
         assert_eq!(row.clone().at_most(2.0).met, Some(true));
-        assert_eq!(row.clone().at_most(1.9).met, Some(false));
-        assert_eq!(row.at_least(2.1).met, Some(false));
+        assert_eq!(row.at_most(1.9).met, Some(false));
     }
 
     #[test]

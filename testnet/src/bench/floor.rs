@@ -1,0 +1,118 @@
+//! What the parts of a catch-up cost alone: `verify_strict`, sled and tantivy, on the same records.
+//!
+//! Invariant: each part is given what it needs ready in memory, and is timed with all its threads
+//! until it has nothing left to do. Nothing of ours runs meanwhile.
+
+use std::time::Duration;
+
+use dela_node::hidden::Hidden;
+use dela_node::index::{SearchSource, ShownReader};
+use dela_node::search::bare::Bare;
+use dela_node::search::indexer::Source as _;
+use dela_node::search::{Document, Search};
+use dela_node::storage::SledStore;
+use dela_protocol::key::PublicKey;
+use dela_protocol::store::Store as _;
+
+use super::engine::{Entries, alone, records_of};
+use super::population::{federation, fill_with};
+use super::processor::of_all_threads;
+use super::table::{Row, Unit, figure};
+
+/// The parts are measured with so many at most, which take a gigabyte here. With more they would
+/// cost more, so the floor is then too low, and never too high.
+const RECORDS_MAX: usize = 100_000;
+
+/// Records, as each of the parts takes them.
+pub(super) struct Parts {
+    signers: Vec<PublicKey>,
+    signed: Entries,
+    bundles: Entries,
+    documents: Vec<Document>,
+}
+
+/// Microseconds of processor time for a record.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Floor {
+    signature: f64,
+    sled: f64,
+    /// Of sled, where somebody else has packed and bundled the records for nothing.
+    sled_bundled: f64,
+    tantivy: f64,
+}
+
+impl Parts {
+    /// Makes so many records ready.
+    pub(super) fn of(records: usize) -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir()?;
+        let dir = folder.path().join("store");
+        let mut store = SledStore::open(&dir, &folder.path().join("mark"), federation())?.store;
+        fill_with(&mut store, records.min(RECORDS_MAX))?;
+        store.flush()?;
+        let reader = store.reader();
+        let source = SearchSource::new(ShownReader::new(reader.clone(), Hidden::default()));
+        let (mut signers, mut signed, mut documents) = (Vec::new(), Vec::new(), Vec::new());
+        for catalogue in reader.catalogues() {
+            for record in reader.records(&catalogue.id()) {
+                let record = record?;
+                signers.push(catalogue.agency.current().key);
+                signed.push((signed.len().to_be_bytes().to_vec(), record.bytes().to_vec()));
+                documents
+                    .extend(source.document(&record.entity()).map_err(anyhow::Error::from_boxed)?);
+            }
+        }
+        drop((store, reader, source));
+        Ok(Self { signers, signed, bundles: records_of(&dir)?, documents })
+    }
+
+    /// Runs each part.
+    pub(super) fn floor(&self) -> anyhow::Result<Floor> {
+        let folder = tempfile::tempdir()?;
+        let bare = Bare::of(&Search::open(&folder.path().join("tantivy"))?)?;
+        let prepared = bare.prepare(&self.documents);
+        Ok(Floor {
+            tantivy: self.cost(|| Ok(bare.index(prepared)?))?,
+            signature: self.cost(|| {
+                for (key, (_, record)) in self.signers.iter().zip(&self.signed) {
+                    // A record ends with its signature. That it was made for other bytes shows
+                    // only when all the work is done.
+                    let signature = record.last_chunk();
+                    std::hint::black_box(signature.map(|signature| key.verify(record, signature)));
+                }
+                Ok(())
+            })?,
+            sled_bundled: self.cost(|| alone(&self.bundles, &folder.path().join("bundles")))?,
+            sled: self.cost(|| alone(&self.signed, &folder.path().join("signed")))?,
+        })
+    }
+
+    fn cost(&self, work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+        let before = of_all_threads();
+        work()?;
+        // What is too short for the system to count is not for nothing.
+        let busy = of_all_threads().saturating_sub(before).max(Duration::from_millis(1));
+        Ok(busy.as_secs_f64() * 1e6 / figure(self.signed.len()))
+    }
+}
+
+/// Returns the rows for the processor time that so many records took, with the floor of each repeat.
+pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)]) -> Vec<Row> {
+    let row = |what: &str, unit, of: fn(f64, &Floor) -> f64| {
+        let each =
+            took.iter().map(|(busy, floor)| of(busy.as_secs_f64() * 1e6 / figure(records), floor));
+        Row::new(name, format!("{what}, {records} records"), unit, each.collect())
+    };
+    vec![
+        row("processor time by that of its parts alone", Unit::Ratio, |ours, floor| {
+            ours / (floor.signature + floor.sled + floor.tantivy)
+        })
+        .at_most(1.3),
+        row("the same, were sled given them packed", Unit::Ratio, |ours, floor| {
+            ours / (floor.signature + floor.sled_bundled + floor.tantivy)
+        }),
+        row("a record, stored and searchable", Unit::Microseconds, |ours, _| ours),
+        row("`verify_strict` alone", Unit::Microseconds, |_, floor| floor.signature),
+        row("sled alone", Unit::Microseconds, |_, floor| floor.sled),
+        row("tantivy alone", Unit::Microseconds, |_, floor| floor.tantivy),
+    ]
+}
