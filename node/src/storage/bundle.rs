@@ -27,6 +27,10 @@ use super::tables::{self, TableError};
 /// all of them are unpacked, which takes about as long as to read its description.
 const BYTES_MAX: usize = 32 * 1024;
 
+/// How much several records may take when they are packed; real ones take less than half. It
+/// bounds what is written anew for each that is replaced: 50 MB for a page of the smallest.
+const PACKED_BYTES_MAX: usize = 8 * 1024;
+
 /// How many records at most: their count is one byte.
 const RECORDS_MAX: usize = u8::MAX as usize;
 
@@ -179,55 +183,69 @@ fn damaged() -> TableError {
 /// Bundles the records of one agency, which it is given by position.
 pub(super) struct Bundler<'a> {
     packer: &'a mut Packer,
-    labels: Vec<u8>,
+    /// Of the bundle that was begun, each with the length of its record.
+    labels: Vec<(Label, usize)>,
     records: Vec<u8>,
-    last: Position,
-    has_profile: bool,
 }
+
+/// Bundles, each with where it is to stand.
+type Made = std::vec::IntoIter<(Position, Vec<u8>)>;
 
 impl<'a> Bundler<'a> {
     pub(super) const fn new(packer: &'a mut Packer) -> Self {
-        Self {
-            packer,
-            labels: Vec::new(),
-            records: Vec::new(),
-            last: Position::START,
-            has_profile: false,
-        }
+        Self { packer, labels: Vec::new(), records: Vec::new() }
     }
 
-    /// Adds a record, and returns the bundle before it where that has no room for it.
-    pub(super) fn add(&mut self, label: Label, record: &[u8]) -> Option<(Position, Vec<u8>)> {
-        // Profiles lie alone: a page of hits reads those of fifty agencies.
-        let is_profile = label.kind == RecordKind::Profile.number();
-        let is_full = core::mem::replace(&mut self.has_profile, is_profile)
-            || is_profile
+    /// Adds a record, and returns what came before it where it cannot be bundled with that.
+    pub(super) fn add(&mut self, label: Label, record: &[u8]) -> Made {
+        // Profiles lie apart, since a page of hits reads those of fifty agencies. So do
+        // withdrawals: one head prunes any number, and must not have all else written anew.
+        let apart = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
+        let company = |label: &Label| Some(label.kind).filter(|kind| apart.contains(kind));
+        let is_full = self.labels.last().is_some_and(|(last, _)| company(last) != company(&label))
             || self.records.len() + record.len() > BYTES_MAX
-            || self.labels.len() == RECORDS_MAX * LABEL_BYTES;
-        let full = if is_full { self.close() } else { None };
+            || self.labels.len() == RECORDS_MAX;
+        let made = if is_full { self.close() } else { Made::default() };
+        self.labels.push((label, record.len()));
+        self.records.extend_from_slice(record);
+        made
+    }
+
+    /// Returns what was begun.
+    pub(super) fn close(&mut self) -> Made {
+        let made = pack(self.packer, &self.labels, &self.records);
+        self.labels.clear();
+        self.records.clear();
+        made.into_iter()
+    }
+}
+
+/// Makes one bundle of records, or several where they do not pack well.
+fn pack(
+    packer: &mut Packer,
+    labels: &[(Label, usize)],
+    records: &[u8],
+) -> Vec<(Position, Vec<u8>)> {
+    let Some((last, _)) = labels.last() else { return Vec::new() };
+    let (codec, packed) = packer.pack(records);
+    if packed.len() > PACKED_BYTES_MAX && labels.len() > 1 {
+        let (first, second) = labels.split_at(labels.len() / 2);
+        let (of_first, of_second) = records.split_at(first.iter().map(|(_, length)| length).sum());
+        return [pack(packer, first, of_first), pack(packer, second, of_second)].concat();
+    }
+    let mut value = vec![u8::try_from(labels.len()).unwrap_or(u8::MAX), codec | BUNDLE];
+    for (label, length) in labels {
         let bits = match label.standing {
             Standing::Verified => 0,
             Standing::Unverified => UNVERIFIED,
             Standing::Quarantined => QUARANTINED,
         };
-        self.labels.extend(tables::position_value(label.position));
-        self.labels.extend(u32::try_from(record.len()).unwrap_or(u32::MAX).to_be_bytes());
-        self.labels.extend([label.kind, bits]);
-        self.records.extend_from_slice(record);
-        self.last = label.position;
-        full
+        value.extend(tables::position_value(label.position));
+        value.extend(u32::try_from(*length).unwrap_or(u32::MAX).to_be_bytes());
+        value.extend([label.kind, bits]);
     }
-
-    /// Returns the bundle that was begun, if one was, and where it is to stand.
-    pub(super) fn close(&mut self) -> Option<(Position, Vec<u8>)> {
-        let count =
-            u8::try_from(self.labels.len() / LABEL_BYTES).ok().filter(|count| *count > 0)?;
-        let (codec, packed) = self.packer.pack(&self.records);
-        let value = [&[count, codec | BUNDLE], self.labels.as_slice(), &packed].concat();
-        self.labels.clear();
-        self.records.clear();
-        Some((self.last, value))
-    }
+    value.extend(packed);
+    vec![(last.position, value)]
 }
 
 #[cfg(test)]
@@ -249,13 +267,13 @@ mod tests {
         let records = (1..).zip(lengths).zip(standings.into_iter().cycle());
         let records = records.map(|((seq, length), standing)| {
             let [.., byte] = u64::to_be_bytes(seq);
-            (Label { position: at(seq), kind: byte % 2, standing }, vec![byte; length])
+            (Label { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; length])
         });
         let records: Vec<_> = records.collect();
         let mut packer = Packer::at_once().unwrap();
         let mut bundler = Bundler::new(&mut packer);
         let mut values: Vec<_> =
-            records.iter().filter_map(|(label, bytes)| bundler.add(*label, bytes)).collect();
+            records.iter().flat_map(|(label, bytes)| bundler.add(*label, bytes)).collect();
         values.extend(bundler.close());
         let back: Vec<_> = values.iter().map(|(last, value)| read(*last, value).unwrap()).collect();
         assert_eq!(back.iter().map(Vec::len).collect::<Vec<_>>(), [255, 255, 90, 1, 2, 1]);
@@ -264,6 +282,24 @@ mod tests {
         let (last, value) = &values[4];
         assert!(read(last.next(), value).is_err(), "under another key");
         assert!((0..value.len()).all(|cut| read(*last, &value[..cut]).is_err()));
+    }
+
+    #[test]
+    fn a_small_record_does_not_lie_with_much_and_a_withdrawal_only_with_its_like() {
+        let mut noise = vec![0; 2 * PACKED_BYTES_MAX];
+        blake3::Hasher::new().finalize_xof().fill(&mut noise);
+        let small = b"Luft".as_slice();
+        let records = [(1, small), (1, &noise), (0, small), (0, small), (1, small), (2, small)];
+        let mut packer = Packer::at_once().unwrap();
+        let (mut bundler, mut made) = (Bundler::new(&mut packer), Vec::new());
+        for (seq, (kind, bytes)) in (1..).zip(records) {
+            made.extend(
+                bundler.add(Label { position: at(seq), kind, standing: Standing::Verified }, bytes),
+            );
+        }
+        made.extend(bundler.close());
+        assert_eq!(made.iter().map(|(last, _)| last.seq).collect::<Vec<_>>(), [1, 2, 4, 6]);
+        assert_eq!(read(at(2), &made[1].1).unwrap()[0].1, noise);
     }
 
     #[test]

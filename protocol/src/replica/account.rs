@@ -490,11 +490,17 @@ impl<S: Store> Replica<S> {
 /// members.
 const LOOKED_THROUGH: usize = 20;
 
+/// Runs of positions that make a unit of work: a store unpacks neighbours together.
+const RUNS_A_UNIT: usize = 3;
+
 /// Returns the units of work that an answer took. Bytes of records are counted
 /// by themselves.
 fn work(request: &Request, response: &Response) -> u64 {
     let asked = match request {
-        Request::Records { positions, .. } => positions.len() / LOOKUPS_A_UNIT,
+        Request::Records { positions, .. } => {
+            let runs = positions.chunk_by(|one, next| one.next() == *next).count();
+            positions.len() / LOOKUPS_A_UNIT + runs / RUNS_A_UNIT
+        }
         Request::Heads { agencies } => agencies.len() / HEADS_A_UNIT,
         // Half a unit for each signature, and one to sign for ourselves.
         Request::Membership(Question::Hello(theirs)) => 2 + signatures(&theirs.statements) / 2,
