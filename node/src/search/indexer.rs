@@ -41,6 +41,9 @@ const COMMIT_INTERVAL_PER: u64 = 100_000;
 /// comes.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
+/// How often is looked for merges while nothing changes: the engine does not tell when they end.
+const SETTLE_INTERVAL: Duration = Duration::from_secs(1);
+
 /// How many changes are read from the log at a time.
 const CHANGES_PER_STEP: usize = 500;
 
@@ -268,6 +271,13 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Waits so long at most, and returns whether there was nothing to do in all that time.
+    fn rests_for(&self, time: Duration) -> bool {
+        let is_idle = |state: &mut State| !state.notified && !state.stopping;
+        let waited = self.changed.wait_timeout_while(self.lock(), time, is_idle);
+        waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+    }
+
     /// Waits until there is something to do; false when it is time to stop.
     fn wait(&self, until: Option<Instant>) -> bool {
         let mut state = self.lock();
@@ -315,7 +325,14 @@ impl Indexer {
                 let until = match step {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),
-                    Ok(Step::Idle) => None,
+                    Ok(Step::Idle) => {
+while of_thread.rests_for(SETTLE_INTERVAL) {
+    if let Err(error) = follower.writer.settle() {
+        tracing::warn!(%error, "the search index stays in more pieces than it needs");
+        break;
+    }
+}
+None }
                     Err(_) => Some(Instant::now() + RETRY_INTERVAL),
                 };
                 if !of_thread.wait(until) {

@@ -30,6 +30,7 @@ pub struct Writer {
     engine: IndexWriter,
     filler: Filler,
     seen: Seen,
+    is_behind: bool,
     progress: Progress,
 }
 
@@ -111,7 +112,7 @@ impl Writer {
         let filler = Filler::new(inner.fields);
         inner.check_damage(inner.reader.reload())?;
         let seen = inner.check_damage(Seen::of(&inner.reader.searcher()))?;
-        let mut writer = Self { search, engine, filler, seen, progress };
+        let mut writer = Self { search, engine, filler, seen, is_behind: false, progress };
         writer.set_behind(false);
         Ok(writer)
     }
@@ -164,6 +165,22 @@ impl Writer {
             policy.set_min_num_segments(SEGMENTS_WHILE_BEHIND);
         }
         self.engine.set_merge_policy(Box::new(policy));
+        self.is_behind = is_behind;
+    }
+
+    /// Begins the merges that were put off, and lets searches see those that have ended. Only for
+    /// when all that was put is committed.
+    pub fn settle(&mut self) -> Result<(), SearchError> {
+        if self.is_behind {
+            self.set_behind(false);
+            return self.commit(self.cursor());
+        }
+        let inner = &self.search.inner;
+        let there = inner.check_damage(inner.index.searchable_segment_ids())?;
+        if there.len() < inner.reader.searcher().segment_readers().len() {
+            inner.check_damage(inner.reader.reload())?;
+        }
+        Ok(())
     }
 
     /// Removes everything.
