@@ -284,12 +284,17 @@ impl Description {
     }
 }
 
+/// Compares two predicates, which mostly differ in their last letter if not in their length.
+fn is_same(one: &str, other: &str) -> bool {
+    one.len() == other.len() && one.as_bytes().last() == other.as_bytes().last() && one == other
+}
+
 impl Subject {
     /// Returns the values of `predicate`.
     pub fn objects(&self, predicate: &str) -> &[Object] {
         let all = &self.properties;
         let found = if all.len() <= SCANNED_MAX {
-            all.iter().position(|one| one.predicate == predicate)
+            all.iter().position(|one| is_same(&one.predicate, predicate))
         } else {
             all.binary_search_by(|one| (*one.predicate).cmp(predicate)).ok()
         };
@@ -459,7 +464,7 @@ impl Serialize for Property {
 impl<'de> Deserialize<'de> for Property {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (predicate, Objects(objects)): (&str, _) = Deserialize::deserialize(deserializer)?;
-        let predicate = match COMMON.iter().find(|common| **common == predicate) {
+        let predicate = match COMMON.iter().find(|common| is_same(common, predicate)) {
             Some(common) => Cow::Borrowed(*common),
             None => Cow::Owned(predicate.to_owned()),
         };
