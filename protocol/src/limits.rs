@@ -145,7 +145,7 @@ pub const REPAIR_POSITIONS_MAX: u64 = 2 * RECORDS_PER_AGENCY_MAX;
 pub const REQUESTS_PER_PEER_MAX: usize = 4;
 
 /// Catalogues being pulled at the same time, over all peers: bounds the pages
-/// in memory to 16 MiB.
+/// in memory to 16 MiB. As many may be asked for before their heads were seen.
 pub const PULLS_MAX: usize = 16;
 
 /// Of how many agencies changes are asked for in one round before their heads were seen. They come

@@ -376,8 +376,8 @@ struct Peer {
     wanted: Vec<AgencyId>,
     /// Changes that are still to be asked for in this round.
     promised: Vec<Promise>,
-    /// Whether it was not asked for something in the last round, since another peer was.
-    has_stood_back: bool,
+    /// Whether a promise of the last round came to nothing, so that the next asks for heads.
+    shows_heads_next: bool,
     /// When we last said who we are.
     greeted: Option<Timestamp>,
     /// The agency it has shown to belong to.

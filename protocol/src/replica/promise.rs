@@ -71,7 +71,7 @@ impl<S: Store> Replica<S> {
                 Some(known) if known >= until => {
                     // Records must not come from every peer. The other one may lie, so this one
                     // is asked again, and then waits for nobody.
-                    state.has_stood_back = true;
+                    state.shows_heads_next = true;
                     self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
                 }
                 Some(known) if known == after => {

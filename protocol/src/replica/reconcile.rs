@@ -135,7 +135,11 @@ impl<S: Store> Replica<S> {
             Asked::OwnHead => self.own_head_failed(peer),
             Asked::Rescue { .. } => self.rescue_failed(),
             Asked::Membership => self.greet_again(peer),
-            Asked::Status | Asked::Summaries | Asked::Heads | Asked::Promised(_) => {}
+            // A head may get through where a page does not.
+            Asked::Promised(_) => {
+                self.peers.entry(peer).and_modify(|state| state.shows_heads_next = true);
+            }
+            Asked::Status | Asked::Summaries | Asked::Heads => {}
         }
         let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         self.plan_round(peer, at);
@@ -349,7 +353,7 @@ impl<S: Store> Replica<S> {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two heads of one agency are a fork, whose proof comes with no page.
         let has_fork = !theirs.is_sorted_by(|one, next| one.0 < next.0);
-        if core::mem::take(&mut state.has_stood_back)
+        if core::mem::take(&mut state.shows_heads_next)
             || has_fork
             || promised.len() > PROMISES_PER_ROUND_MAX
         {

@@ -2,7 +2,7 @@
 
 use dela_protocol::id::HeadId;
 use dela_protocol::limits::{AGENCIES_WITHOUT_BUCKETS_MAX, RECONCILE_INTERVAL_MIN};
-use dela_protocol::replica::Event;
+use dela_protocol::replica::{Event, Input, Output};
 use dela_protocol::wire::{Request, Response};
 
 use super::harness::{LUFT, SKOG, Town, VATTEN};
@@ -94,4 +94,19 @@ fn who_has_not_got_what_it_told_of_is_asked_for_the_head() {
     town.settle();
     assert_eq!(town.replicas[VATTEN].behind(), 1);
     assert_eq!(town.blamed(VATTEN), []);
+}
+
+#[test]
+fn where_a_page_does_not_get_through_the_head_is_asked_for() {
+    let mut town = after_an_absence();
+    town.lie(SKOG, |response| Some(response).filter(|it| !matches!(it, Response::Page(_))));
+    town.connect(VATTEN, SKOG);
+    town.settle();
+    let lost = town.log.iter().find_map(|(_, output)| match output {
+        Output::Request { id, request: Request::Since { .. }, .. } => Some(*id),
+        _ => None,
+    });
+    town.tell(VATTEN, Input::Failed { id: lost.unwrap(), malformed: false });
+    town.pass(RECONCILE_INTERVAL_MIN);
+    assert_eq!(town.replicas[VATTEN].behind(), 1);
 }
