@@ -20,7 +20,7 @@ use super::processor::of_all_threads;
 use super::table::{Row, Unit, figure};
 
 /// The parts are measured with so many at most, which take a gigabyte here. With more they would
-/// cost more, so the floor is then too low, and never too high.
+/// cost more for each, since tantivy merges then.
 const RECORDS_MAX: usize = 100_000;
 
 /// Records, as each of the parts takes them.

@@ -95,7 +95,7 @@ fn of(
         row("a record in its store", Unit::Bytes, |one| one.store),
         row("a record in its search index", Unit::Bytes, |one| one.index),
         row("p99 of searches by HTTP", Unit::Milliseconds, |one| one.query),
-        row("a search without words, median", Unit::Milliseconds, |one| one.browsing),
+        row("a search without words, repeated", Unit::Milliseconds, |one| one.browsing),
     ]);
     let mut times: Vec<f64> = arrivals.iter().map(|one| one.searchable).collect();
     Ok((rows, quantile(&mut times, 500) / figure(records)))
