@@ -19,7 +19,9 @@ fn after_an_absence() -> Town {
             town.announced(index, other.announcement(&other.head(1, HeadId::NONE, &[]), &[]));
         }
     }
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
+    for index in 0..3 {
+        town.publish(index, vec![dataset("luft", "Luft")]);
+    }
     town.settle();
     town.disconnect(VATTEN, LUFT);
     town.disconnect(VATTEN, SKOG);
@@ -57,7 +59,7 @@ fn who_is_ahead_in_one_thing_and_behind_in_another_asks_at_once() {
     town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
     town.connect(VATTEN, SKOG);
     town.settle();
-    assert_eq!((town.live(SKOG, VATTEN).len(), town.live(VATTEN, LUFT).len()), (1, 3));
+    assert_eq!((town.live(SKOG, VATTEN).len(), town.live(VATTEN, LUFT).len()), (2, 3));
 }
 
 #[test]
