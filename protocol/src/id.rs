@@ -207,12 +207,13 @@ identifier!(
 /// Returns the BLAKE3 hash of `parts`, each with its length before it, in the
 /// hash domain named by `context`.
 pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new_derive_key(context);
+    // Only of what it is given in one piece does BLAKE3 hash the first kilobytes side by side.
+    let mut all = Vec::with_capacity(parts.iter().map(|part| size_of::<u64>() + part.len()).sum());
     for part in parts {
-        hasher.update(&u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
-        hasher.update(part);
+        all.extend(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+        all.extend_from_slice(part);
     }
-    *hasher.finalize().as_bytes()
+    blake3::derive_key(context, &all)
 }
 
 impl FederationId {
