@@ -156,7 +156,7 @@ impl Keys {
     /// hash is the agency's id.
     pub fn sign_inception(&self, key: &SecretKey) -> Vec<u8> {
         let payload = InceptionPayload(VERSION, KeysPayload::of(self));
-        cose::sign(key, Domain::Inception, SCOPE, codec::encode(&payload))
+        cose::sign(key, Domain::Inception, SCOPE, &codec::encode(&payload))
     }
 
     fn open(bytes: &[u8]) -> Result<Self, AgencyError> {
@@ -236,7 +236,7 @@ impl Agency {
     /// its key in the place of `present`; `keys` says what comes after it.
     pub fn sign_rotation(&self, keys: &Keys, present: &SecretKey, key: &SecretKey) -> Vec<u8> {
         let payload = self.change(keys, Change::Rotation);
-        let sign = |key| cose::sign(key, Domain::Rotation, SCOPE, payload.clone());
+        let sign = |key| cose::sign(key, Domain::Rotation, SCOPE, &payload);
         together([present, key].map(sign).to_vec())
     }
 
@@ -246,7 +246,7 @@ impl Agency {
         let payload = self.change(keys, Change::Recovery);
         let mut by: Vec<&SecretKey> = recovery_keys.iter().collect();
         by.sort_by_key(|key| *key.public().as_bytes());
-        let sign = |key| cose::sign(key, Domain::Recovery, SCOPE, payload.clone());
+        let sign = |key| cose::sign(key, Domain::Recovery, SCOPE, &payload);
         together(by.into_iter().map(sign).collect())
     }
 
@@ -532,7 +532,7 @@ mod tests {
             &secret(2),
             Domain::Rotation,
             SCOPE,
-            began.change(&elsewhere, Change::Rotation),
+            &began.change(&elsewhere, Change::Rotation),
         );
         let alone = Err(AgencyError::Signatures { signed: 1, needed: 2 });
         assert_eq!(began.clone().follow(together(vec![part])), alone);
@@ -671,7 +671,7 @@ mod tests {
         if let Some(version) = payload.get_mut(1) {
             *version = 1;
         }
-        let bytes = cose::sign(&secret(1), Domain::Inception, SCOPE, payload);
+        let bytes = cose::sign(&secret(1), Domain::Inception, SCOPE, &payload);
         assert_eq!(Agency::open(vec![bytes]), Err(AgencyError::UnknownStatement));
     }
 }

@@ -65,6 +65,9 @@ impl Domain {
 #[derive(Serialize, Deserialize)]
 struct Sign1<'a>(#[serde(borrow)] &'a Bytes, BTreeMap<u8, u8>, &'a Bytes, ByteArray<64>);
 
+/// What stands around a payload takes less, where it is signed and where it is sent.
+const AROUND_BYTES: usize = 128;
+
 /// What follows the payload: the signature, and its length before it.
 pub(crate) const AFTER_PAYLOAD_BYTES: usize = 2 + 64;
 
@@ -110,17 +113,16 @@ pub(crate) fn sign(
     key: &SecretKey,
     domain: Domain,
     federation: &FederationId,
-    payload: Vec<u8>,
+    payload: &[u8],
 ) -> Vec<u8> {
-    let signature = key.sign(&to_be_signed(domain, federation, &payload));
-    let payload = serde_bytes::ByteBuf::from(payload);
+    let signature = key.sign(&to_be_signed(domain, federation, payload));
     let sign1 = Sign1(
         Bytes::new(&PROTECTED),
         BTreeMap::new(),
-        Bytes::new(&payload),
+        Bytes::new(payload),
         ByteArray::new(signature),
     );
-    [&[TAG], codec::encode(&sign1).as_slice()].concat()
+    [&[TAG], codec::encode_within(&sign1, payload.len() + AROUND_BYTES).as_slice()].concat()
 }
 
 /// Checks that `key` signed `payload` as an object of `domain` in `federation`.
@@ -136,8 +138,6 @@ pub(crate) fn verify(
 
 /// Returns the `Sig_structure` of RFC 9052, section 4.4.
 fn to_be_signed(domain: Domain, federation: &FederationId, payload: &[u8]) -> Vec<u8> {
-    /// What stands around the payload takes less.
-    const AROUND_BYTES: usize = 128;
     let external_aad = domain.external_aad(federation);
     let structure =
         ("Signature1", Bytes::new(&PROTECTED), Bytes::new(&external_aad), Bytes::new(payload));
@@ -151,7 +151,7 @@ mod tests {
     fn signed() -> (SecretKey, FederationId, Vec<u8>) {
         let key = SecretKey::from_bytes(&[9; 32]);
         let federation = FederationId::open("test");
-        let bytes = sign(&key, Domain::Record, &federation, b"payload".to_vec());
+        let bytes = sign(&key, Domain::Record, &federation, b"payload");
         (key, federation, bytes)
     }
 

@@ -278,7 +278,7 @@ fn record_with_body(body: &[u8]) {
 fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> bool) {
     let other = if domain == Domain::Head { Domain::Record } else { Domain::Head };
     let Scene { federation, elsewhere, key, foreign_key, .. } = &*SCENE;
-    let sign = |key, domain, place| cose::sign(key, domain, place, payload.to_vec());
+    let sign = |key, domain, place| cose::sign(key, domain, place, payload);
     let honest = sign(key, domain, federation);
     let held = holds(honest.clone());
     for forged in [
@@ -321,13 +321,13 @@ fn head_as_sent(bytes: &[u8]) -> bool {
 pub fn agency(data: &[u8]) {
     agency_as_sent(vec![data.to_vec()]);
     let anywhere = &FederationId::ANY;
-    let signed = cose::sign(&SCENE.key, Domain::Inception, anywhere, data.to_vec());
+    let signed = cose::sign(&SCENE.key, Domain::Inception, anywhere, data);
     if agency_as_sent(vec![signed]) {
         let Scene { federation, key, foreign_key, .. } = &*SCENE;
         for forged in [
-            cose::sign(foreign_key, Domain::Inception, anywhere, data.to_vec()),
-            cose::sign(key, Domain::Inception, federation, data.to_vec()),
-            cose::sign(key, Domain::Head, anywhere, data.to_vec()),
+            cose::sign(foreign_key, Domain::Inception, anywhere, data),
+            cose::sign(key, Domain::Inception, federation, data),
+            cose::sign(key, Domain::Head, anywhere, data),
         ] {
             assert!(!agency_as_sent(vec![forged]), "a forged inception was accepted");
         }

@@ -120,7 +120,7 @@ impl Head {
             commitment.issued_at,
             commitment.heartbeat_by,
         );
-        let bytes = cose::sign(&signer.key, Domain::Head, federation, codec::encode(&payload));
+        let bytes = cose::sign(&signer.key, Domain::Head, federation, &codec::encode(&payload));
         Self::read(bytes).expect("what we signed has the form we read")
     }
 

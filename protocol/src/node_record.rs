@@ -87,7 +87,7 @@ impl NodeRecord {
             statement.issued_at,
             statement.expires_at,
         );
-        Self::decode(cose::sign(key, Domain::NodeRecord, federation, codec::encode(&payload)))
+        Self::decode(cose::sign(key, Domain::NodeRecord, federation, &codec::encode(&payload)))
     }
 
     /// Reads a node record, without checking its signature.

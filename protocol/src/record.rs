@@ -225,7 +225,7 @@ impl Record {
             now,
             Bytes::new(&statement.body),
         );
-        let bytes = cose::sign(&signer.key, Domain::Record, federation, codec::encode(&payload));
+        let bytes = cose::sign(&signer.key, Domain::Record, federation, &codec::encode(&payload));
         Self::read(bytes).expect("what we signed has the form we read")
     }
 

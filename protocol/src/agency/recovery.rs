@@ -203,7 +203,7 @@ impl RecoveryDraft {
         if !self.agency.current().recovery_keys.contains(&by) {
             return Err(RecoveryError::NotAHolder(Box::new(by)));
         }
-        let part = cose::sign(key, Domain::Recovery, SCOPE, self.payload.clone());
+        let part = cose::sign(key, Domain::Recovery, SCOPE, &self.payload);
         self.take(by, part);
         Ok(())
     }

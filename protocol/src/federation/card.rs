@@ -92,7 +92,7 @@ impl Card {
             issued_at,
         );
         let payload = codec::encode(&payload);
-        Self::decode(cose::sign(key, Domain::Card, &FederationId::ANY, payload))
+        Self::decode(cose::sign(key, Domain::Card, &FederationId::ANY, &payload))
     }
 
     /// Reads a card and verifies it: it stands for itself.

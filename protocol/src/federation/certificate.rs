@@ -46,7 +46,7 @@ const VERSION: u8 = 1;
 pub fn sign(signer: &Signer, federation: &FederationId, node: NodeId, now: Timestamp) -> Vec<u8> {
     let until = now.after(CERTIFICATE_LIFETIME);
     let payload = codec::encode(&Payload(VERSION, signer.agency, node, now, until));
-    cose::sign(&signer.key, Domain::Certificate, federation, payload)
+    cose::sign(&signer.key, Domain::Certificate, federation, &payload)
 }
 
 /// Checks that `agency` says with its present key that `node` is its own.

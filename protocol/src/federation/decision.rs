@@ -223,7 +223,7 @@ impl Motion {
             statement.reason.clone(),
             statement.issued_at,
         );
-        let bytes = cose::sign(key, Domain::Motion, federation, codec::encode(&payload));
+        let bytes = cose::sign(key, Domain::Motion, federation, &codec::encode(&payload));
         Self::decode(bytes, federation)
     }
 
@@ -363,7 +363,7 @@ impl Vote {
     ) -> Self {
         let voter = key.public();
         let payload = VotePayload(VERSION, motion, voter, is_for, issued_at);
-        let bytes = cose::sign(key, Domain::Vote, federation, codec::encode(&payload));
+        let bytes = cose::sign(key, Domain::Vote, federation, &codec::encode(&payload));
         Self { bytes, motion, voter, is_for, issued_at }
     }
 

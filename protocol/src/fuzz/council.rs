@@ -35,12 +35,12 @@ pub fn card(data: &[u8]) {
     card_as_sent(data);
     card_as_sent(&envelope(data, &[0; 64]));
     let anywhere = &FederationId::ANY;
-    let signed = cose::sign(&SCENE.key, Domain::Card, anywhere, data.to_vec());
+    let signed = cose::sign(&SCENE.key, Domain::Card, anywhere, data);
     if card_as_sent(&signed) {
         for forged in [
-            cose::sign(&SCENE.foreign_key, Domain::Card, anywhere, data.to_vec()),
-            cose::sign(&SCENE.key, Domain::Card, &SCENE.federation, data.to_vec()),
-            cose::sign(&SCENE.key, Domain::Vote, anywhere, data.to_vec()),
+            cose::sign(&SCENE.foreign_key, Domain::Card, anywhere, data),
+            cose::sign(&SCENE.key, Domain::Card, &SCENE.federation, data),
+            cose::sign(&SCENE.key, Domain::Vote, anywhere, data),
         ] {
             assert!(!card_as_sent(&forged), "a forged card was accepted");
         }
@@ -201,8 +201,8 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
             let is_for = !script.byte().is_multiple_of(4);
             Act::Vote(Vote::sign(key, &id, motion, is_for, NOW)).encode()
         }
-        2 => [&[2], &*cose::sign(key, Domain::Motion, &id, script.chunk())].concat(),
-        3 => [&[3], &*cose::sign(key, Domain::Vote, &id, script.chunk())].concat(),
+        2 => [&[2], &*cose::sign(key, Domain::Motion, &id, &script.chunk())].concat(),
+        3 => [&[3], &*cose::sign(key, Domain::Vote, &id, &script.chunk())].concat(),
         4 => {
             let acts = federation.acts();
             let mut bytes = script.pick(&acts).map(Act::encode).unwrap_or_default();
