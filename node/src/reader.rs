@@ -274,7 +274,7 @@ impl Talk {
     fn take(&mut self, frame: &[u8]) -> io::Result<()> {
         let (kind, body) = frame.split_first().ok_or_else(unexpected)?;
         self.statement_bytes += body.len();
-        let description = Description::decode(body).map_err(|_| unexpected())?;
+        let iri = Description::validate(body).map_err(|_| unexpected())?.to_owned();
         let kind = RecordKind::from_number(*kind);
         let is_entry = matches!(
             kind,
@@ -286,7 +286,6 @@ impl Talk {
         if !is_entry || self.statement_bytes > STATEMENT_BYTES_MAX {
             return Err(unexpected());
         }
-        let iri = description.iri().to_owned();
         self.statements.push(Statement { iri, kind, body: body.to_vec() });
         Ok(())
     }

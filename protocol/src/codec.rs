@@ -4,7 +4,8 @@
 //! others. What we encode is arrays, integers, texts, byte strings and null
 //! (never floats, maps with entries or indefinite lengths), so the encoder is
 //! deterministic as it stands; and what we decode is encoded again and
-//! compared, which catches whatever the crate's decoder is lenient about. See
+//! compared, which catches whatever the crate's decoder is lenient about. What is
+//! read too often for that is read with [`Items`], which knows no other form. See
 //! docs/decisions/0003-cbor-and-signed-bytes.md.
 
 use std::io::{self, Write};
@@ -97,6 +98,95 @@ pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
     let mut rest = Some(bytes);
     encode_to(&value, |piece| rest = rest.and_then(|rest| rest.strip_prefix(piece)));
     if rest.is_some_and(<[u8]>::is_empty) { Ok(value) } else { Err(CodecError::NotDeterministic) }
+}
+
+/// A data item; of an array only its length, and its elements follow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Item<'a> {
+    Unsigned(u32),
+    Text(&'a str),
+    Array(usize),
+    Null,
+}
+
+/// Reads the items that descriptions are made of, where they lie and in their shortest form alone.
+#[derive(Debug)]
+pub(crate) struct Items<'a> {
+    rest: &'a [u8],
+    length: usize,
+}
+
+impl<'a> Items<'a> {
+    /// Begins to read `bytes`, unless they are more than `bytes_max`.
+    pub(crate) const fn of(bytes: &'a [u8], bytes_max: usize) -> Result<Self, CodecError> {
+        if bytes.len() > bytes_max {
+            return Err(CodecError::TooLarge { bytes: bytes.len(), bytes_max });
+        }
+        Ok(Self { rest: bytes, length: bytes.len() })
+    }
+
+    /// Reads the next item (RFC 8949, section 3).
+    #[inline]
+    pub(crate) fn item(&mut self) -> Result<Item<'a>, CodecError> {
+        let [initial] = self.take()?;
+        let (argument, least) = match initial & 0x1f {
+            short @ 0..24 => (short.into(), 0),
+            24 => (u8::from_be_bytes(self.take()?).into(), 24),
+            25 => (u16::from_be_bytes(self.take()?).into(), 1 << 8),
+            26 => (u32::from_be_bytes(self.take()?), 1 << 16),
+            _ => return Err(self.malformed()),
+        };
+        if argument < least {
+            return Err(CodecError::NotDeterministic);
+        }
+        let length = usize::try_from(argument).unwrap_or(usize::MAX);
+        match initial >> 5 {
+            0 => Ok(Item::Unsigned(argument)),
+            3 => {
+                let text = self
+                    .rest
+                    .split_off(..length)
+                    .and_then(|text| simdutf8::basic::from_utf8(text).ok());
+                text.map(Item::Text).ok_or_else(|| self.malformed())
+            }
+            4 => Ok(Item::Array(length)),
+            7 if argument == 22 => Ok(Item::Null),
+            _ => Err(self.malformed()),
+        }
+    }
+
+    /// Reads an item that must be this one.
+    pub(crate) fn demand(&mut self, item: Item<'_>) -> Result<(), CodecError> {
+        if self.item()? == item { Ok(()) } else { Err(self.malformed()) }
+    }
+
+    /// Reads a text.
+    pub(crate) fn text(&mut self) -> Result<&'a str, CodecError> {
+        let Item::Text(text) = self.item()? else { return Err(self.malformed()) };
+        Ok(text)
+    }
+
+    /// Reads the length of an array that is not empty.
+    pub(crate) fn filled_array(&mut self) -> Result<usize, CodecError> {
+        let Item::Array(length @ 1..) = self.item()? else { return Err(self.malformed()) };
+        Ok(length)
+    }
+
+    /// Refuses trailing bytes.
+    pub(crate) const fn end(self) -> Result<(), CodecError> {
+        if self.rest.is_empty() { Ok(()) } else { Err(self.malformed()) }
+    }
+
+    /// Returns the error for what was read last.
+    pub(crate) const fn malformed(&self) -> CodecError {
+        CodecError::Malformed { offset: (self.length - self.rest.len()) as u64 }
+    }
+
+    fn take<const N: usize>(&mut self) -> Result<[u8; N], CodecError> {
+        let (first, rest) = self.rest.split_first_chunk().ok_or_else(|| self.malformed())?;
+        self.rest = rest;
+        Ok(*first)
+    }
 }
 
 #[cfg(test)]

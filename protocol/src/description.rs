@@ -14,57 +14,20 @@
 //! unsigned integer, and a literal an array `[text]`, `[text, language]` or
 //! `[text, null, datatype]`.
 
-use core::fmt;
 use std::borrow::Cow;
 
-use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::ser::SerializeSeq as _;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Serialize, Serializer};
 use smallvec::{SmallVec, smallvec};
 
 use crate::codec::{self, CodecError};
-use crate::dcat::term;
 use crate::limits::{DESCRIPTION_BYTES_MAX, IRI_BYTES_MAX, TRIPLES_MAX};
+
+mod read;
 
 /// So many properties are looked through one by one: most differ from what is looked for in their
 /// length, while halving has to compare the namespaces that they all begin with.
 const SCANNED_MAX: usize = 48;
-
-/// The predicates of nearly all triples, the most frequent first. They are not copied for each.
-const COMMON: &[&str] = &[
-    term::RDF_TYPE,
-    term::DCTERMS_TITLE,
-    term::DCTERMS_DESCRIPTION,
-    term::DCAT_ACCESS_URL,
-    term::DCAT_DOWNLOAD_URL,
-    term::DCTERMS_FORMAT,
-    term::DCAT_MEDIA_TYPE,
-    term::DCTERMS_LICENSE,
-    term::DCTERMS_ISSUED,
-    term::DCTERMS_MODIFIED,
-    term::DCTERMS_LANGUAGE,
-    term::DCAT_BYTE_SIZE,
-    term::DCAT_KEYWORD,
-    term::DCAT_THEME,
-    term::DCAT_DISTRIBUTION,
-    term::DCAT_CONTACT_POINT,
-    term::DCAT_LANDING_PAGE,
-    term::DCAT_DATASET,
-    term::DCAT_START_DATE,
-    term::DCAT_END_DATE,
-    term::DCTERMS_PUBLISHER,
-    term::DCTERMS_IDENTIFIER,
-    term::DCTERMS_ACCESS_RIGHTS,
-    term::DCTERMS_ACCRUAL_PERIODICITY,
-    term::DCTERMS_SPATIAL,
-    term::DCTERMS_TEMPORAL,
-    term::DCTERMS_CONFORMS_TO,
-    term::DCTERMS_TYPE,
-    term::FOAF_NAME,
-    term::FOAF_HOMEPAGE,
-    term::VCARD_FN,
-    term::VCARD_HAS_EMAIL,
-];
 
 /// The subject of a triple.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -197,15 +160,13 @@ impl Description {
 
     /// Reads a description, refusing every form but the one it is written in.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let subjects: Vec<Subject> = codec::decode(bytes, DESCRIPTION_BYTES_MAX)?;
-        let description = Self { subjects };
-        if !description.is_sorted() {
-            return Err(CodecError::NotDeterministic);
-        }
-        if description.within_limits().is_err() {
-            return Err(CodecError::Invalid("a description beyond its limits"));
-        }
-        Ok(description)
+        read::subjects(bytes).map(|subjects| Self { subjects })
+    }
+
+    /// Refuses what [`Description::decode`] refuses, and returns the IRI of the entity. Nothing is
+    /// copied for that.
+    pub fn validate(bytes: &[u8]) -> Result<&str, CodecError> {
+        read::walk(bytes, |_| {})
     }
 
     /// Returns the one encoding of this description.
@@ -253,21 +214,7 @@ impl Description {
         rest.get(found)
     }
 
-    fn is_sorted(&self) -> bool {
-        let Some((first, rest)) = self.subjects.split_first() else { return false };
-        matches!(first.name, Node::Iri(_))
-            && rest.is_sorted_by(|a, b| a.name < b.name)
-            && rest.iter().all(|subject| subject.name != first.name)
-            && self.subjects.iter().all(|subject| {
-                !subject.properties.is_empty()
-                    && subject.properties.is_sorted_by(|a, b| a.predicate < b.predicate)
-                    && subject.properties.iter().all(|property| {
-                        !property.objects.is_empty() && property.objects.is_sorted_by(|a, b| a < b)
-                    })
-            })
-    }
-
-    /// Checks all limits but that on its length, which is known where it is read.
+    /// Checks all limits but that on its length.
     fn within_limits(&self) -> Result<(), DescriptionError> {
         let triples = self.triples().count();
         if triples > TRIPLES_MAX {
@@ -369,16 +316,6 @@ impl Serialize for Node {
     }
 }
 
-impl<'de> Deserialize<'de> for Node {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Object::deserialize(deserializer)? {
-            Object::Iri(iri) => Ok(Self::Iri(iri)),
-            Object::Blank(number) => Ok(Self::Blank(number)),
-            Object::Literal(_) => Err(D::Error::custom("a literal as a subject")),
-        }
-    }
-}
-
 impl Serialize for Object {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let literal = match self {
@@ -403,97 +340,15 @@ impl Serialize for Object {
     }
 }
 
-impl<'de> Deserialize<'de> for Object {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Reader;
-
-        impl<'de> Visitor<'de> for Reader {
-            type Value = Object;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an IRI, a blank node's number or a literal")
-            }
-
-            fn visit_str<E: serde::de::Error>(self, iri: &str) -> Result<Object, E> {
-                Ok(Object::Iri(iri.to_owned()))
-            }
-
-            fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<Object, E> {
-                u32::try_from(number)
-                    .map(Object::Blank)
-                    .map_err(|_| E::custom("a blank node's number beyond 32 bits"))
-            }
-
-            fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Object, A::Error> {
-                let text = seq.next_element()?.ok_or_else(|| A::Error::custom("no text"))?;
-                let language: Option<Option<String>> = seq.next_element()?;
-                let datatype: Option<Option<String>> = seq.next_element()?;
-                let kind = match (language, datatype) {
-                    (None, None) => LiteralKind::Plain,
-                    (Some(Some(language)), None) => LiteralKind::Language(language),
-                    (Some(None), Some(Some(datatype))) => LiteralKind::Typed(datatype),
-                    _ => return Err(A::Error::custom("a literal of no known form")),
-                };
-                Ok(Object::Literal(Literal { text, kind }))
-            }
-        }
-
-        deserializer.deserialize_any(Reader)
-    }
-}
-
 impl Serialize for Subject {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (&self.name, &self.properties).serialize(serializer)
     }
 }
 
-impl<'de> Deserialize<'de> for Subject {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (name, properties) = Deserialize::deserialize(deserializer)?;
-        Ok(Self { name, properties })
-    }
-}
-
 impl Serialize for Property {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (&*self.predicate, self.objects.as_slice()).serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for Property {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (predicate, Objects(objects)): (&str, _) = Deserialize::deserialize(deserializer)?;
-        let predicate = match COMMON.iter().find(|common| is_same(common, predicate)) {
-            Some(common) => Cow::Borrowed(*common),
-            None => Cow::Owned(predicate.to_owned()),
-        };
-        Ok(Self { predicate, objects })
-    }
-}
-
-/// The values of a property. Room is made as they come, whatever length the bytes claim.
-#[derive(Default)]
-struct Objects(SmallVec<[Object; 1]>);
-
-impl<'de> Deserialize<'de> for Objects {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_seq(Self::default())
-    }
-}
-
-impl<'de> Visitor<'de> for Objects {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of values")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(mut self, mut seq: A) -> Result<Self, A::Error> {
-        while let Some(object) = seq.next_element()? {
-            self.0.push(object);
-        }
-        Ok(self)
     }
 }
 

@@ -5,7 +5,6 @@
 //! (who, what, where in the sequence) stands outside the body, so that records
 //! of kinds this version does not know are kept and forwarded like all others.
 
-use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
@@ -166,13 +165,8 @@ pub enum RecordError {
     OtherEntity,
 }
 
-/// A description with fewer bytes for each triple is not kept beside its record. Real ones have
-/// some 70; one that was made of the shortest takes twenty times its bytes when it is read, and
-/// whoever keeps records counts these.
-const BYTES_PER_TRIPLE_MIN: usize = 32;
-
 /// A signed record. Its form was checked; its signature is checked by
-/// [`Record::verify`]. Copies share their bytes, and what was read of them.
+/// [`Record::verify`]. Copies share their bytes.
 #[derive(Debug, Clone)]
 pub struct Record(Arc<Parts>);
 
@@ -185,9 +179,6 @@ struct Parts {
     /// With the length of the body, which is the end of it.
     payload: Payload<usize>,
     payload_bytes: usize,
-    /// What the body describes, once somebody has asked: it is read to be checked, and then to
-    /// be searched.
-    description: OnceLock<Description>,
 }
 
 impl PartialEq for Record {
@@ -252,8 +243,8 @@ impl Record {
         }
         let id = OnceLock::new();
         let payload = Payload(version, agency, entity, epoch, seq, key, kind, at, body.len());
-        let (payload_bytes, description) = (signed.len(), OnceLock::new());
-        Ok(Self(Arc::new(Parts { bytes, id, signature, payload, payload_bytes, description })))
+        let payload_bytes = signed.len();
+        Ok(Self(Arc::new(Parts { bytes, id, signature, payload, payload_bytes })))
     }
 
     /// Returns the last so many bytes of the payload.
@@ -334,27 +325,19 @@ impl Record {
 
     /// Returns the description it carries; `None` for a withdrawal, for files, for counts and
     /// for a kind of a later version.
-    pub fn description(&self) -> Result<Option<Cow<'_, Description>>, CodecError> {
+    pub fn description(&self) -> Result<Option<Description>, CodecError> {
         match self.kind() {
             RecordKind::Dataset
             | RecordKind::DataService
             | RecordKind::DatasetSeries
             | RecordKind::Catalogue
             | RecordKind::Profile
-            | RecordKind::Note => {}
+            | RecordKind::Note => Description::decode(self.body()).map(Some),
             RecordKind::Withdrawal
             | RecordKind::Editions
             | RecordKind::Counts
-            | RecordKind::Later(_) => return Ok(None),
+            | RecordKind::Later(_) => Ok(None),
         }
-        if let Some(known) = self.0.description.get() {
-            return Ok(Some(Cow::Borrowed(known)));
-        }
-        let description = Description::decode(self.body())?;
-        if description.triples().count() * BYTES_PER_TRIPLE_MIN > self.0.bytes.len() {
-            return Ok(Some(Cow::Owned(description)));
-        }
-        Ok(Some(Cow::Borrowed(self.0.description.get_or_init(|| description))))
     }
 
     /// Returns the IRI of the entity; `None` for a kind of a later version.
@@ -368,10 +351,8 @@ impl Record {
             | RecordKind::DatasetSeries
             | RecordKind::Catalogue
             | RecordKind::Profile
-            | RecordKind::Note
-            | RecordKind::Later(_) => {
-                self.description()?.map(|description| description.iri().to_owned())
-            }
+            | RecordKind::Note => Some(Description::validate(self.body())?.to_owned()),
+            RecordKind::Later(_) => None,
         })
     }
 }
@@ -403,28 +384,5 @@ impl Statement {
     /// Returns the id of the entity, as `agency` describes it.
     pub fn entity(&self, agency: &AgencyId) -> EntityId {
         EntityId::of(agency, &self.iri)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::description::{Node, Object};
-    use crate::store::conformance::{Publisher, at};
-
-    #[test]
-    fn only_what_takes_little_more_than_its_bytes_is_kept_when_it_was_read() {
-        const IRI: &str = "urn:x:1";
-        let said = |objects: &mut dyn Iterator<Item = Object>| {
-            let title = Object::plain("Luftkvalitet i Provby, timvis, med alla mätstationer");
-            let about = |object| (Node::Iri(IRI.to_owned()), "urn:x:p".to_owned(), object);
-            let triples = core::iter::once(title).chain(objects).map(about);
-            let description = Description::new(IRI, triples).unwrap();
-            Publisher::numbered(1).sign(at(1), &Statement::describe(RecordKind::Note, &description))
-        };
-        let usual = said(&mut core::iter::empty());
-        assert!(matches!(usual.description(), Ok(Some(Cow::Borrowed(_)))));
-        let blown_up = said(&mut (0..1_000).map(Object::Blank));
-        assert!(matches!(blown_up.description(), Ok(Some(Cow::Owned(_)))));
     }
 }

@@ -51,6 +51,7 @@ const PROTOCOL_DEPENDENCIES: &[&str] = &[
     "serde_derive",
     "sha2",
     "signature",
+    "simdutf8",
     "smallvec",
     "subtle",
     "syn",

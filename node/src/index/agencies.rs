@@ -1,7 +1,6 @@
 //! Agencies: who they are, how complete and current their catalogues are here.
 
 use core::cmp::Reverse;
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -285,7 +284,7 @@ impl Index {
         for record in self.parts.reader.records(agency) {
             let record = record?;
             if record.kind() != RecordKind::Profile {
-                found.extend(description(&record)?.map(Cow::into_owned));
+                found.extend(description(&record)?);
             }
         }
         Ok(found)
@@ -313,7 +312,7 @@ pub(super) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, 
 }
 
 /// Reads the description a stored record carries.
-pub(super) fn description(record: &Record) -> Result<Option<Cow<'_, Description>>, IndexError> {
+pub(super) fn description(record: &Record) -> Result<Option<Description>, IndexError> {
     record
         .description()
         .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })

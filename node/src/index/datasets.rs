@@ -1,6 +1,5 @@
 //! Datasets: found by search, by id, by the beginning of an id, or by IRI.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::str::FromStr;
@@ -250,7 +249,6 @@ impl Index {
         let record = self.record(name)?;
         let described = description(&record)?
             .filter(|_| dataset_kind(record.kind()).is_some())
-            .map(Cow::into_owned)
             .ok_or_else(|| IndexError::NotFound(shown(name)))?;
         Ok(Described { record, description: described })
     }

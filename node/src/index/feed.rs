@@ -10,7 +10,6 @@
 //! Invariant: whatever is offered is told of, also what changed so long ago that
 //! the log no longer has it.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use dela_protocol::description::Description;
@@ -230,7 +229,7 @@ impl Index {
         if dataset_kind(record.kind()).is_none() {
             return Ok(None);
         }
-        let Some(description) = description(record)?.map(Cow::into_owned) else { return Ok(None) };
+        let Some(description) = description(record)? else { return Ok(None) };
         let iri = description.iri().to_owned();
         let done = if is_first { Done::Created(description) } else { Done::Updated(description) };
         Ok(Some((iri, done)))
@@ -241,7 +240,7 @@ impl Index {
             if dataset_kind(record.kind()).is_some()
                 && let Some(description) = description(&record)?
             {
-                return Ok(Some(description.into_owned()));
+                return Ok(Some(description));
             }
         }
         Ok(None)

@@ -3,8 +3,6 @@
 //! Invariant: a part is whole. What cannot be read ends the part with an error;
 //! only what was withdrawn a moment ago is left out.
 
-use std::borrow::Cow;
-
 use dela_protocol::api::DatasetKind;
 use dela_protocol::description::Description;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -133,7 +131,7 @@ impl Index {
             // What was withdrawn a moment ago may still be in the search.
             let Some(record) = self.parts.reader.newest(&id)? else { continue };
             let Some(kind) = dataset_kind(record.kind()) else { continue };
-            let Some(description) = description(&record)?.map(Cow::into_owned) else { continue };
+            let Some(description) = description(&record)? else { continue };
             bytes = bytes.saturating_add(record.bytes().len());
             let (agency, signed_at) = (record.agency(), record.issued_at());
             entries.push(Listed { id, kind, agency, signed_at, description });

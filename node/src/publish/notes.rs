@@ -47,7 +47,7 @@ fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description),
             hint: "leave `iri` out, or name one of the agency's notes".to_owned(),
         });
     }
-    let before = held.and_then(|record| Note::of(record.description().ok()??.as_ref()));
+    let before = held.and_then(|record| Note::of(&record.description().ok()??));
     note.created = match before {
         Some(before) => before.created,
         None => Some(Day::of(now()).to_string()),

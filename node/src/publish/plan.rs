@@ -132,7 +132,7 @@ impl Plan {
             }
             plan.entries_after += 1;
             plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
-            if known == Some((entry.kind, blake3::hash(&entry.body))) {
+            if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
                 plan.unchanged += 1;
                 continue;
             }
@@ -159,7 +159,7 @@ impl Plan {
                 .map_err(|source| IndexError::Unreadable { entity: id, source })?;
             let Some(description) = description else { continue };
             let statement = Statement::withdraw(description.iri(), REASON);
-            self.say(ChangeKind::Withdrawn, id, statement, || (kind, description.into_owned()));
+            self.say(ChangeKind::Withdrawn, id, statement, || (kind, description));
         }
         Ok(())
     }

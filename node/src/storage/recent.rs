@@ -1,5 +1,5 @@
 //! Records that are about to be read again: what was checked or published is made searchable a
-//! moment later, and finds its description read already.
+//! moment later, and need not be unpacked for that.
 //!
 //! Invariant: what is here is what the table of records has. Only the owner of the store adds to
 //! it, and a commit takes out what it changes.

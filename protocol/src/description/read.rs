@@ -1,0 +1,311 @@
+//! Reading a description: one walk over its bytes, for who checks it and for who wants it.
+//!
+//! Invariant: bytes are accepted exactly if [`Description::new`](super::Description::new) makes a
+//! description that is written so. Nodes that disagreed about that would show different records.
+
+use std::borrow::Cow;
+
+use smallvec::SmallVec;
+
+use super::{Literal, LiteralKind, Node, Object, Property, Subject, is_same};
+use crate::codec::{CodecError, Item, Items};
+use crate::dcat::term;
+use crate::limits::{DESCRIPTION_BYTES_MAX, IRI_BYTES_MAX, TRIPLES_MAX};
+
+/// The predicates of nearly all triples, the most frequent first. They are not copied for each.
+const COMMON: &[&str] = &[
+    term::RDF_TYPE,
+    term::DCTERMS_TITLE,
+    term::DCTERMS_DESCRIPTION,
+    term::DCAT_ACCESS_URL,
+    term::DCAT_DOWNLOAD_URL,
+    term::DCTERMS_FORMAT,
+    term::DCAT_MEDIA_TYPE,
+    term::DCTERMS_LICENSE,
+    term::DCTERMS_ISSUED,
+    term::DCTERMS_MODIFIED,
+    term::DCTERMS_LANGUAGE,
+    term::DCAT_BYTE_SIZE,
+    term::DCAT_KEYWORD,
+    term::DCAT_THEME,
+    term::DCAT_DISTRIBUTION,
+    term::DCAT_CONTACT_POINT,
+    term::DCAT_LANDING_PAGE,
+    term::DCAT_DATASET,
+    term::DCAT_START_DATE,
+    term::DCAT_END_DATE,
+    term::DCTERMS_PUBLISHER,
+    term::DCTERMS_IDENTIFIER,
+    term::DCTERMS_ACCESS_RIGHTS,
+    term::DCTERMS_ACCRUAL_PERIODICITY,
+    term::DCTERMS_SPATIAL,
+    term::DCTERMS_TEMPORAL,
+    term::DCTERMS_CONFORMS_TO,
+    term::DCTERMS_TYPE,
+    term::FOAF_NAME,
+    term::FOAF_HOMEPAGE,
+    term::VCARD_FN,
+    term::VCARD_HAS_EMAIL,
+];
+
+/// Room is made for so many properties or values before they are seen, whatever the bytes claim.
+const BELIEVED_MAX: usize = 64;
+
+const BEYOND_LIMITS: CodecError = CodecError::Invalid("a description beyond its limits");
+
+/// A [`Node`] where it lies. These three sort as what they stand for does.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum NodeRef<'a> {
+    Iri(&'a str),
+    Blank(u32),
+}
+
+/// An [`Object`] where it lies.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ObjectRef<'a> {
+    Node(NodeRef<'a>),
+    Literal(&'a str, KindRef<'a>),
+}
+
+/// A [`LiteralKind`] where it lies.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum KindRef<'a> {
+    Plain,
+    Language(&'a str),
+    Typed(&'a str),
+}
+
+/// What a walk meets; subjects and predicates with how many properties or values are said to follow.
+pub(super) enum Step<'a> {
+    Subject(NodeRef<'a>, usize),
+    Predicate(&'a str, usize),
+    Object(ObjectRef<'a>),
+}
+
+/// Tells of all that a description has, and returns the IRI of its entity.
+pub(super) fn walk<'a>(
+    bytes: &'a [u8],
+    mut meet: impl FnMut(Step<'a>),
+) -> Result<&'a str, CodecError> {
+    let mut items = Items::of(bytes, DESCRIPTION_BYTES_MAX)?;
+    let (mut entity, mut last_subject, mut triples) = (None, None, 0_usize);
+    for _ in 0..items.filled_array()? {
+        items.demand(Item::Array(2))?;
+        let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
+        match entity {
+            None => entity = Some(subject),
+            Some(entity) if entity == subject => return Err(CodecError::NotDeterministic),
+            Some(_) => ascend(&mut last_subject, subject)?,
+        }
+        let (properties, mut last_predicate) = (items.filled_array()?, None);
+        meet(Step::Subject(subject, properties));
+        for _ in 0..properties {
+            items.demand(Item::Array(2))?;
+            let predicate = bounded(items.text()?)?;
+            ascend(&mut last_predicate, predicate)?;
+            let (objects, mut last_object) = (items.filled_array()?, None);
+            triples = triples.saturating_add(objects);
+            if triples > TRIPLES_MAX {
+                return Err(BEYOND_LIMITS);
+            }
+            meet(Step::Predicate(predicate, objects));
+            for _ in 0..objects {
+                let object = object(&mut items)?;
+                ascend(&mut last_object, object)?;
+                meet(Step::Object(object));
+            }
+        }
+    }
+    items.end()?;
+    let Some(NodeRef::Iri(iri)) = entity else { return Err(CodecError::NotDeterministic) };
+    Ok(iri)
+}
+
+/// Goes on to `next`, which must come after the last.
+fn ascend<T: Ord + Copy>(last: &mut Option<T>, next: T) -> Result<(), CodecError> {
+    if last.replace(next) < Some(next) { Ok(()) } else { Err(CodecError::NotDeterministic) }
+}
+
+const fn bounded(name: &str) -> Result<&str, CodecError> {
+    if name.len() > IRI_BYTES_MAX { Err(BEYOND_LIMITS) } else { Ok(name) }
+}
+
+fn object<'a>(items: &mut Items<'a>) -> Result<ObjectRef<'a>, CodecError> {
+    Ok(match items.item()? {
+        Item::Text(iri) => ObjectRef::Node(NodeRef::Iri(bounded(iri)?)),
+        Item::Unsigned(number) => ObjectRef::Node(NodeRef::Blank(number)),
+        Item::Array(1) => ObjectRef::Literal(items.text()?, KindRef::Plain),
+        Item::Array(2) => {
+            ObjectRef::Literal(items.text()?, KindRef::Language(bounded(items.text()?)?))
+        }
+        Item::Array(3) => {
+            let text = items.text()?;
+            items.demand(Item::Null)?;
+            ObjectRef::Literal(text, KindRef::Typed(bounded(items.text()?)?))
+        }
+        Item::Array(_) | Item::Null => return Err(items.malformed()),
+    })
+}
+
+/// Reads the subjects of a description.
+pub(super) fn subjects(bytes: &[u8]) -> Result<Vec<Subject>, CodecError> {
+    let mut subjects: Vec<Subject> = Vec::new();
+    walk(bytes, |step| match step {
+        Step::Subject(name, count) => {
+            let properties = Vec::with_capacity(count.min(BELIEVED_MAX));
+            subjects.push(Subject { name: name.copied(), properties });
+        }
+        Step::Predicate(predicate, count) => {
+            let predicate = match COMMON.iter().find(|common| is_same(common, predicate)) {
+                Some(common) => Cow::Borrowed(*common),
+                None => Cow::Owned(predicate.to_owned()),
+            };
+            let objects = SmallVec::with_capacity(count.min(BELIEVED_MAX));
+            if let Some(subject) = subjects.last_mut() {
+                subject.properties.push(Property { predicate, objects });
+            }
+        }
+        Step::Object(object) => {
+            if let Some(property) = subjects.last_mut().and_then(|last| last.properties.last_mut())
+            {
+                property.objects.push(object.copied());
+            }
+        }
+    })?;
+    Ok(subjects)
+}
+
+impl NodeRef<'_> {
+    fn copied(self) -> Node {
+        match self {
+            Self::Iri(iri) => Node::Iri(iri.to_owned()),
+            Self::Blank(number) => Node::Blank(number),
+        }
+    }
+}
+
+impl ObjectRef<'_> {
+    fn copied(self) -> Object {
+        let (text, kind) = match self {
+            Self::Node(NodeRef::Iri(iri)) => return Object::Iri(iri.to_owned()),
+            Self::Node(NodeRef::Blank(number)) => return Object::Blank(number),
+            Self::Literal(text, KindRef::Plain) => (text, LiteralKind::Plain),
+            Self::Literal(text, KindRef::Language(tag)) => {
+                (text, LiteralKind::Language(tag.into()))
+            }
+            Self::Literal(text, KindRef::Typed(iri)) => (text, LiteralKind::Typed(iri.into())),
+        };
+        Object::Literal(Literal { text: text.to_owned(), kind })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+    use crate::codec;
+    use crate::description::Description;
+
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Said {
+        Iri(String),
+        Blank(u32),
+        Literal(Vec<Option<String>>),
+    }
+
+    type Graph = Vec<(Said, Vec<(String, Vec<Said>)>)>;
+
+    impl Said {
+        fn object(&self) -> Option<Object> {
+            Some(match self {
+                Self::Iri(iri) => Object::Iri(iri.clone()),
+                Self::Blank(number) => Object::Blank(*number),
+                Self::Literal(parts) => match parts.as_slice() {
+                    [Some(text)] => Object::plain(text),
+                    [Some(text), Some(language)] => Object::in_language(text, language),
+                    [Some(text), None, Some(datatype)] => Object::typed(text, datatype),
+                    _ => return None,
+                },
+            })
+        }
+    }
+
+    /// Reads with the CBOR crate, and by the words of the invariant.
+    fn by_definition(bytes: &[u8]) -> Option<Description> {
+        let graph: Graph = codec::decode(bytes, DESCRIPTION_BYTES_MAX).ok()?;
+        let (Said::Iri(entity), _) = graph.first()? else { return None };
+        let mut triples = Vec::new();
+        for (subject, properties) in &graph {
+            for (predicate, objects) in properties {
+                for object in objects {
+                    triples.push((
+                        subject.object()?.as_node()?,
+                        predicate.clone(),
+                        object.object()?,
+                    ));
+                }
+            }
+        }
+        Description::new(entity, triples).ok().filter(|made| made.encode() == bytes)
+    }
+
+    /// Returns whether bytes are a description, on which all three ways to read must agree.
+    fn is_accepted(bytes: &[u8]) -> bool {
+        let expected = by_definition(bytes);
+        assert_eq!(Description::decode(bytes).ok(), expected, "{bytes:02x?}");
+        assert_eq!(Description::validate(bytes).ok(), expected.as_ref().map(Description::iri));
+        expected.is_some()
+    }
+
+    #[test]
+    fn whatever_byte_is_changed_added_or_lost_the_verdict_is_that_of_the_definition() {
+        let objects = [0, 24, 256, 65_536].map(Object::Blank).into_iter().chain([
+            Object::Iri("å".to_owned()),
+            Object::plain("a"),
+            Object::in_language("a", "b"),
+            Object::typed("a", "a"),
+            Object::plain("b".repeat(24)),
+        ]);
+        let [a, b, c] = ["a", "b", "c"].map(|iri| Node::Iri(iri.to_owned()));
+        let others =
+            [a, b.clone(), c, Node::Blank(1)].map(|name| (name, "q".to_owned(), Object::Blank(1)));
+        let triples = objects.map(|object| (b.clone(), "p".to_owned(), object)).chain(others);
+        let bytes = Description::new("b", triples).unwrap().encode();
+        assert!(is_accepted(&bytes));
+        for at in 0..=bytes.len() {
+            let (before, from) = bytes.split_at(at);
+            let after = from.get(1..).unwrap_or_default();
+            is_accepted(before);
+            is_accepted(&[before, after].concat());
+            for byte in 0..=u8::MAX {
+                is_accepted(&[before, &[byte], after].concat());
+                is_accepted(&[before, &[byte], from].concat());
+            }
+        }
+    }
+
+    #[test]
+    fn limits_are_kept_to_the_byte_and_the_triple_and_nothing_is_empty() {
+        let accepts = |subject: &str, predicate: &str, objects: Vec<Said>| {
+            is_accepted(&codec::encode(&[(subject, [(predicate, objects)])]))
+        };
+        for (more, is_within) in [(0, true), (1, false)] {
+            let long = "a".repeat(IRI_BYTES_MAX + more);
+            assert_eq!(accepts(&long, "p", vec![Said::Blank(0)]), is_within);
+            assert_eq!(accepts("s", &long, vec![Said::Blank(u32::MAX)]), is_within);
+            let text = Some(long.clone());
+            assert!(accepts("s", "p", vec![Said::Literal(vec![text.clone()])]));
+            let literals = [vec![text.clone(); 2], vec![text.clone(), None, text]];
+            for object in literals.map(Said::Literal).into_iter().chain([Said::Iri(long)]) {
+                assert_eq!(accepts("s", "p", vec![object]), is_within);
+            }
+            let many = (0..).map(Said::Blank).take(TRIPLES_MAX + more).collect();
+            assert_eq!(accepts("s", "p", many), is_within);
+        }
+        assert!(!accepts("s", "p", Vec::new()));
+        assert!(!is_accepted(&codec::encode(&[("s", Graph::new())])));
+        assert!(!is_accepted(&codec::encode(&[(0, [("p", [0])])])));
+    }
+}
