@@ -40,6 +40,7 @@ mod synonyms;
 mod tally;
 mod term;
 mod text;
+mod ways;
 mod words;
 mod writer;
 
@@ -279,11 +280,6 @@ impl Search {
         let searcher = inner.reader.searcher();
         let question = Question::read(&query.words, &searcher, &inner.fields)?;
         let Some(question) = question else { return self.page_of(query, None, 0) };
-        let count = |required: usize| {
-            let found = filtered(&question.with(required), &query.filters, &inner.fields);
-            let found = inner.check_damage(searcher.search(&found, &Count))?;
-            Ok::<u64, SearchError>(u64::try_from(found).unwrap_or(u64::MAX))
-        };
         let page = |required: usize| {
             self.page_of(query, Some(Box::new(question.with(required))), required)
         };
@@ -291,7 +287,9 @@ impl Search {
         if let Some(before) = query.after.as_deref() {
             // As on the page before, whatever has come since.
             let found = page(Place::required(before)?.clamp(1, all))?;
-            let with_all_words = count(all)?;
+            let with_all = filtered(&question.with(all), &query.filters, &inner.fields);
+            let with_all = inner.check_damage(searcher.search(&with_all, &Count))?;
+            let with_all_words = u64::try_from(with_all).unwrap_or(u64::MAX);
             let corrected = question.corrected.filter(|_| found.total > 0);
             return Ok(Hits { with_all_words, corrected, ..found });
         }
@@ -300,13 +298,16 @@ impl Search {
         let with_all_words = found.total;
         // In another order than by what fits best, what fits less would stand between.
         let enough = if query.sort == Sort::Relevance { ENOUGH } else { 1 };
-        let (mut required, mut hits) = (all, with_all_words);
-        while required > 1 && hits < enough {
-            required -= 1;
-            hits = if required > 1 { count(required)? } else { enough };
-        }
-        if required < all {
-            found = page(required)?;
+        // The most words that leave enough are searched for by halves; one word always does.
+        let mut open = 1..if with_all_words < enough { all } else { 1 };
+        while !open.is_empty() {
+            let required = open.start.midpoint(open.end);
+            let tried = page(required)?;
+            if tried.total >= enough || required == 1 {
+                (found, open.start) = (tried, required + 1);
+            } else {
+                open.end = required;
+            }
         }
         let corrected = question.corrected.filter(|_| found.total > 0);
         Ok(Hits { with_all_words, corrected, ..found })

@@ -11,7 +11,8 @@ use dela_node::search::indexer::{
     COMMIT_INTERVAL, COMMIT_INTERVAL_MAX, Follower, Indexer, PAUSE, Source, SourceError, Step,
 };
 use dela_node::search::{
-    Condition, Document, Filters, Hits, Key, Order, Query, Search, SearchError, Selection, Term,
+    Condition, Document, Filters, Hits, Key, Matching, Order, Query, Search, SearchError,
+    Selection, Term,
 };
 use dela_protocol::api::{DatasetKind, Sort};
 use dela_protocol::dcat::{Resource, Text};
@@ -109,6 +110,36 @@ fn swedish_is_found_as_swedes_write_it() {
     assert_eq!(library.find("vatten och hav"), ["Badplatser"]);
     assert_eq!(library.find("och"), ["Badplatser"], "nothing but a stop word");
     assert_eq!(library.find("norrvik").len(), 4, "by the agency's name");
+}
+
+#[test]
+fn a_phrase_does_not_reach_from_one_text_into_the_next() {
+    let mut both = document(0, "Bad", "rent vatten");
+    both.resource.description.push(text("varm luft", Some("sv")));
+    let library = Library::of(&[both]);
+    let hits = ["rent vatten", "vatten varm", "varm luft"].map(|words| {
+        let condition = Condition::Phrase { text: words.to_owned(), in_title: false };
+        let selection =
+            Selection { condition, order: Vec::new(), offset: 0, limit: 1, counted: Vec::new() };
+        library.search.select(&selection).unwrap().total
+    });
+    assert_eq!(hits, [1, 0, 1]);
+}
+
+#[test]
+fn a_question_demands_as_many_of_its_words_as_leave_enough_hits() {
+    let words = ["q1", "q2", "q3", "q4", "q5", "q6", "q7"];
+    let query = Query { matching: Matching::Most, ..words_query(&words.join(" ")) };
+    for required in 1..=words.len() {
+        // One with each number of words, and enough with that one.
+        let counts = (1..=words.len()).chain([required; 20]);
+        let all: Vec<_> = (0..)
+            .zip(counts)
+            .map(|(number, count)| document(number, &words[..count].join(" "), ""))
+            .collect();
+        let lacking = required - 1;
+        assert_eq!(Library::of(&all).hits(&query).total, (all.len() - lacking) as u64);
+    }
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("visible", 1),
         ("propagation", 2),
         ("disk", 1),
-        ("search", 1),
+        ("search", 2),
         ("import", 1),
         ("pages", 51),
         ("tables", if cfg!(target_os = "linux") { 2 } else { 1 }),

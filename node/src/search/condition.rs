@@ -73,7 +73,7 @@ impl Condition {
             Self::Beginning { text, in_title } => words::beginning(text, *in_title, fields)?,
             Self::Id(id) => is(IndexTerm::from_field_bytes(fields.id, id.as_bytes())),
             Self::Is(term, value) => is(IndexTerm::from_field_text(fields.term(*term), value)),
-            Self::Begins(term, value) => words::prefix(fields.term(*term), value, 0.0),
+            Self::Begins(term, value) => words::beginning_with(fields.term(*term), value),
             Self::Has(term) => Box::new(ExistsQuery::new(term.name().to_owned(), false)),
             Self::Signed(from, to) => {
                 let bound = |bound: &Bound<Timestamp>| {

@@ -9,14 +9,15 @@
 //! demands every word.
 
 use tantivy::collector::Count;
-use tantivy::query::{AllQuery, BooleanQuery, BoostQuery, DisjunctionMaxQuery, Occur, Query};
-use tantivy::schema::Field;
+use tantivy::query::{BooleanQuery, BoostQuery, Occur, Query, TermQuery};
+use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{Searcher, Term};
 
 use super::schema::Fields;
 use super::synonyms::{Forms, Meant, Synonyms};
 use super::text::{self, Analysis};
-use super::words::{self, Builder, KEYWORD_BOOST, TIE_BREAKER, TITLE_BOOST, boosted, prefix};
+use super::ways::{Best, Way};
+use super::words::{self, Builder, KEYWORD_BOOST, TITLE_BOOST};
 use super::{SearchError, spelling};
 
 /// With so many hits nobody misses those that lack a word.
@@ -118,27 +119,17 @@ impl Reader<'_> {
                 is_corrected |= nearest.is_some();
                 said.push(word.to_owned());
                 if is_wanted {
-                    all_parts.push(self.word(word, &meant)?);
+                    let there = if all_parts.is_empty() { THERE } else { 0.0 };
+                    all_parts.push(self.word(word, &meant, there)?);
                 }
             }
             // `GTFS-RT` is one thing.
-            match (all_parts.pop(), all_parts.is_empty()) {
-                (None, _) => {}
-                (Some(only), true) => words.push(self.there(only)),
-                (Some(last), false) => {
-                    all_parts.push(last);
-                    words.push(self.there(Box::new(BooleanQuery::intersection(all_parts))));
-                }
+            if all_parts.len() > 1 {
+                all_parts = vec![Box::new(BooleanQuery::intersection(all_parts))];
             }
+            words.extend(all_parts);
         }
         Ok(Question { words, corrected: is_corrected.then(|| said.join(" ")) })
-    }
-
-    /// Adds what it counts that a word is there at all.
-    #[expect(clippy::unused_self, reason = "one of the steps of reading a word")]
-    fn there(&self, word: Clause) -> Clause {
-        let there = BoostQuery::new(Box::new(AllQuery), THERE);
-        Box::new(BooleanQuery::intersection(vec![word, Box::new(there)]))
     }
 
     /// Returns whether a word only asks (`hur`, `many`) or joins others. Some English ones
@@ -179,8 +170,9 @@ impl Reader<'_> {
         spelling::nearest(word, self.searcher, self.fields)
     }
 
-    /// Returns the query for one word: as it stands, by other names, and by its parts.
-    fn word(&mut self, word: &str, meant: &[&Meant]) -> tantivy::Result<Clause> {
+    /// Returns the query for one word: as it stands, by other names, and by its parts. That
+    /// it is `there` counts the same for all words.
+    fn word(&mut self, word: &str, meant: &[&Meant], there: f32) -> tantivy::Result<Clause> {
         let mut builder = Builder::new(self.fields);
         let mut ways = builder.ways(word);
         let is_title_word = self.is_in_titles(word)?;
@@ -195,15 +187,15 @@ impl Reader<'_> {
         if is_place {
             for table in ["region", "kommun", "län"] {
                 let stem = self.analysis.swedish(table).unwrap_or_default();
-                ways.push(boosted(self.fields.title.swedish, &stem, PER_REGION));
+                ways.push(Way::term(self.fields.title.swedish, &stem, PER_REGION));
             }
         }
-        let best: Clause = Box::new(DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
-        Ok(if is_place { Box::new(BoostQuery::new(best, PLACE)) } else { best })
+        let boost = if is_place { PLACE } else { 1.0 };
+        Ok(Box::new(BoostQuery::new(Box::new(Best::of(ways).plus(there / boost)), boost)))
     }
 
     /// Adds the ways to find what a word may be called as well.
-    fn other_name(&mut self, other: &Meant, is_title_word: bool, ways: &mut Vec<Clause>) {
+    fn other_name(&mut self, other: &Meant, is_title_word: bool, ways: &mut Vec<Way>) {
         let weight = match (other.is_same, is_title_word) {
             (true, _) => MEANT_SAME,
             (false, true) => MEANT_BESIDE,
@@ -228,7 +220,7 @@ impl Reader<'_> {
         if let [only] = swedish.as_slice()
             && only.chars().count() >= words::ENDING_CHARS_MIN
         {
-            ways.push(prefix(title_words, only, weight));
+            ways.push(Way::beginning(title_words, only, weight));
         }
     }
 
@@ -249,20 +241,21 @@ impl Reader<'_> {
 
     /// Swedish words lose a vowel when they are inflected: `vattnet` is `vatten`, `cyklar`
     /// is `cykel`.
-    fn with_its_vowel(&self, word: &str) -> Option<Clause> {
+    fn with_its_vowel(&self, word: &str) -> Option<Way> {
         const ENDINGS: [&str; 8] = ["arna", "erna", "ets", "et", "en", "ar", "er", "or"];
         let bare = ENDINGS.iter().find_map(|ending| word.strip_suffix(ending))?;
         let last = bare.chars().next_back().filter(|last| "nrl".contains(*last))?;
         let begin = bare.strip_suffix(last)?;
         let is_lost = begin.chars().next_back().is_some_and(|before| !"aeiouyåäö".contains(before));
         let is_long = begin.chars().count() >= PART_CHARS_MIN;
-        (is_lost && is_long)
-            .then(|| prefix(self.fields.title_words, &format!("{begin}e{last}"), MEANT_INSTEAD))
+        (is_lost && is_long).then(|| {
+            Way::beginning(self.fields.title_words, &format!("{begin}e{last}"), MEANT_INSTEAD)
+        })
     }
 
     /// Takes a compound apart that no title has, by words that titles have: the last part
     /// says what it is, the first of what.
-    fn parts(&mut self, word: &str) -> tantivy::Result<Option<Clause>> {
+    fn parts(&mut self, word: &str) -> tantivy::Result<Option<Way>> {
         if word.chars().count() < COMPOUND_CHARS_MIN {
             return Ok(None);
         }
@@ -280,20 +273,25 @@ impl Reader<'_> {
                 let stem = self.analysis.swedish(part)?;
                 Some(boosted(self.fields.title.swedish, &stem, TITLE_BOOST * weight))
             });
-            return Ok(Some(Box::new(BooleanQuery::union(parts.collect()))));
+            return Ok(Some(Way::Scored(Box::new(BooleanQuery::union(parts.collect())))));
         }
         Ok(None)
     }
 }
 
-/// Returns the query for stems that stand in one field; `None` where there are none.
-fn together(field: Field, stems: &[String], boost: f32) -> Option<Clause> {
+/// Returns the way to stems that stand in one field; `None` where there are none.
+fn together(field: Field, stems: &[String], boost: f32) -> Option<Way> {
     let count = u16::try_from(stems.len()).ok()?;
     let each = boost / f32::from(count.max(1));
-    let mut all: Vec<Clause> = stems.iter().map(|stem| boosted(field, stem, each)).collect();
-    match all.len() {
-        0 => None,
-        1 => all.pop(),
-        _ => Some(Box::new(BooleanQuery::intersection(all))),
+    let all = stems.iter().map(|stem| boosted(field, stem, each));
+    match stems {
+        [] => None,
+        [only] => Some(Way::term(field, only, each)),
+        _ => Some(Way::Scored(Box::new(BooleanQuery::intersection(all.collect())))),
     }
+}
+
+fn boosted(field: Field, stem: &str, boost: f32) -> Clause {
+    let term = TermQuery::new(Term::from_field_text(field, stem), IndexRecordOption::WithFreqs);
+    Box::new(BoostQuery::new(Box::new(term), boost))
 }

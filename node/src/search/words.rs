@@ -16,14 +16,15 @@ use core::ops::Bound;
 use dela_protocol::id::EntityId;
 use tantivy::Term;
 use tantivy::query::{
-    BooleanQuery, BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, EmptyQuery, Occur, PhraseQuery,
-    Query, RangeQuery, TermQuery,
+    BooleanQuery, BoostQuery, ConstScoreQuery, EmptyQuery, Occur, PhraseQuery, Query, RangeQuery,
+    TermQuery,
 };
 use tantivy::schema::{Field, IndexRecordOption};
 
 use super::SearchError;
 use super::schema::{Fields, exact_key};
 use super::text::{self, Analysis};
+use super::ways::{Best, Way};
 
 /// The longest text: as long as an address, and longer than any question.
 pub(super) const QUERY_BYTES_MAX: usize = 8 * 1024;
@@ -53,9 +54,6 @@ const TITLE_PREFIX: f32 = 1.5;
 const NAME_PREFIX: f32 = 1.0;
 const BODY_PREFIX: f32 = 0.3;
 const ENDING: f32 = 0.8;
-
-/// A word that is found in two places counts a little more than in one.
-pub(super) const TIE_BREAKER: f32 = 0.1;
 
 type Clause = Box<dyn Query>;
 
@@ -105,15 +103,14 @@ pub(super) fn title(text: &str, fields: &Fields) -> Result<Clause, SearchError> 
 /// Returns the query for words that follow each other, as they are written.
 pub(super) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clause, SearchError> {
     let words = Builder::new(fields).bounded(text)?;
-    let ways = places(in_title, fields).map(|(field, boost)| -> Clause {
+    Ok(best(places(in_title, fields).filter_map(|(field, boost)| {
         let terms = words.iter().map(|word| Term::from_field_text(field, word)).collect();
-        match words.as_slice() {
-            [] => Box::new(EmptyQuery),
-            [word] => boosted(field, word, boost),
-            _ => Box::new(BoostQuery::new(Box::new(PhraseQuery::new(terms)), boost)),
-        }
-    });
-    Ok(Box::new(DisjunctionMaxQuery::with_tie_breaker(ways.collect(), TIE_BREAKER)))
+        Some(match words.as_slice() {
+            [] => return None,
+            [word] => Way::term(field, word, boost),
+            _ => Way::Scored(Box::new(BoostQuery::new(Box::new(PhraseQuery::new(terms)), boost))),
+        })
+    })))
 }
 
 /// Returns the query for words that begin so, however short that is.
@@ -129,8 +126,8 @@ pub(super) fn beginning(
     for word in &words {
         all.push(phrase(word, in_title, fields)?);
     }
-    let ways = places(in_title, fields).map(|(field, boost)| prefix(field, &last, boost));
-    all.push(Box::new(DisjunctionMaxQuery::with_tie_breaker(ways.collect(), TIE_BREAKER)));
+    let ways = places(in_title, fields).map(|(field, boost)| Way::beginning(field, &last, boost));
+    all.push(best(ways));
     Ok(Box::new(BooleanQuery::intersection(all)))
 }
 
@@ -164,14 +161,14 @@ impl<'a> Builder<'a> {
     /// written.
     fn title_word(&mut self, word: &str) -> Clause {
         let Fields { title, title_words, .. } = *self.fields;
-        let mut ways = vec![term(title_words, word)];
-        ways.extend(self.analysis.swedish(word).map(|stem| term(title.swedish, &stem)));
-        ways.extend(self.analysis.english(word).map(|stem| term(title.english, &stem)));
+        let mut ways = vec![Way::term(title_words, word, 1.0)];
+        ways.extend(self.analysis.swedish(word).map(|stem| Way::term(title.swedish, &stem, 1.0)));
+        ways.extend(self.analysis.english(word).map(|stem| Way::term(title.english, &stem, 1.0)));
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
-            ways.push(boosted(title_words, &folded, FOLDED_BOOST));
+            ways.push(Way::term(title_words, &folded, FOLDED_BOOST));
         }
-        Box::new(DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER))
+        best(ways)
     }
 
     fn is_stop_word(&mut self, word: &str) -> bool {
@@ -183,77 +180,67 @@ impl<'a> Builder<'a> {
         if parts.is_empty() {
             return None;
         }
-        let mut words: Vec<Clause> = parts.iter().map(|word| self.word(word)).collect();
-        let words = match (words.pop(), words.is_empty()) {
-            (Some(only), true) => only,
-            (last, _) => {
-                Box::new(BooleanQuery::intersection(words.into_iter().chain(last).collect()))
-            }
+        let mut ways = if let [only] = parts {
+            self.ways(only)
+        } else {
+            let words = parts.iter().map(|word| best(self.ways(word))).collect();
+            vec![Way::Scored(Box::new(BooleanQuery::intersection(words)))]
         };
         let mut names = vec![Term::from_field_bytes(self.fields.exact, &exact_key(chunk))];
         let id = chunk.parse::<EntityId>();
         names.extend(id.map(|id| Term::from_field_bytes(self.fields.id, id.as_bytes())));
         let exact = Box::new(BooleanQuery::new_multiterms_query(names));
-        let exact: Clause = Box::new(ConstScoreQuery::new(exact, EXACT_BOOST));
-        Some(Box::new(DisjunctionMaxQuery::with_tie_breaker(vec![exact, words], TIE_BREAKER)))
-    }
-
-    /// Returns the query for one word: the best of all ways to find it.
-    fn word(&mut self, word: &str) -> Clause {
-        Box::new(DisjunctionMaxQuery::with_tie_breaker(self.ways(word), TIE_BREAKER))
+        ways.push(Way::Scored(Box::new(ConstScoreQuery::new(exact, EXACT_BOOST))));
+        Some(best(ways))
     }
 
     /// Returns the ways to find one word, by where it stands and how.
-    pub(super) fn ways(&mut self, word: &str) -> Vec<Clause> {
+    pub(super) fn ways(&mut self, word: &str) -> Vec<Way> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
-        let mut ways: Vec<Clause> = Vec::new();
+        let mut ways = Vec::new();
         let swedish = self.analysis.swedish(word);
         if let Some(stem) = &swedish {
-            ways.push(boosted(title.swedish, stem, TITLE_BOOST));
-            ways.push(boosted(keyword.swedish, stem, KEYWORD_BOOST));
-            ways.push(term(body.swedish, stem));
+            ways.push(Way::term(title.swedish, stem, TITLE_BOOST));
+            ways.push(Way::term(keyword.swedish, stem, KEYWORD_BOOST));
+            ways.push(Way::term(body.swedish, stem, 1.0));
         }
         if let Some(stem) = self.analysis.english(word) {
-            ways.push(boosted(title.english, &stem, TITLE_BOOST));
-            ways.push(boosted(keyword.english, &stem, KEYWORD_BOOST));
-            ways.push(term(body.english, &stem));
+            ways.push(Way::term(title.english, &stem, TITLE_BOOST));
+            ways.push(Way::term(keyword.english, &stem, KEYWORD_BOOST));
+            ways.push(Way::term(body.english, &stem, 1.0));
         }
-        ways.push(boosted(name_words, word, NAME_BOOST));
+        ways.push(Way::term(name_words, word, NAME_BOOST));
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
-            ways.push(boosted(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
-            ways.push(boosted(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
-            ways.push(boosted(body_words, &folded, FOLDED_BOOST));
+            ways.push(Way::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
+            ways.push(Way::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
+            ways.push(Way::term(body_words, &folded, FOLDED_BOOST));
         }
         let beginning = match &swedish {
             Some(stem) if word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN => stem,
             Some(_) | None => word,
         };
         if beginning.chars().count() >= PREFIX_CHARS_MIN {
-            ways.push(prefix(title_words, beginning, TITLE_PREFIX));
-            ways.push(prefix(name_words, beginning, NAME_PREFIX));
-            ways.push(prefix(body_words, beginning, BODY_PREFIX));
+            ways.push(Way::beginning(title_words, beginning, TITLE_PREFIX));
+            ways.push(Way::beginning(name_words, beginning, NAME_PREFIX));
+            ways.push(Way::beginning(body_words, beginning, BODY_PREFIX));
         } else {
-            ways.push(term(title_words, word));
-            ways.push(term(body_words, word));
+            ways.push(Way::term(title_words, word, 1.0));
+            ways.push(Way::term(body_words, word, 1.0));
         }
         if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
-            ways.push(prefix(self.fields.endings, &text::reversed(&stem), ENDING));
+            ways.push(Way::beginning(self.fields.endings, &text::reversed(&stem), ENDING));
         }
         ways
     }
 }
 
-fn term(field: Field, text: &str) -> Clause {
-    Box::new(TermQuery::new(Term::from_field_text(field, text), IndexRecordOption::WithFreqs))
+fn best(ways: impl IntoIterator<Item = Way>) -> Clause {
+    Box::new(Best::of(ways))
 }
 
-pub(super) fn boosted(field: Field, text: &str, boost: f32) -> Clause {
-    Box::new(BoostQuery::new(term(field, text), boost))
-}
-
-/// Returns the query for words that begin so. All of them count the same.
-pub(super) fn prefix(field: Field, beginning: &str, score: f32) -> Clause {
+/// Returns the query for terms that begin so.
+pub(super) fn beginning_with(field: Field, beginning: &str) -> Clause {
     // No character comes after the last of Unicode, and terms sort as their
     // characters do.
     let end = format!("{beginning}{}", char::MAX);
@@ -261,7 +248,8 @@ pub(super) fn prefix(field: Field, beginning: &str, score: f32) -> Clause {
         Bound::Included(Term::from_field_text(field, beginning)),
         Bound::Included(Term::from_field_text(field, &end)),
     );
-    Box::new(ConstScoreQuery::new(Box::new(range), score))
+    // Whoever filters by it does not mean to change the order.
+    Box::new(ConstScoreQuery::new(Box::new(range), 0.0))
 }
 
 /// Returns the query for documents with one of these values.

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use dela_catalogue::quality::Marks;
 use dela_node::search::bare::Bare;
-use dela_node::search::{Document, Query, Search, SearchError};
+use dela_node::search::{Document, Matching, Query, Search, SearchError};
 use dela_protocol::api::{DatasetKind, Sort};
 use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -54,13 +54,31 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
     writer.commit(records_end)?;
     drop(writer);
     let bare = Bare::of(&search)?;
-    let queries: Vec<Query> = queries(settings, records_end);
+    let mut rows = Vec::new();
+    for (matching, who) in [(Matching::All, "programs"), (Matching::Most, "people")] {
+        let mut queries = queries(settings, records_end);
+        for query in &mut queries {
+            query.matching = matching;
+        }
+        let how = format!("as {who} ask, {records} records");
+        rows.extend(compare(settings, (&search, &bare), &queries, &how)?);
+    }
+    Ok(rows)
+}
+
+/// Asks both the same, in turns.
+fn compare(
+    settings: &Settings,
+    (search, bare): (&Search, &Bare),
+    queries: &[Query],
+    how: &str,
+) -> anyhow::Result<Vec<Row>> {
     let mut ratios = Vec::new();
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     // The first time through warms the caches.
     for repeat in 0..=settings.repeats {
         let (mut our_times, mut their_times) = (Vec::new(), Vec::new());
-        for query in &queries {
+        for query in queries {
             let (mut our_best, mut their_best) = (f64::MAX, f64::MAX);
             for _ in 0..TRIES {
                 our_best = our_best.min(timed(|| search.query(query).map(drop))?);
@@ -76,9 +94,7 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
             theirs.push(pair.1);
         }
     }
-    let row = |what: &str, unit, values| {
-        Row::new(NAME, format!("{what}, {records} records"), unit, values)
-    };
+    let row = |what: &str, unit, values| Row::new(NAME, format!("{what}, {how}"), unit, values);
     Ok(vec![
         row("p99 by tantivy's own", Unit::Ratio, ratios).at_most(2.0),
         row("p99", Unit::Milliseconds, ours),
