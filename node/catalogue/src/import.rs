@@ -47,19 +47,28 @@ pub struct ImportOptions {
 
 /// A file, read and divided.
 #[derive(Debug, Clone)]
-pub struct Imported {
+pub struct Imported<E = Entry> {
     /// The form it was read as.
     pub format: Form,
     /// How many triples it has.
     pub triples: u64,
     /// What it describes, sorted by IRI, each IRI once.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<E>,
     /// How many distributions there are in all entries.
     pub distributions: u64,
     /// What is in no entry, and why.
     pub not_carried: NotCarried,
     /// What was repaired or made up, with lines where known.
     pub warnings: Vec<Remark>,
+}
+
+impl Imported {
+    /// Keeps of each entry what `keep` makes of it.
+    pub(crate) fn keeping<E>(self, keep: impl Fn(Entry) -> E) -> Imported<E> {
+        let Self { format, triples, entries, distributions, not_carried, warnings } = self;
+        let entries = entries.into_iter().map(keep).collect();
+        Imported { format, triples, entries, distributions, not_carried, warnings }
+    }
 }
 
 /// One record to be.
@@ -163,11 +172,25 @@ pub fn read(
     options: &ImportOptions,
     agency: &AgencyId,
 ) -> Result<Imported, ImportError> {
-    divide(reader::whole(bytes, options)?, agency)
+    read_keeping(bytes, options, agency, |entry| entry)
+}
+
+/// Reads a file, and keeps of each entry only what `keep` makes of it, as soon as it is there.
+pub(crate) fn read_keeping<E>(
+    bytes: &[u8],
+    options: &ImportOptions,
+    agency: &AgencyId,
+    keep: impl Fn(Entry) -> E,
+) -> Result<Imported<E>, ImportError> {
+    divide(reader::whole(bytes, options)?, agency, keep)
 }
 
 /// Divides a catalogue into entries.
-fn divide(page: reader::Page, agency: &AgencyId) -> Result<Imported, ImportError> {
+fn divide<E>(
+    page: reader::Page,
+    agency: &AgencyId,
+    keep: impl Fn(Entry) -> E,
+) -> Result<Imported<E>, ImportError> {
     let reader::Page { form, mut graph, left_out, .. } = page;
     let mut warnings = graph.warnings().to_vec();
     let triples = graph.len();
@@ -183,16 +206,15 @@ fn divide(page: reader::Page, agency: &AgencyId) -> Result<Imported, ImportError
     let mut not_carried = parts.not_carried(&graph);
     not_carried.triples = not_carried.triples.saturating_add(left_out.triples);
     not_carried.subjects.extend(left_out.subjects);
-    let mut entries = parts
-        .entries
-        .iter()
-        .map(|part| entry(&graph, part))
-        .collect::<Result<Vec<Entry>, ImportError>>()?;
-    entries.sort_by(|a, b| a.description.iri().cmp(b.description.iri()));
+    let mut entries = Vec::new();
+    for part in &parts.entries {
+        entries.push((graph.iri(part.entity), keep(entry(&graph, part)?)));
+    }
+    entries.sort_by_key(|(iri, _)| *iri);
     Ok(Imported {
         format: form,
         triples: count(triples).saturating_add(left_out.triples),
-        entries,
+        entries: entries.into_iter().map(|(_, kept)| kept).collect(),
         distributions: count(parts.instances(&graph, term::DCAT_CLASS_DISTRIBUTION)),
         not_carried,
         warnings,

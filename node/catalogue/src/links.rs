@@ -45,12 +45,7 @@ pub fn links(resource: &Resource) -> Vec<Link<'_>> {
         .distribution
         .iter()
         .filter_map(|distribution| {
-            let mut addresses = distribution.download_url.iter().chain(&distribution.access_url);
-            let address = addresses.find_map(|raw| {
-                let address = vocabulary::web_address(raw)?;
-                address.to_lowercase().starts_with("http").then(|| address.into_owned())
-            })?;
-            let leads_to = leads_to(distribution, &address);
+            let (address, leads_to) = destination(distribution)?;
             let file_name = file_name(distribution, &address, "");
             Some(Link { distribution, address, leads_to, file_name })
         })
@@ -67,6 +62,17 @@ pub fn links(resource: &Resource) -> Vec<Link<'_>> {
         }
     }
     links
+}
+
+/// Returns the address of a distribution and what is there, if it has one on the web.
+pub(crate) fn destination(distribution: &Distribution) -> Option<(String, LeadsTo)> {
+    let mut addresses = distribution.download_url.iter().chain(&distribution.access_url);
+    let address = addresses.find_map(|raw| {
+        let address = vocabulary::web_address(raw)?;
+        address.get(..4)?.eq_ignore_ascii_case("http").then(|| address.into_owned())
+    })?;
+    let leads_to = leads_to(distribution, &address);
+    Some((address, leads_to))
 }
 
 fn leads_to(distribution: &Distribution, address: &str) -> LeadsTo {

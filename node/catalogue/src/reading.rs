@@ -174,27 +174,52 @@ pub fn read(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Readin
     match &task.place {
         Place::File { form, base, is_whole } => {
             let options = ImportOptions { format: *form, base: base.clone(), is_whole: *is_whole };
+            if task.check.is_none() {
+                // Only a check needs all descriptions at once.
+                let read =
+                    import::read_keeping(file, &options, &task.agency, |entry| task.keep(&entry))?;
+                return Ok(Some(task.tell(read, None, Validators::default())));
+            }
             let read = import::read(file, &options, &task.agency)?;
-            Ok(Some(task.tell(&read, file, Validators::default())))
+            Ok(Some(task.check_and_tell(read, file, Validators::default())))
         }
         Place::Address { address, kind, known } => {
             let options = HarvestOptions { kind: *kind };
             let read = import::harvest(fetch, address, &options, known.as_ref(), &task.agency)?;
             let Harvested::Read(whole) = read else { return Ok(None) };
-            Ok(Some(task.tell(&whole.imported, &whole.body, whole.validators)))
+            Ok(Some(task.check_and_tell(whole.imported, &whole.body, whole.validators)))
         }
     }
 }
 
+/// What a reading needs of an entry.
+struct Kept {
+    kind: RecordKind,
+    readable_links: usize,
+    statement: Option<Statement>,
+}
+
 impl Task {
-    /// Says what was read in `source`.
-    fn tell(&self, imported: &Imported, source: &[u8], validators: Validators) -> Reading {
+    fn keep(&self, entry: &Entry) -> Kept {
+        let statement = self.is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
+        Kept { kind: entry.kind, readable_links: readable_links(entry), statement }
+    }
+
+    /// Says what was read in `source`, and what a check finds where one is asked for.
+    fn check_and_tell(&self, imported: Imported, source: &[u8], validators: Validators) -> Reading {
         let options = |profile| CheckOptions { profile, language: self.language };
-        let check = self.check.map(|profile| check::report(imported, source, options(profile)));
-        let report = report(imported, self.language);
-        let entries = imported.entries.iter().filter(|_| self.is_wanted);
-        let statements =
-            entries.map(|entry| Statement::describe(entry.kind, &entry.description)).collect();
+        let check = self.check.map(|profile| check::report(&imported, source, options(profile)));
+        self.tell(imported.keeping(|entry| self.keep(&entry)), check, validators)
+    }
+
+    fn tell(
+        &self,
+        imported: Imported<Kept>,
+        check: Option<CheckReport>,
+        validators: Validators,
+    ) -> Reading {
+        let report = report(&imported, self.language);
+        let statements = imported.entries.into_iter().filter_map(|kept| kept.statement).collect();
         Reading { statements, account: Account { report, check, validators } }
     }
 }
@@ -205,12 +230,12 @@ fn readable_links(entry: &Entry) -> usize {
         return 0;
     }
     let resource = Resource::of(&entry.description);
-    let links = links::links(&resource);
-    links.iter().filter(|link| link.leads_to != LeadsTo::Service).count()
+    let links = resource.distribution.iter().filter_map(links::destination);
+    links.filter(|(_, leads_to)| *leads_to != LeadsTo::Service).count()
 }
 
 /// Says what a file was.
-fn report(imported: &Imported, language: Language) -> ImportReport {
+fn report(imported: &Imported<Kept>, language: Language) -> ImportReport {
     let count = |kind| {
         let entries = imported.entries.iter().filter(|entry| entry.kind == kind);
         import::count(entries.count())
@@ -224,7 +249,7 @@ fn report(imported: &Imported, language: Language) -> ImportReport {
         dataset_series: count(RecordKind::DatasetSeries),
         catalogues: count(RecordKind::Catalogue),
         distributions: imported.distributions,
-        unread_links: import::count(imported.entries.iter().map(readable_links).sum()),
+        unread_links: import::count(imported.entries.iter().map(|kept| kept.readable_links).sum()),
         not_carried: imported.not_carried.clone(),
         warnings: noticed.map(|remark| check::noticed(remark, language)).collect(),
         ..ImportReport::default()

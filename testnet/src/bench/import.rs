@@ -5,8 +5,11 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
+use dela_catalogue::export;
+use dela_catalogue::fetch::NoWeb;
+use dela_catalogue::language::Language;
 use dela_catalogue::rdf::Format;
-use dela_catalogue::{export, import};
+use dela_catalogue::reading::{self, Place, Task};
 use dela_cli::{ImportOptions, InputFormat, Upload};
 use dela_node::storage::SledStore;
 use dela_protocol::record::{Position, Statement};
@@ -37,7 +40,8 @@ struct Took {
     parsing_busy: Option<Duration>,
     reading_busy: Option<Duration>,
     /// To sign what was read and have it on the disk, with nothing around it.
-    keeping: Duration,
+    signing: Duration,
+    storing: Duration,
     whole: Duration,
     whole_busy: Option<Duration>,
 }
@@ -63,7 +67,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             .at_most(3.0)
             .note(source),
     ];
-    let least = took.iter().map(|one| by(one.parsing + one.keeping, one.parsing)).collect();
+    let least =
+        took.iter().map(|one| by(one.parsing + one.signing + one.storing, one.parsing)).collect();
     rows.push(Row::new(
         NAME,
         "parsing, signing and storing alone, by the same",
@@ -78,6 +83,8 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     rows.extend(known.map(|(what, values)| Row::new(NAME, what, Unit::Ratio, values)));
     rows.push(Row::new(NAME, "over HTTP", Unit::Milliseconds, milliseconds(|one| one.whole)));
     rows.push(Row::new(NAME, "parsing alone", Unit::Milliseconds, milliseconds(|one| one.parsing)));
+    rows.push(Row::new(NAME, "signing alone", Unit::Milliseconds, milliseconds(|one| one.signing)));
+    rows.push(Row::new(NAME, "storing alone", Unit::Milliseconds, milliseconds(|one| one.storing)));
     Ok(rows)
 }
 
@@ -105,13 +112,19 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
         ensure!(triples > 0, "the file has no triples");
         Ok(())
     })?;
+    let task = Task {
+        agency: Publisher::numbered(0).id(),
+        place: Place::File { form: None, base: None, is_whole: false },
+        language: Language::English,
+        check: None,
+        is_wanted: true,
+    };
     let mut entries = Vec::new();
     let (reading, reading_busy) = timed(|| {
-        let own = Publisher::numbered(0).id();
-        entries = import::read(bytes, &import::ImportOptions::default(), &own)?.entries;
+        entries = reading::read(&task, bytes, &NoWeb)?.unwrap_or_default().statements;
         Ok(())
     })?;
-    let keeping = keeping(&entries)?;
+    let (signing, storing) = keeping(&entries)?;
 
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
     let client = &cluster.members.first().context("two nodes")?.client;
@@ -135,22 +148,22 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
         "{NAME}: {} datasets in {whole:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
         report.datasets
     ));
-    Ok(Took { parsing, parsing_busy, reading_busy, keeping, whole, whole_busy })
+    Ok(Took { parsing, parsing_busy, reading_busy, signing, storing, whole, whole_busy })
 }
 
 /// Returns how long it takes to sign entries and to store them durably, which no import is spared.
-fn keeping(entries: &[import::Entry]) -> anyhow::Result<Duration> {
+fn keeping(entries: &[Statement]) -> anyhow::Result<(Duration, Duration)> {
     let (folder, publisher) = (tempfile::tempdir()?, Publisher::numbered(0));
     let [dir, mark] = ["store", "high-water"].map(|name| folder.path().join(name));
     let mut store = SledStore::open(&dir, &mark, federation())?.store;
-    let said = entries.iter().map(|entry| Statement::describe(entry.kind, &entry.description));
-    let said: Vec<Statement> = said.collect();
     let begun = Instant::now();
     let records =
-        (1..).zip(&said).map(|(seq, said)| publisher.sign(Position { epoch: 0, seq }, said));
-    fill(&mut store, &publisher, records)?;
+        (1..).zip(entries).map(|(seq, said)| publisher.sign(Position { epoch: 0, seq }, said));
+    let records: Vec<_> = records.collect();
+    let signing = begun.elapsed();
+    fill(&mut store, &publisher, records.into_iter())?;
     store.flush()?;
-    Ok(begun.elapsed())
+    Ok((signing, begun.elapsed().saturating_sub(signing)))
 }
 
 /// Returns how long something took, by the clock and of processor time.

@@ -90,7 +90,7 @@ pub fn harvest(
         return Ok(Harvested::NotModified);
     };
     let import = |error| HarvestError::Import { address: address.to_owned(), error };
-    let imported = divide(whole.page, agency).map_err(import)?;
+    let imported = divide(whole.page, agency, |entry| entry).map_err(import)?;
     Ok(Harvested::Read(Box::new(Harvest {
         imported,
         validators: whole.validators,
