@@ -287,15 +287,17 @@ impl<'a> Graph<'a> {
     }
 
     fn agent(&self, node: &Node) -> Agent {
+        let said = self.said_of(node);
         Agent {
             iri: node.iri().map(str::to_owned),
-            name: texts(self.0.objects(node, term::FOAF_NAME)),
-            agent_type: self.values(node, term::DCTERMS_TYPE),
-            homepage: self.values(node, term::FOAF_HOMEPAGE),
+            name: texts(said(term::FOAF_NAME)),
+            agent_type: values(said(term::DCTERMS_TYPE)),
+            homepage: values(said(term::FOAF_HOMEPAGE)),
         }
     }
 
     fn contact(&self, node: &Node) -> Contact {
+        let said = self.said_of(node);
         // A telephone or address may be an IRI, or a node with the value inside.
         // The name of such a node tells nobody anything.
         let inner = |predicate| {
@@ -307,7 +309,7 @@ impl<'a> Graph<'a> {
                     None => object.text().map(str::to_owned).into_iter().collect(),
                 }
             };
-            self.0.objects(node, predicate).iter().flat_map(value).collect::<Vec<_>>()
+            said(predicate).iter().flat_map(value).collect::<Vec<_>>()
         };
         let without = |scheme: &str, values: Vec<String>| {
             values.iter().map(|v| v.strip_prefix(scheme).unwrap_or(v).to_owned()).collect()
@@ -316,7 +318,7 @@ impl<'a> Graph<'a> {
         let alone = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
         let emails = inner(term::VCARD_HAS_EMAIL).into_iter().chain(alone);
         Contact {
-            name: self.values(node, term::VCARD_FN),
+            name: values(said(term::VCARD_FN)),
             email: without("mailto:", emails.collect()),
             telephone: without("tel:", inner(term::VCARD_HAS_TELEPHONE)),
             url: inner(term::VCARD_HAS_URL),
@@ -365,8 +367,8 @@ impl<'a> Graph<'a> {
             description: texts(said(term::DCTERMS_DESCRIPTION)),
             access_url: values(term::DCAT_ACCESS_URL),
             download_url: values(term::DCAT_DOWNLOAD_URL),
-            format: self.labelled(node, term::DCTERMS_FORMAT),
-            media_type: self.labelled(node, term::DCAT_MEDIA_TYPE),
+            format: self.labelled(said(term::DCTERMS_FORMAT)),
+            media_type: self.labelled(said(term::DCAT_MEDIA_TYPE)),
             license: values(term::DCTERMS_LICENSE),
             rights: values(term::DCTERMS_RIGHTS),
             byte_size: first(said(term::DCAT_BYTE_SIZE)),
@@ -378,9 +380,9 @@ impl<'a> Graph<'a> {
     }
 
     /// Values, where a blank node stands for its label or `rdf:value`.
-    fn labelled(&self, node: &Node, predicate: &str) -> Vec<String> {
-        let mut values = self.values(node, predicate);
-        for object in self.0.objects(node, predicate) {
+    fn labelled(&self, objects: &[Object]) -> Vec<String> {
+        let mut values = values(objects);
+        for object in objects {
             if let Object::Blank(number) = object {
                 let inner = Node::Blank(*number);
                 let label = [term::RDFS_LABEL, term::RDF_VALUE]

@@ -117,11 +117,12 @@ fn codes(values: &[String], find: fn(&str) -> Option<&'static Concept>) -> BTree
 /// service speaks.
 pub fn has_api(resource: &Resource) -> bool {
     let is_service = |form: &Distribution| {
-        !form.access_service.is_empty() || form.access_url.iter().any(|to| service(to).is_some())
+        let mut stated = form.format.iter().chain(&form.media_type);
+        !form.access_service.is_empty()
+            || stated.any(|raw| formats::is_service(&format(raw).key))
+            || form.access_url.iter().any(|to| service(to).is_some())
     };
-    !resource.endpoint_url.is_empty()
-        || resource.distribution.iter().any(is_service)
-        || formats_of(resource).iter().any(|format| formats::is_service(&format.key))
+    !resource.endpoint_url.is_empty() || resource.distribution.iter().any(is_service)
 }
 
 /// Returns a moment as agencies write it: a time, a day, a month or a year. What

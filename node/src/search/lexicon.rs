@@ -14,7 +14,7 @@ use tantivy::tokenizer::{Token, TokenStream, Tokenizer, TokenizerManager};
 
 use super::text::{self, Analysis, WORD_BYTES_MAX};
 
-/// More different words than a catalogue uses often, in 3 MB; what comes then, begins anew.
+/// More different words than a catalogue uses often, in 2 MB; what comes then, begins anew.
 const KNOWN_MAX: usize = 14_000;
 
 /// Words shorter than this are not made of others that somebody would look for.
@@ -53,25 +53,46 @@ impl Forms {
         [words, folded, swedish, english, endings]
     }
 
-    fn append(&mut self, other: &mut Self) {
-        for (terms, more) in self.each().into_iter().zip(other.each()) {
-            if !more.is_empty() {
-                terms.push_str(more);
+    /// Adds the terms of a word, which lie in `terms`.
+    fn append(&mut self, terms: &str, [mut begin, ends @ ..]: Bounds) {
+        for (form, end) in self.each().into_iter().zip(ends) {
+            if begin < end {
+                form.push_str(terms.get(begin as usize..end as usize).unwrap_or_default());
             }
+            begin = end;
         }
     }
+
+    /// Puts its terms at the end of `terms`.
+    fn lay_down(mut self, terms: &mut String) -> Bounds {
+        let [words, folded, swedish, english, endings] = self.each();
+        ["", words, folded, swedish, english, endings].map(|form| {
+            terms.push_str(form);
+            u32::try_from(terms.len()).unwrap_or(u32::MAX)
+        })
+    }
 }
+
+/// Where the forms of a word begin, and where each of them ends.
+type Bounds = [u32; 6];
 
 /// Takes texts apart, and remembers their words.
 pub(super) struct Lexicon {
     analysis: Analysis,
-    known: HashMap<Box<str>, Forms, foldhash::fast::RandomState>,
+    known: HashMap<Box<str>, Bounds, foldhash::fast::RandomState>,
+    /// The terms of all that are known, close together: to fetch them from memory is most of the work.
+    terms: String,
     of_text: Forms,
 }
 
 impl Lexicon {
     pub(super) fn new() -> Self {
-        Self { analysis: Analysis::new(), known: HashMap::default(), of_text: Forms::default() }
+        Self {
+            analysis: Analysis::new(),
+            known: HashMap::default(),
+            terms: String::new(),
+            of_text: Forms::default(),
+        }
     }
 
     /// Returns the terms of a text.
@@ -82,15 +103,16 @@ impl Lexicon {
         for word in text.split(parts).filter(|word| !word.is_empty()) {
             if word.len() >= WORD_BYTES_MAX {
                 self.of_text.words.push(' ');
-            } else if let Some(forms) = self.known.get_mut(word) {
-                self.of_text.append(forms);
+            } else if let Some(bounds) = self.known.get(word) {
+                self.of_text.append(&self.terms, *bounds);
             } else {
                 if self.known.len() >= KNOWN_MAX {
                     self.known.clear();
+                    self.terms.clear();
                 }
-                let mut forms = Forms::of_word(word, &mut self.analysis);
-                self.of_text.append(&mut forms);
-                self.known.insert(word.into(), forms);
+                let bounds = Forms::of_word(word, &mut self.analysis).lay_down(&mut self.terms);
+                self.of_text.append(&self.terms, bounds);
+                self.known.insert(word.into(), bounds);
             }
         }
         &self.of_text
@@ -196,6 +218,6 @@ mod tests {
         for number in 0..=KNOWN_MAX {
             lexicon.forms(&number.to_string());
         }
-        assert!(lexicon.known.len() <= KNOWN_MAX);
+        assert_eq!((lexicon.known.len(), lexicon.terms), (1, format!("{KNOWN_MAX} ").repeat(3)));
     }
 }

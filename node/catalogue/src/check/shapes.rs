@@ -86,16 +86,17 @@ impl Shape {
 }
 
 /// The shapes of each class, by its IRI.
-static SHAPES: LazyLock<HashMap<&str, Vec<Shape>>> = LazyLock::new(|| {
-    let shape = |class: Class, (property, count, form): &Row| Shape {
-        class,
-        property: rdf::expanded(property),
-        count: *count,
-        form: *form,
-    };
-    let of = |class, rows: &[Row]| rows.iter().map(|row| shape(class, row)).collect();
-    TABLE.iter().map(|(class, iri, rows)| (*iri, of(*class, rows))).collect()
-});
+static SHAPES: LazyLock<HashMap<&str, Vec<Shape>, foldhash::fast::RandomState>> =
+    LazyLock::new(|| {
+        let shape = |class: Class, (property, count, form): &Row| Shape {
+            class,
+            property: rdf::expanded(property),
+            count: *count,
+            form: *form,
+        };
+        let of = |class, rows: &[Row]| rows.iter().map(|row| shape(class, row)).collect();
+        TABLE.iter().map(|(class, iri, rows)| (*iri, of(*class, rows))).collect()
+    });
 
 /// A property, how often it may occur, and in which form.
 type Row = (&'static str, Count, Option<Form>);

@@ -37,8 +37,8 @@ pub fn web_address(raw: &str) -> Option<Cow<'_, str>> {
 }
 
 fn is_web(address: &str) -> bool {
-    address.split_once("://").is_some_and(|(scheme, rest)| {
-        !rest.is_empty()
+    address.split_once(':').is_some_and(|(scheme, rest)| {
+        rest.strip_prefix("//").is_some_and(|place| !place.is_empty())
             && ["http", "https", "ftp"].iter().any(|known| scheme.eq_ignore_ascii_case(known))
     })
 }

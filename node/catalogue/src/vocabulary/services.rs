@@ -72,12 +72,14 @@ pub fn table_of_version_2(address: &str) -> Option<&str> {
 /// Returns what kind of service is at an address, if it is one.
 pub fn service(address: &str) -> Option<Service> {
     let address = web_address(address)?;
-    let is_pxweb_2 = table_of_version_2(&address).is_some();
-    if !is_pxweb_2 && address.contains("/v2/tables/") && address.contains("/data?") {
+    let has_tables = address.contains("/v2/tables/");
+    let is_pxweb_2 = has_tables && table_of_version_2(&address).is_some();
+    if !is_pxweb_2 && has_tables && address.contains("/data?") {
         return None;
     }
     let address = address.to_lowercase();
-    let (_, rest) = address.split_once("://")?;
+    let (_, rest) = address.split_once(':')?;
+    let rest = rest.strip_prefix("//")?;
     let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
     let place = place.split('#').next().unwrap_or_default().trim_end_matches('/');
     let (host, path) = place.split_once('/').unwrap_or((place, ""));
