@@ -25,12 +25,11 @@ const ZSTD_1: u8 = 1;
 /// The first dictionary; `the_dictionary_never_changes` pins it.
 const DICTIONARY_1: &[u8] = include_bytes!("record.zdict");
 
-/// For records as they come: a node that catches up has a hundred thousand to take in, and at
-/// level 6 a third of that work would be packing.
-const LEVEL_AT_ONCE: i32 = 3;
+/// For records as they come: a node that catches up has a hundred thousand to take in. Level 3
+/// takes half as long again, for a store of real ones that is 5 % smaller.
+const LEVEL_AT_ONCE: i32 = 1;
 
-/// For records that are written anew, which nobody waits for: real ones are 15 % smaller than
-/// with level 3, for four times the work. Level 9 gains 2 % more for half as much again.
+/// For records that are written anew, which nobody waits for.
 const LEVEL_ANEW: i32 = 6;
 
 static AT_ONCE_1: LazyLock<EncoderDictionary<'static>> =
