@@ -41,8 +41,9 @@ const COMMIT_INTERVAL_PER: u64 = 100_000;
 /// comes.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How often is looked for merges while nothing changes: the engine does not tell when they end.
-const SETTLE_INTERVAL: Duration = Duration::from_secs(1);
+/// The engine does not tell when merges end. So that is looked for a second after the last change,
+/// and then after twice as long each time, so many times: for an hour, which no merge takes.
+const LOOKS_FOR_MERGES: u32 = 12;
 
 /// How many changes are read from the log at a time.
 const CHANGES_PER_STEP: usize = 500;
@@ -312,6 +313,19 @@ impl Shared {
     }
 }
 
+/// Lets searches see what is merged while nothing changes.
+fn settle(writer: &mut Writer, shared: &Shared) {
+    for look in 0..LOOKS_FOR_MERGES {
+        if !shared.rests_for(Duration::from_secs(1 << look)) {
+            return;
+        }
+        if let Err(error) = writer.settle() {
+            tracing::warn!(%error, "the search index stays in more pieces than it needs");
+            return;
+        }
+    }
+}
+
 impl Indexer {
     /// Starts to follow.
     pub fn start<S: Source>(source: S, search: &Search) -> Result<Self, IndexerError> {
@@ -326,13 +340,9 @@ impl Indexer {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),
                     Ok(Step::Idle) => {
-while of_thread.rests_for(SETTLE_INTERVAL) {
-    if let Err(error) = follower.writer.settle() {
-        tracing::warn!(%error, "the search index stays in more pieces than it needs");
-        break;
-    }
-}
-None }
+                        settle(&mut follower.writer, &of_thread);
+                        None
+                    }
                     Err(_) => Some(Instant::now() + RETRY_INTERVAL),
                 };
                 if !of_thread.wait(until) {

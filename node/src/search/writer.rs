@@ -209,6 +209,27 @@ mod tests {
     use super::*;
 
     #[test]
+    fn merges_that_were_put_off_are_made_when_it_settles() {
+        let dir = tempfile::tempdir().unwrap();
+        let search = Search::open(dir.path()).unwrap();
+        let segments = || search.inner.reader.searcher().segment_readers().len();
+        let mut writer = search.writer().unwrap();
+        writer.set_behind(true);
+        for cursor in 1..=10 {
+            writer.engine.add_document(tantivy::TantivyDocument::new()).unwrap();
+            writer.commit(cursor).unwrap();
+        }
+        assert_eq!(segments(), 10);
+        writer.settle().unwrap();
+        // Only by giving it up can the engine be waited for.
+        let other = tantivy::Index::create_in_ram(search.inner.index.schema());
+        let other = other.writer_with_num_threads(1, MEMORY_BYTES).unwrap();
+        core::mem::replace(&mut writer.engine, other).wait_merging_threads().unwrap();
+        writer.settle().unwrap();
+        assert_eq!((segments(), search.len(), writer.cursor()), (1, 10, 10));
+    }
+
+    #[test]
     fn progress_comes_back_and_nothing_else_counts() {
         let progress = Progress { origin: u64::MAX, cursor: 12 };
         assert_eq!(Progress::read(&progress.payload()), Some(progress));
