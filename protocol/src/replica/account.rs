@@ -555,3 +555,21 @@ fn signatures(signed: &[Vec<u8>]) -> usize {
 fn count(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::id::AgencyId;
+    use crate::record::Position;
+
+    #[test]
+    fn scattered_records_cost_more_to_ask_for_than_neighbours() {
+        let [neighbours, scattered] = [1, 2].map(|step| {
+            let positions = (1..).step_by(step).map(|seq| Position { epoch: 0, seq });
+            let positions = positions.take(10 * RUNS_A_UNIT).collect();
+            let agency = AgencyId::from_bytes([1; 32]);
+            work(&Request::Records { agency, positions }, &Response::NotReady)
+        });
+        assert_eq!(scattered, neighbours + 10);
+    }
+}
