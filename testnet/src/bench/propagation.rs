@@ -19,7 +19,7 @@ use dela_protocol::catalogue::Catalogue;
 use dela_protocol::head::{Commitment, Head};
 use dela_protocol::id::HeadId;
 use dela_protocol::key::SecretKey;
-use dela_protocol::limits::HEARTBEAT_WITHIN;
+use dela_protocol::limits::{HEADS_PER_AGENCY_BURST, HEARTBEAT_WITHIN};
 use dela_protocol::record::Record;
 use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
@@ -47,7 +47,7 @@ const SETTLE: Duration = Duration::from_secs(8);
 const START: Timestamp = Timestamp::from_millis(1_000_000);
 
 /// How often new meshes are tried until all hear an announcement.
-const TRIES_MAX: u8 = 50;
+const TRIES_MAX: u64 = 50;
 
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
@@ -65,7 +65,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             tokio::time::sleep(SETTLE).await;
         }
         let mut figures = Figures::default();
-        let mut sequence = Sequence::of(1)?;
+        let mut sequence = Sequence::of(TRIES_MAX)?;
         for repeat in 0..settings.repeats {
             talk(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
             figures.add(&mut layers, &mut checked, &mut bare, nodes, &mut sequence).await?;
@@ -78,7 +78,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 /// another agency, so that nobody waits for what was missed.
 async fn meet(mesh: &mut Mesh) -> anyhow::Result<()> {
     for number in 0..TRIES_MAX {
-        if mesh.reaches_all(Sequence::of(100 + number)?.next()).await? {
+        if mesh.reaches_all(Sequence::of(number)?.next()?).await? {
             return Ok(());
         }
     }
@@ -101,8 +101,9 @@ fn links(nodes: usize) -> Vec<(usize, usize)> {
     links
 }
 
-/// An agency that announces one new record after the other.
+/// Agencies that announce one new record after the other, each as many as are passed on at once.
 struct Sequence {
+    number: u64,
     agency: Agency,
     signer: Signer,
     catalogue: Catalogue,
@@ -110,8 +111,8 @@ struct Sequence {
 
 impl Sequence {
     /// Begins as the agency of that number.
-    fn of(number: u8) -> anyhow::Result<Self> {
-        let key = SecretKey::from_bytes(&[number; 32]);
+    fn of(number: u64) -> anyhow::Result<Self> {
+        let key = SecretKey::from_bytes(number.to_be_bytes().repeat(4).as_slice().try_into()?);
         let inception = Keys {
             key: key.public(),
             next_key_commitment: key.public().commitment(),
@@ -122,11 +123,14 @@ impl Sequence {
         let agency = Agency::open(vec![inception.sign_inception(&key)])?;
         let signer = Signer::new(&agency, key).context("an agency made with this key")?;
         let catalogue = Catalogue::new(agency.clone());
-        Ok(Self { agency, signer, catalogue })
+        Ok(Self { number, agency, signer, catalogue })
     }
 
     /// Returns the next announcement, as a node makes it.
-    fn next(&mut self) -> Vec<u8> {
+    fn next(&mut self) -> anyhow::Result<Vec<u8>> {
+        if self.catalogue.live_count == HEADS_PER_AGENCY_BURST {
+            *self = Self::of(self.number + 1)?;
+        }
         let at = self.catalogue.cursor.next();
         let record = Record::sign(&self.signer, &federation(), at, &statement(at.seq), START);
         self.catalogue.add(&record);
@@ -150,7 +154,7 @@ impl Sequence {
             head: head.bytes().to_vec(),
             records: vec![record.bytes().to_vec()],
         };
-        announcement.encode()
+        Ok(announcement.encode())
     }
 }
 
@@ -174,7 +178,7 @@ impl Figures {
     ) -> anyhow::Result<()> {
         let mut times = [Vec::new(), Vec::new(), Vec::new()];
         for node in 0..nodes {
-            let bytes = sequence.next();
+            let bytes = sequence.next()?;
             for turn in 0..3 {
                 // Each goes first in its turn.
                 let which = (turn + node) % 3;
@@ -249,12 +253,12 @@ mod tests {
         )
         .unwrap();
         let mut sequence = Sequence::of(1).unwrap();
-        for token in 0..3 {
+        for token in 0..3 * NODES as u64 {
             let from = dela_protocol::id::NodeId::from_bytes([2; 32]);
-            let bytes = sequence.next();
+            let bytes = sequence.next().unwrap();
             let outputs = listener.handle(Input::Announced { from, token, bytes }, now).unwrap();
             let verdict = Verdict::Accept;
-            assert!(outputs.contains(&Output::Judge { token, verdict }), "{outputs:?}");
+            assert!(outputs.contains(&Output::Judge { token, verdict }), "{token}: {outputs:?}");
             let is_change =
                 |output: &Output| matches!(output, Output::Event(Event::Changed { .. }));
             assert!(outputs.iter().any(is_change), "{outputs:?}");
