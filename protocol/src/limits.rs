@@ -295,12 +295,12 @@ pub const WORK_PER_PEER_BURST: u64 = 20_000;
 /// Work for requests of one peer each second, on average: 5 % of a processor.
 pub const WORK_PER_PEER_A_SECOND: u64 = 500;
 
-/// Bytes of records served to one peer at once: 600,000 records, with which
+/// Bytes of records served to one peer at once: 240,000 real records, with which
 /// most federations are replicated whole at full speed.
 pub const SERVED_BYTES_PER_PEER_BURST: u64 = 1024 * 1024 * 1024;
 
-/// Bytes of records served to one peer each minute, on average: 10,000 records
-/// a second, as fast as a disk takes them in; reading and packing so much takes
+/// Bytes of records served to one peer each minute, on average: 4,000 real records
+/// a second, which bounds a long catch-up; reading and packing so much takes
 /// about 15 % of a processor.
 pub const SERVED_BYTES_PER_PEER_A_MINUTE: u64 = 1024 * 1024 * 1024;
 

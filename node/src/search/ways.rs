@@ -201,7 +201,7 @@ enum Source {
     Scored(Box<dyn Scorer>),
 }
 
-/// Hits that were read of a source and are not in a window yet, in their order.
+/// The hits that were last read of a source, in their order; the first may be in the window already.
 type Block = Vec<(DocId, Score)>;
 
 impl Source {
