@@ -22,6 +22,7 @@ use tantivy::{Index, IndexReader, ReloadPolicy, TantivyError};
 
 pub mod bare;
 mod breakdown;
+mod combinations;
 mod condition;
 mod facets;
 #[cfg(feature = "fuzz")]

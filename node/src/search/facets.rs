@@ -11,11 +11,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_protocol::api::{Facet, FacetValue};
 use tantivy::collector::{Collector, SegmentCollector};
-use tantivy::columnar::StrColumn;
+use tantivy::columnar::{Column, StrColumn};
 use tantivy::index::SegmentId;
 use tantivy::query::{EnableScoring, Query};
 use tantivy::{DocId, Score, Searcher, SegmentOrdinal, SegmentReader};
 
+use super::combinations::Combinations;
 use super::{Filters, Term};
 use dela_catalogue::language::Language;
 
@@ -40,10 +41,12 @@ pub(super) struct Numbering {
     of_segments: Vec<Vec<usize>>,
     /// For each segment, what its documents say; to open these took a tenth of a query.
     columns: Vec<Option<StrColumn>>,
+    /// The same, as it is counted.
+    combinations: Vec<Arc<Combinations>>,
 }
 
 impl Numbering {
-    fn of(term: Term, searcher: &Searcher) -> tantivy::Result<Self> {
+    fn of(term: Term, searcher: &Searcher, combined: &mut Combined) -> tantivy::Result<Self> {
         let readers = searcher.segment_readers();
         let columns = readers.iter().map(|segment| segment.fast_fields().str(term.name()));
         let columns: Vec<Option<StrColumn>> = columns.collect::<tantivy::Result<_>>()?;
@@ -75,7 +78,12 @@ impl Numbering {
             });
         }
         drop(streams);
-        Ok(Self { values, of_segments, columns })
+        let combinations = readers.iter().zip(&columns).map(|(segment, column)| {
+            let Some(column) = column else { return Arc::default() };
+            let kept = combined.entry((segment.segment_id(), term));
+            Arc::clone(kept.or_insert_with(|| Arc::new(Combinations::of(column.ords()))))
+        });
+        Ok(Self { values, of_segments, combinations: combinations.collect(), columns })
     }
 
     fn column(&self, segment: usize) -> Option<&StrColumn> {
@@ -118,21 +126,32 @@ impl Numbering {
 /// The numberings as they were last made, and of which state of the index. To compare the values
 /// of all segments anew for each query took a third of its time.
 #[derive(Debug, Default)]
-pub(super) struct Kept(Mutex<(u64, BTreeMap<Term, Arc<Numbering>>)>);
+pub(super) struct Kept(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    generation: u64,
+    numberings: BTreeMap<Term, Arc<Numbering>>,
+    combined: Combined,
+}
+
+/// What is read once of a segment, and kept as long as it is there.
+type Combined = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
 
 impl Kept {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (of, numberings) = &mut *kept;
+        let State { generation: of, numberings, combined } = &mut *kept;
         if *of != generation {
             numberings.clear();
+            combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
             *of = generation;
         }
         if let Some(numbering) = numberings.get(&term) {
             return Ok(Arc::clone(numbering));
         }
-        let numbering = Arc::new(Numbering::of(term, searcher)?);
+        let numbering = Arc::new(Numbering::of(term, searcher, combined)?);
         numberings.insert(term, Arc::clone(&numbering));
         Ok(numbering)
     }
@@ -221,7 +240,7 @@ impl Collector for Facets<'_> {
         let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
         let mut columns = Vec::new();
         for (filter, numbering) in &self.terms {
-            columns.push(Counted::of(numbering.column(segment).cloned(), filter)?);
+            columns.push(Counted::of(numbering, segment, filter)?);
         }
         let is_narrowed = columns.iter().any(|column| column.allowed.is_some());
         Ok(FacetsOfSegment { ordinal, columns, is_narrowed, hits: Vec::new() })
@@ -255,44 +274,103 @@ type OfSegment = (SegmentOrdinal, Counts);
 
 /// One facet in one segment.
 struct Counted {
-    column: Option<StrColumn>,
-    /// The values that the filter lets through, by their numbers in the segment;
+    column: Option<Column<u64>>,
+    combinations: Arc<Combinations>,
     /// `None` without a filter.
-    allowed: Option<BTreeSet<u64>>,
-    counts: Vec<u64>,
+    allowed: Option<Allowed>,
+    /// The hits whose combination has a number, by that.
+    by_combination: Vec<u64>,
+    /// The others, by their values.
+    by_value: Vec<u64>,
+}
+
+/// What a filter lets through, by the numbers of a segment.
+struct Allowed {
+    values: BTreeSet<u64>,
+    combinations: Vec<bool>,
+}
+
+impl Allowed {
+    fn of(
+        filter: &[String],
+        column: Option<&StrColumn>,
+        combinations: &Combinations,
+    ) -> tantivy::Result<Self> {
+        let mut values = BTreeSet::new();
+        if let Some(column) = column {
+            for value in filter {
+                values.extend(column.dictionary().term_ord(value.as_bytes())?);
+            }
+        }
+        let each = combinations.values().iter();
+        let combinations = each.map(|its| its.iter().any(|value| values.contains(value))).collect();
+        Ok(Self { values, combinations })
+    }
 }
 
 impl Counted {
-    fn of(column: Option<StrColumn>, filter: &[String]) -> tantivy::Result<Self> {
-        let mut allowed = (!filter.is_empty()).then(BTreeSet::new);
-        if let (Some(allowed), Some(column)) = (&mut allowed, &column) {
-            for value in filter {
-                allowed.extend(column.dictionary().term_ord(value.as_bytes())?);
-            }
-        }
-        let terms = column.as_ref().map_or(0, |column| column.dictionary().num_terms());
-        Ok(Self { column, allowed, counts: vec![0; terms] })
-    }
-
-    fn lets_through(&self, doc: DocId) -> bool {
-        self.allowed.as_ref().is_none_or(|allowed| {
-            self.column.as_ref().is_some_and(|column| {
-                column.ords().values_for_doc(doc).any(|value| allowed.contains(&value))
-            })
+    fn of(numbering: &Numbering, segment: usize, filter: &[String]) -> tantivy::Result<Self> {
+        let column = numbering.column(segment);
+        let combinations = numbering.combinations.get(segment).cloned().unwrap_or_default();
+        let allowed = (!filter.is_empty()).then(|| Allowed::of(filter, column, &combinations));
+        Ok(Self {
+            column: column.map(|column| column.ords().clone()),
+            allowed: allowed.transpose()?,
+            by_combination: vec![0; combinations.values().len()],
+            by_value: vec![0; column.map_or(0, |column| column.num_terms())],
+            combinations,
         })
     }
 
+    fn lets_through(&self, hit: DocId) -> bool {
+        let Some(allowed) = &self.allowed else { return true };
+        match self.combinations.number(hit) {
+            Some(number) => allowed.combinations.get(number) == Some(&true),
+            None => self.column.as_ref().is_some_and(|column| {
+                column.values_for_doc(hit).any(|value| allowed.values.contains(&value))
+            }),
+        }
+    }
+
     fn count(&mut self, hits: &[DocId]) {
-        let Some(column) = self.column.as_ref().map(|column| column.ords()) else { return };
+        if self.by_combination.is_empty() {
+            return self.count_by_value(hits);
+        }
+        let mut others = Vec::new();
+        for hit in hits {
+            let number = self.combinations.number(*hit);
+            match number.and_then(|number| self.by_combination.get_mut(number)) {
+                Some(count) => *count += 1,
+                None => others.push(*hit),
+            }
+        }
+        self.count_by_value(&others);
+    }
+
+    fn count_by_value(&mut self, hits: &[DocId]) {
+        let Some(column) = &self.column else { return };
         let [mut having, mut rows] = [(); 2].map(|()| Vec::with_capacity(hits.len()));
         column.row_ids_for_docs(hits, &mut having, &mut rows);
         let mut values = vec![0; rows.len()];
         column.values.get_vals(&rows, &mut values);
-        for value in values {
-            if let Some(count) = usize::try_from(value).ok().and_then(|at| self.counts.get_mut(at))
-            {
-                *count += 1;
-            }
+        add(&mut self.by_value, &values, 1);
+    }
+
+    /// Returns all hits by their values.
+    fn into_counts(mut self) -> Vec<u64> {
+        let counted = self.combinations.values().iter().zip(self.by_combination);
+        for (values, hits) in counted.filter(|(_, hits)| *hits > 0) {
+            add(&mut self.by_value, values, hits);
+        }
+        self.by_value
+    }
+}
+
+/// Counts so many hits for each of these values.
+fn add(counts: &mut [u64], values: &[u64], hits: u64) {
+    for value in values {
+        if let Some(count) = usize::try_from(*value).ok().and_then(|at| counts.get_mut(at)) {
+            *count += hits;
         }
     }
 }
@@ -336,7 +414,7 @@ impl SegmentCollector for FacetsOfSegment {
 
     fn harvest(mut self) -> Self::Fruit {
         self.count();
-        (self.ordinal, self.columns.into_iter().map(|column| column.counts).collect())
+        (self.ordinal, self.columns.into_iter().map(Counted::into_counts).collect())
     }
 }
 

@@ -3,6 +3,7 @@
 use dela_node::search::{Document, Filters, Query, Term};
 use dela_protocol::api::Facet;
 use dela_protocol::dcat::{Agent, Distribution};
+use dela_protocol::id::EntityId;
 
 use super::{Library, document, text, words_query};
 
@@ -65,6 +66,39 @@ fn facets_count_what_choosing_another_value_would_give() {
     assert_eq!(library.hits(&either).total, 4, "values of one filter are alternatives");
     let none = Query { filters: csv.filters.clone().with(Term::Theme, ["X"]), ..csv };
     assert_eq!(library.hits(&none).total, 0);
+}
+
+/// Hits are counted by their combinations of values, as far as there is room for those. A filter
+/// finds its hits another way, and is the judge.
+#[test]
+fn counts_hold_where_no_two_datasets_have_the_same_formats() {
+    let codes = "http://publications.europa.eu/resource/authority/file-type";
+    let formats: Vec<String> = (0..40).map(|number| format!("{codes}/QQ{number}")).collect();
+    // Each bit is a format: none, all forty, one twice, and more than get a number.
+    let sets = [0, u64::MAX, 1].into_iter().chain(1..2_200);
+    let documents = (0_u128..).zip(sets).map(|(number, set)| {
+        let its = formats.iter().enumerate().filter(|(bit, _)| set >> bit & 1 == 1);
+        let its: Vec<&str> = its.map(|(_, format)| format.as_str()).collect();
+        let theme = if number % 3 == 0 { "ENVI" } else { "TRAN" };
+        let id = EntityId::from_bytes(number.to_be_bytes());
+        Document { id, ..with_facets(0, theme, "cc0", &its) }
+    });
+    let library = Library::of(&documents.collect::<Vec<_>>());
+    let facets =
+        |filters| library.hits(&Query { facets: true, filters, ..words_query("mätdata") }).facets;
+    let all = facets(Filters::default());
+    assert_eq!(counts(&all, "format").len(), formats.len());
+    for (format, count) in counts(&all, "format") {
+        let of_it = Filters::default().with(Term::Format, [format]);
+        assert_eq!(count, library.search.count(&of_it).unwrap(), "{format}");
+        let narrowed = facets(of_it.clone());
+        assert_eq!(counts(&narrowed, "format"), counts(&all, "format"), "{format}");
+        assert_eq!(counts(&narrowed, "kind"), [("dataset", count)], "{format}");
+        for (theme, count) in counts(&narrowed, "theme") {
+            let of_both = of_it.clone().with(Term::Theme, [theme]);
+            assert_eq!(count, library.search.count(&of_both).unwrap(), "{format} {theme}");
+        }
+    }
 }
 
 /// Counts without words are remembered, and a writer looks only for what it knows may be there.

@@ -1,0 +1,68 @@
+//! The values that the entries of a segment have of one term, in a form that is quick to count.
+//!
+//! Where entries have no value or several, the engine takes many steps to find those of one: two
+//! thirds of the slowest searches. But most entries have the same as others, CSV and JSON for
+//! instance. So each combination gets a number, and hits are counted by these.
+//!
+//! Invariant: an entry has the number of exactly its values, or none; then the engine is asked.
+
+use std::collections::HashMap;
+
+use foldhash::fast::RandomState;
+use tantivy::DocId;
+use tantivy::columnar::Column;
+
+/// How many combinations of a segment get a number: each search goes through all of them, and
+/// keywords are hardly ever the same twice.
+const COMBINATIONS_MAX: u16 = 2_048;
+
+/// The most values in one, which all languages of the EU are within. So what publishers write
+/// takes about half a megabyte at most, beside two bytes for each entry.
+const VALUES_MAX: usize = 32;
+
+/// Stands for the combinations that have no number.
+const OTHER: u16 = COMBINATIONS_MAX;
+
+/// Which values go together, and in which entries.
+#[derive(Debug, Default)]
+pub(super) struct Combinations {
+    of_entries: Vec<u16>,
+    values: Vec<Box<[u64]>>,
+}
+
+impl Combinations {
+    /// Reads a column, unless each entry has one value: those the engine finds at once.
+    pub(super) fn of(column: &Column<u64>) -> Self {
+        if column.get_cardinality().is_full() {
+            return Self::default();
+        }
+        let mut numbers = HashMap::with_hasher(RandomState::default());
+        let (mut values, mut its) = (Vec::new(), Vec::new());
+        let of_entries = (0..column.num_docs()).map(|entry| {
+            its.clear();
+            its.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
+            if let Some(number) = numbers.get(&its) {
+                return *number;
+            }
+            match u16::try_from(values.len()) {
+                Ok(number) if number < COMBINATIONS_MAX && its.len() <= VALUES_MAX => {
+                    numbers.insert(its.clone(), number);
+                    values.push(its.as_slice().into());
+                    number
+                }
+                _ => OTHER,
+            }
+        });
+        Self { of_entries: of_entries.collect(), values }
+    }
+
+    /// Returns the place of an entry's combination among [`Self::values`], if it has one.
+    pub(super) fn number(&self, entry: DocId) -> Option<usize> {
+        self.of_entries.get(entry as usize).copied().filter(|it| *it != OTHER).map(usize::from)
+    }
+
+    /// Returns the values of each, by their numbers in the segment.
+    pub(super) fn values(&self) -> &[Box<[u64]>] {
+        &self.values
+    }
+}
