@@ -299,10 +299,10 @@ pub const WORK_PER_PEER_A_SECOND: u64 = 500;
 /// most federations are replicated whole at full speed.
 pub const SERVED_BYTES_PER_PEER_BURST: u64 = 1024 * 1024 * 1024;
 
-/// Bytes of records served to one peer each minute, on average: 4,000 real records
-/// a second, which bounds a long catch-up; reading and packing so much takes
+/// Bytes of records served to one peer each minute, on average: 8,000 real records
+/// a second, about what two cores make searchable; reading and packing so much takes
 /// about 15 % of a processor.
-pub const SERVED_BYTES_PER_PEER_A_MINUTE: u64 = 1024 * 1024 * 1024;
+pub const SERVED_BYTES_PER_PEER_A_MINUTE: u64 = 2 * 1024 * 1024 * 1024;
 
 /// Signatures that one peer may make us check at once without bringing
 /// anything new: 0.9 s of a processor, at 43 microseconds each. What is good

@@ -24,7 +24,7 @@ use crate::files::Files;
 const ANSWER_BYTES_MAX: usize = 1024 * 1024 + 1;
 const _: () = assert!(PIECE_BYTES == 1024 * 1024, "an answer has room for a piece");
 
-/// Questions answered to one peer within [`SERVED_WITHIN`]: a gigabyte, as of records.
+/// Questions answered to one peer within [`SERVED_WITHIN`]: a gigabyte, half as much as of records.
 const SERVED_MAX: u32 = 1_024;
 
 /// See [`SERVED_MAX`].
