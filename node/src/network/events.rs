@@ -6,6 +6,7 @@
 
 use std::io;
 
+use dela_protocol::id::NodeId;
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::TransportError;
 use libp2p::gossipsub::{self, MessageAcceptance};
@@ -189,11 +190,16 @@ impl Network {
         }
     }
 
+    /// Returns which node a peer is. To read that from its id takes a square root on the curve.
+    fn node_of(&self, peer: &PeerId) -> Option<NodeId> {
+        self.links.get(peer).map(|link| link.node).or_else(|| address::node_of(peer))
+    }
+
     fn on_gossip(&mut self, event: gossipsub::Event) {
         match event {
             gossipsub::Event::Message { propagation_source, message_id, message } => {
                 let waiting = Waiting { message: message_id, from: propagation_source };
-                let Some(from) = address::node_of(&propagation_source) else {
+                let Some(from) = self.node_of(&propagation_source) else {
                     self.report(&waiting, MessageAcceptance::Ignore);
                     return;
                 };
@@ -206,7 +212,7 @@ impl Network {
                 self.events.push_back(NetworkEvent::Announced { from, token, bytes });
             }
             gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
-                if let Some(node) = address::node_of(&peer_id) {
+                if let Some(node) = self.node_of(&peer_id) {
                     let dropped = failed_messages.priority + failed_messages.non_priority;
                     self.events.push_back(NetworkEvent::SlowPeer { node, dropped });
                 }
@@ -222,7 +228,7 @@ impl Network {
                 message: Message::Request { request_id, request, channel },
                 ..
             } => {
-                let Some(node) = address::node_of(&peer) else { return };
+                let Some(node) = self.node_of(&peer) else { return };
                 match request {
                     Ok(request) => match self.questions.push(request_id, peer, request, channel) {
                         Pushed::Ask(token, request) => {
@@ -254,7 +260,7 @@ impl Network {
             | request_response::Event::ResponseSent { request_id, .. } => {
                 self.questions.ended(request_id);
                 while let Some((peer, token, request)) = self.questions.next_held() {
-                    if let Some(from) = address::node_of(&peer) {
+                    if let Some(from) = self.node_of(&peer) {
                         self.events.push_back(NetworkEvent::Requested { from, token, request });
                     }
                 }
@@ -263,7 +269,7 @@ impl Network {
     }
 
     pub(super) fn misbehaved(&mut self, peer: &PeerId, malformed: &Malformed) {
-        if let Some(node) = address::node_of(peer) {
+        if let Some(node) = self.node_of(peer) {
             self.dropped.malformed += 1;
             let reason = malformed.to_string();
             self.events.push_back(NetworkEvent::Misbehaved { node, reason });
