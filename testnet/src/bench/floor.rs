@@ -102,11 +102,15 @@ pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)
             took.iter().map(|(busy, floor)| of(busy.as_secs_f64() * 1e6 / figure(records), floor));
         Row::new(name, format!("{what}, {records} records"), unit, each.collect())
     };
+    let by_parts = row("processor time by that of its parts alone", Unit::Ratio, |ours, floor| {
+        ours / (floor.signature + floor.sled + floor.tantivy)
+    });
     vec![
-        row("processor time by that of its parts alone", Unit::Ratio, |ours, floor| {
-            ours / (floor.signature + floor.sled + floor.tantivy)
-        })
-        .at_most(1.3),
+        if records <= RECORDS_MAX {
+            by_parts.at_most(1.3)
+        } else {
+            by_parts.note(format!("no target: the parts were given {RECORDS_MAX} records"))
+        },
         row("the same, were sled given them packed", Unit::Ratio, |ours, floor| {
             ours / (floor.signature + floor.sled_bundled + floor.tantivy)
         }),
