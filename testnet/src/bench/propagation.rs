@@ -3,9 +3,8 @@
 //!
 //! Both have the same links, the same settings of gossipsub, TCP on loopback
 //! with the same encryption, one task a node, in one process, and take turns,
-//! so that what else the machine does hits both. A third mesh is of nodes that
-//! check every signature before they pass an announcement on, as ours do; bare
-//! gossipsub checks nothing.
+//! so that what else the machine does hits both. Each is there twice: as it passes
+//! on everything, and as it checks the signatures first, which our nodes do.
 
 mod bare;
 mod mesh;
@@ -28,7 +27,7 @@ use super::population::{federation, statement};
 use super::table::{Row, Unit, quantile};
 use super::written::Dice;
 use super::{Settings, runtime, talk};
-use mesh::Mesh;
+use mesh::{Checks, Mesh};
 
 /// What is measured here.
 pub(super) const NAME: &str = "propagation";
@@ -52,13 +51,16 @@ const TRIES_MAX: u64 = 50;
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let nodes = if settings.quick { 4 } else { NODES };
-    talk(&format!("{NAME}: connecting three meshes of {nodes} nodes ..."));
+    talk(&format!("{NAME}: connecting four meshes of {nodes} nodes ..."));
     let links = links(nodes);
     runtime()?.block_on(async {
-        let mut layers = ours::start(nodes, &links, ours::Checks::None).await?;
-        let mut checked = ours::start(nodes, &links, ours::Checks::Signatures).await?;
-        let mut bare = bare::start(nodes, &links).await?;
-        for mesh in [&mut layers, &mut checked, &mut bare] {
+        let mut meshes = [
+            ours::start(nodes, &links, Checks::None).await?,
+            ours::start(nodes, &links, Checks::Signatures).await?,
+            bare::start(nodes, &links, Checks::None).await?,
+            bare::start(nodes, &links, Checks::Signatures).await?,
+        ];
+        for mesh in &mut meshes {
             meet(mesh).await?;
         }
         if !settings.quick {
@@ -68,7 +70,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mut sequence = Sequence::of(TRIES_MAX)?;
         for repeat in 0..settings.repeats {
             talk(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
-            figures.add(&mut layers, &mut checked, &mut bare, nodes, &mut sequence).await?;
+            figures.add(&mut meshes, nodes, &mut sequence).await?;
         }
         anyhow::Ok(figures.rows(nodes))
     })
@@ -126,6 +128,11 @@ impl Sequence {
         Ok(Self { number, agency, signer, catalogue })
     }
 
+    /// Returns whether the next announcement is the first of its agency.
+    fn is_before_first(&self) -> bool {
+        self.catalogue.live_count.is_multiple_of(HEADS_PER_AGENCY_BURST)
+    }
+
     /// Returns the next announcement, as a node makes it.
     fn next(&mut self) -> anyhow::Result<Vec<u8>> {
         if self.catalogue.live_count == HEADS_PER_AGENCY_BURST {
@@ -158,67 +165,58 @@ impl Sequence {
     }
 }
 
-/// The figures of all repeats.
+/// The p99 of each repeat, for each mesh.
 #[derive(Default)]
-struct Figures {
-    layers: Vec<f64>,
-    checked: Vec<f64>,
-    bare: Vec<f64>,
-}
+struct Figures([Vec<f64>; 4]);
 
 impl Figures {
     /// Has every node announce once in each mesh.
     async fn add(
         &mut self,
-        layers: &mut Mesh,
-        checked: &mut Mesh,
-        bare: &mut Mesh,
+        meshes: &mut [Mesh; 4],
         nodes: usize,
         sequence: &mut Sequence,
     ) -> anyhow::Result<()> {
-        let mut times = [Vec::new(), Vec::new(), Vec::new()];
+        let mut times: [Vec<f64>; 4] = Default::default();
+        let mut turns: Vec<_> = meshes.iter_mut().zip(&mut times).collect();
         for node in 0..nodes {
-            let bytes = sequence.next()?;
-            for turn in 0..3 {
-                // Each goes first in its turn.
-                let which = (turn + node) % 3;
-                let mesh = match which {
-                    0 => &mut *layers,
-                    1 => &mut *checked,
-                    _ => &mut *bare,
-                };
-                let spread = mesh.spread(node, bytes.clone()).await?;
-                if let Some(times) = times.get_mut(which) {
-                    times.extend(spread.iter().map(|time| time.as_secs_f64() * 1_000.0));
+            // A node meets an agency once, and checks its keys then. Here a new one comes so often
+            // that the slowest of a hundred would be nothing else.
+            if sequence.is_before_first() {
+                let bytes = sequence.next()?;
+                for (mesh, _) in &mut turns {
+                    mesh.spread(node, bytes.clone()).await?;
                 }
             }
+            let bytes = sequence.next()?;
+            for (mesh, times) in &mut turns {
+                let spread = mesh.spread(node, bytes.clone()).await?;
+                times.extend(spread.iter().map(|time| time.as_secs_f64() * 1_000.0));
+            }
+            // Each goes first in its turn.
+            turns.rotate_left(1);
         }
-        let [of_layers, of_checked, of_bare] = &mut times;
-        self.layers.push(quantile(of_layers, 990));
-        self.checked.push(quantile(of_checked, 990));
-        self.bare.push(quantile(of_bare, 990));
+        for (figures, times) in self.0.iter_mut().zip(&mut times) {
+            figures.push(quantile(times, 990));
+        }
         Ok(())
     }
 
     fn rows(self, nodes: usize) -> Vec<Row> {
-        let by_bare = |times: &[f64]| {
-            times.iter().zip(&self.bare).map(|(ours, bare)| ours / bare).collect::<Vec<f64>>()
-        };
+        let [layers, checked, bare, bare_checked] = self.0;
         let row = |what: &str, unit, values| {
             Row::new(NAME, format!("{what}, {nodes} nodes"), unit, values)
         };
+        let by_bare = |what: &str, times: &[f64]| {
+            row(what, Unit::Ratio, times.iter().zip(&bare).map(|(it, bare)| it / bare).collect())
+        };
         vec![
-            row("network layer, p99 by bare gossipsub's", Unit::Ratio, by_bare(&self.layers))
-                .at_most(1.5),
-            row(
-                "signatures checked on the way, p99 by the same",
-                Unit::Ratio,
-                by_bare(&self.checked),
-            )
-            .at_most(1.5),
-            row("network layer, p99", Unit::Milliseconds, self.layers),
-            row("signatures checked on the way, p99", Unit::Milliseconds, self.checked),
-            row("bare gossipsub, p99", Unit::Milliseconds, self.bare),
+            by_bare("network layer, p99 by bare gossipsub's", &layers).at_most(1.5),
+            by_bare("signatures checked on the way, p99 by the same", &checked).at_most(1.5),
+            by_bare("gossipsub and `verify_strict` alone, p99 by the same", &bare_checked),
+            row("network layer, p99", Unit::Milliseconds, layers),
+            row("signatures checked on the way, p99", Unit::Milliseconds, checked),
+            row("bare gossipsub, p99", Unit::Milliseconds, bare),
         ]
     }
 }

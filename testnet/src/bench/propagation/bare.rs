@@ -4,23 +4,31 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
+use dela_protocol::key::{PublicKey, SecretKey};
 use dela_protocol::limits::ANNOUNCEMENT_BYTES_MAX;
 use futures::StreamExt as _;
-use libp2p::gossipsub::{self, IdentTopic, MessageId};
+use libp2p::gossipsub::{self, IdentTopic, MessageAcceptance, MessageId};
 use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, Swarm, SwarmBuilder, identity, noise, tcp, yamux};
 use tokio::sync::mpsc;
 
-use super::mesh::Mesh;
+use super::mesh::{Checks, Mesh};
 
 const TOPIC: &str = "bare";
 
+/// How long a signed head is.
+const HEAD_BYTES: usize = 200;
+
 /// Starts the swarms and links them.
-pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Result<Mesh> {
+pub(super) async fn start(
+    nodes: usize,
+    links: &[(usize, usize)],
+    checks: Checks,
+) -> anyhow::Result<Mesh> {
     let mut swarms = Vec::new();
     let mut places = Vec::new();
     for _ in 0..nodes {
-        let mut swarm = swarm()?;
+        let mut swarm = swarm(checks)?;
         swarm.listen_on("/ip4/127.0.0.1/tcp/0".parse()?)?;
         places.push(listening(&mut swarm).await);
         swarms.push(swarm);
@@ -35,7 +43,7 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
     for swarm in swarms {
         let (voice, orders) = mpsc::channel(1);
         mesh.voices.push(voice);
-        mesh.tasks.push(tokio::spawn(run(swarm, orders, told.clone())));
+        mesh.tasks.push(tokio::spawn(run(swarm, checks, orders, told.clone())));
     }
     Ok(mesh)
 }
@@ -50,42 +58,66 @@ async fn listening(swarm: &mut Swarm<gossipsub::Behaviour>) -> Multiaddr {
 
 async fn run(
     mut swarm: Swarm<gossipsub::Behaviour>,
+    checks: Checks,
     mut orders: mpsc::Receiver<Vec<u8>>,
     told: mpsc::UnboundedSender<(Instant, usize)>,
 ) {
     let topic = IdentTopic::new(TOPIC);
+    let key = SecretKey::from_bytes(&[1; 32]).public();
     loop {
-        tokio::select! {
+        let event = tokio::select! {
             Some(bytes) = orders.recv() => {
                 // Nobody to tell yet, while the mesh forms: it is tried again.
                 drop(swarm.behaviour_mut().publish(topic.hash(), bytes));
+                continue;
             }
-            event = swarm.select_next_some() => {
-                if let SwarmEvent::Behaviour(gossipsub::Event::Message { message, .. }) = event
-                    && told.send((Instant::now(), message.data.len())).is_err()
-                {
-                    return;
-                }
-            }
+            event = swarm.select_next_some() => event,
+        };
+        let SwarmEvent::Behaviour(event) = event else { continue };
+        let gossipsub::Event::Message { message, message_id: id, propagation_source: from } = event
+        else {
+            continue;
+        };
+        if checks == Checks::Signatures {
+            verify_twice(&key, &message.data);
+            let gossip = swarm.behaviour_mut();
+            gossip.report_message_validation_result(&id, &from, MessageAcceptance::Accept);
+        }
+        if told.send((Instant::now(), message.data.len())).is_err() {
+            return;
         }
     }
 }
 
-fn swarm() -> anyhow::Result<Swarm<gossipsub::Behaviour>> {
+/// Does the work of verifying a head and a record. An announcement ends with a signature; that it
+/// was made for other bytes shows only when all the work is done.
+fn verify_twice(key: &PublicKey, announcement: &[u8]) {
+    let parts = announcement.split_at_checked(HEAD_BYTES);
+    if let Some(((head, record), signature)) = parts.zip(announcement.last_chunk()) {
+        std::hint::black_box([head, record].map(|signed| key.verify(signed, signature).is_ok()));
+    }
+}
+
+fn swarm(checks: Checks) -> anyhow::Result<Swarm<gossipsub::Behaviour>> {
     let swarm = SwarmBuilder::with_existing_identity(identity::Keypair::generate_ed25519())
         .with_tokio()
         .with_tcp(tcp::Config::default().nodelay(true), noise::Config::new, yamux::Config::default)?
-        .with_behaviour(|_| behaviour())
+        .with_behaviour(|_| behaviour(checks))
         .map_err(|error| anyhow!("{error}"))?
         .with_swarm_config(|config| config.with_idle_connection_timeout(Duration::from_secs(3_600)))
         .build();
     Ok(swarm)
 }
 
-/// The settings of the node's network, without what is not gossipsub's own
-/// doing: judging messages and keeping scores.
-fn behaviour() -> Result<gossipsub::Behaviour, Box<dyn std::error::Error + Send + Sync>> {
-    let config = gossipsub::ConfigBuilder::default()
+/// The settings of the node's network, without its scores.
+fn behaviour(
+    checks: Checks,
+) -> Result<gossipsub::Behaviour, Box<dyn std::error::Error + Send + Sync>> {
+    let mut config = gossipsub::ConfigBuilder::default();
+    if checks == Checks::Signatures {
+        config.validate_messages();
+    }
+    let config = config
         .validation_mode(gossipsub::ValidationMode::Anonymous)
         .message_id_fn(|message| {
             let mut hasher = DefaultHasher::new();

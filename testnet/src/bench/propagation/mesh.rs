@@ -11,6 +11,15 @@ use tokio::time::timeout;
 /// How long an announcement may take before it counts as lost.
 const PATIENCE: Duration = Duration::from_secs(20);
 
+/// What a node does with an announcement before it passes it on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Checks {
+    /// Nothing.
+    None,
+    /// It verifies the head and the record; one of ours also stores what they say.
+    Signatures,
+}
+
 /// Nodes that gossip.
 pub(super) struct Mesh {
     /// What each node is told to announce.
@@ -42,6 +51,8 @@ impl Mesh {
             let (at, _) = heard.context("nodes that run")?;
             times.push(at.saturating_duration_since(begun));
         }
+        // All have it, but duplicates are on their way: the next mesh is not to pay for them.
+        tokio::time::sleep(2 * begun.elapsed()).await;
         Ok(times)
     }
 

@@ -12,16 +12,7 @@ use dela_protocol::store::MemoryStore;
 use tokio::sync::mpsc;
 
 use super::super::population::federation;
-use super::mesh::Mesh;
-
-/// What a node does with an announcement before it passes it on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Checks {
-    /// Nothing, as bare gossipsub does.
-    None,
-    /// All that our nodes do: a replica verifies and stores what it says.
-    Signatures,
-}
+use super::mesh::{Checks, Mesh};
 
 type Told = mpsc::UnboundedSender<(Instant, usize)>;
 
