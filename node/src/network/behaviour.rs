@@ -153,8 +153,9 @@ fn connection_limits(limits: &Limits) -> connection_limits::ConnectionLimits {
 /// have the true message taken for a duplicate of its own false one.
 fn message_id(message: &gossipsub::Message) -> MessageId {
     let mut hasher = blake3::Hasher::new_derive_key("dela 1 gossip message");
-    // Given in one piece, its first kilobytes are hashed side by side. Each duplicate comes here.
-    hasher.update(&[message.topic.as_str().as_bytes(), &[0], &message.data].concat());
+    hasher.update(message.topic.as_str().as_bytes());
+    hasher.update(&[0]);
+    hasher.update(&message.data);
     let mut id = [0; 20];
     hasher.finalize_xof().fill(&mut id);
     MessageId::new(&id)
