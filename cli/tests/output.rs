@@ -64,6 +64,33 @@ fn a_file_is_checked_without_a_node() {
 }
 
 #[test]
+fn check_reports_findings_and_warnings_for_files_without_a_table() {
+    let folder = tempfile::tempdir().unwrap();
+    let check = |name: &str, content: &[u8]| {
+        let file = folder.path().join(name);
+        fs::write(&file, content).unwrap();
+        let ended = dela(&["check", file.to_str().unwrap()], &[]);
+        assert!(!format!("{}{}", ended.stdout, ended.stderr).contains("1212"), "{}", ended.stdout);
+        ended
+    };
+    for (name, content, code, expected) in [
+        ("case.xml", &b"<case>19121212-1212</case>"[..], 1, "1 personal identity number,"),
+        ("case.xml", b"<case>556036-0793</case>", 0, "no table"),
+        ("map.png", b"\x89PNG\r\n", 0, "cannot be checked"),
+        ("beslut_121212-1212.pdf", b"%PDF-1.7", 1, "The name of the file"),
+        ("cut.zip", b"PK\x03\x04", 1, "could not be fully checked"),
+    ] {
+        let ended = check(name, content);
+        assert!(ended.stdout.contains(expected), "{name}: {}{}", ended.stdout, ended.stderr);
+        assert_eq!(ended.code, code, "{name}: {}", ended.stdout);
+    }
+    let dataset = b"<urn:x:d> a <http://www.w3.org/ns/dcat#Dataset>; <urn:x:p> '121212-1212' .";
+    assert!(check("a.ttl", dataset).stdout.contains("[personal-identity-number]"));
+    let broken = check("catalogue.xml", b"<rdf:RDF xmlns:dcat='http://www.w3.org/ns/dcat#'><");
+    assert_eq!((broken.code, broken.stdout.as_str()), (1, ""), "it is still read as a catalogue");
+}
+
+#[test]
 fn talk_is_on_stderr_and_quiet_ends_it() {
     let node = FakeNode::start();
     let ended = node.dela(&["search"]);

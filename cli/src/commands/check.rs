@@ -13,6 +13,8 @@ use crate::source::{self, Source};
 
 mod table;
 
+use table::DataFile;
+
 /// Tell what should be mended in a file before it is published
 ///
 /// Checks DCAT against what DCAT-AP-SE demands and recommends, the law on
@@ -22,9 +24,9 @@ mod table;
 /// are errors; warnings alone are success. An address is read by the node, which
 /// then wants the token.
 ///
-/// Of a file with data (CSV, Excel, PC-Axis, `GeoJSON`) it tells the tables and their
-/// columns, and exits with 1 where something may not be meant to be shared: personal
-/// identity numbers, hidden sheets.
+/// Any other file gets the privacy check that `dela put` runs, and its tables and
+/// columns are listed. Exits with 1 if the file has personal identity numbers or hidden
+/// sheets, or could only be partly checked.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
     /// A file, an http or https URL, or - for stdin
@@ -63,11 +65,19 @@ impl CheckArgs {
             spinner.finish_and_clear();
             (address.to_owned(), answer?.value)
         } else {
-            let source = Source::read(&self.file)?;
-            if self.format.is_none() && table::has_data(&source.name) {
-                return table::check(&source, output);
+            let data = self.format.is_none().then(|| DataFile::read(&self.file)).flatten();
+            if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
+                return data.check(output);
             }
-            let report = source.check(self.format, base, options)?;
+            let checked = Source::read(&self.file)
+                .and_then(|source| Ok((source.check(self.format, base, options)?, source)));
+            let has_datasets = checked.as_ref().is_ok_and(|(report, _)| report.datasets > 0);
+            if let Some(data) = data.filter(|data| !has_datasets && !data.looks_like_catalogue()) {
+                output.say("checked as a data file; use --format if it is a catalogue");
+                return data.check(output);
+            }
+            let (mut report, source) = checked?;
+            table::add_privacy_warnings(&source, &mut report, language);
             (source.name, report)
         };
         if output.is_json() {

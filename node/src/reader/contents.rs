@@ -10,7 +10,9 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
 use dela_protocol::edition::{ColumnOutline, TableOutline};
-use dela_tables::{About, Column, Finding, Hint, Refusal, Sentence, Table, about};
+use dela_tables::{
+    About, Column, Finding, Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{ReadError, Readers, on_thread, said, serve};
@@ -45,8 +47,11 @@ const OUTLINES_MAX: usize = 8;
 pub struct Contents {
     /// Its tables, in short.
     pub tables: Vec<TableOutline>,
-    /// What a person should see before the file leaves the agency.
+    /// The reasons to hold the file until a person confirms that it may be shared.
     pub findings: Vec<Finding>,
+    /// The parts of the file that the privacy check cannot read. They do not hold the file.
+    #[serde(default)]
+    pub warnings: Vec<Sentence>,
     /// What the file says of itself, for whoever describes it.
     #[serde(default)]
     pub about: About,
@@ -58,8 +63,10 @@ pub struct Contents {
 
 impl Contents {
     /// Tells of a file that has no tables, and why.
-    fn refused(refusal: Refusal, name: &str) -> Self {
-        Self { refusal: Some(refusal), about: about(name, &[]), ..Self::default() }
+    fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport) -> Self {
+        let PrivacyReport { findings, warnings, .. } = privacy;
+        let (refusal, about) = (Some(refusal), about(name, &[]));
+        Self { findings, warnings, about, refusal, ..Self::default() }
     }
 
     /// Reads what is said before the tables.
@@ -89,17 +96,20 @@ impl Contents {
 fn read(file: &[u8], name: &str, media_type: &str, to: &mut impl Write) -> io::Result<()> {
     let some = |text| Some(text).filter(|text: &&str| !text.is_empty());
     let hint = Hint { name: some(name), media_type: some(media_type) };
-    let tables = match dela_tables::read(file, hint) {
+    let tables = dela_tables::read(file, hint);
+    let privacy = check_privacy(file, name, &tables);
+    let tables = match tables {
         Ok(tables) => tables,
         Err(unreadable) => {
-            return Contents::refused(unreadable.0, name).write(&[], to);
+            return Contents::refused(unreadable.0, name, privacy).write(&[], to);
         }
     };
     let packed: Vec<Vec<u8>> = tables.iter().map(Table::encode).collect();
     let lengths = packed.iter().map(|table| u64::try_from(table.len()).unwrap_or(u64::MAX));
     let contents = Contents {
         tables: outlines(&tables),
-        findings: dela_tables::findings(&tables),
+        findings: privacy.findings,
+        warnings: privacy.warnings,
         about: about(name, &tables),
         refusal: None,
         lengths: lengths.collect(),
@@ -262,7 +272,7 @@ impl Readers {
         let arguments = [name, media_type];
         let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
         let Some(death) = made else { return written(to).map_err(not_started) };
-        let contents = Contents::refused(too_much(death), name);
+        let contents = Contents::refused(too_much(death), name, PrivacyReport::aborted());
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
         Ok(contents)

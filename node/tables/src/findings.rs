@@ -7,14 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::column::Column;
 use crate::kind::Kind;
-use crate::person;
+use crate::privacy::mask_identity_numbers;
+use crate::privacy::tally::{Field, Judged, Tally};
 use crate::sentence::{Sentence, excerpt, say};
 use crate::table::{Hidden, Table};
 
 /// Something that may have to stay at home.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// The table it is in, counted from zero.
+    /// The table it is in, counted from zero. Zero also for a finding outside the tables.
     pub table: usize,
     /// The key of its column, where it is in one.
     pub column: Option<String>,
@@ -25,13 +26,20 @@ pub struct Finding {
 }
 
 /// Looks through all tables of a file for what is often shared by mistake: personal identity
-/// numbers, and what workbooks hide.
+/// numbers, and what workbooks hide. [`check_privacy`](crate::check_privacy) also covers the rest
+/// of the file.
 pub fn findings(tables: &[Table]) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    in_tables(tables).0
+}
+
+/// Returns the findings in the tables, and the numbers in their cells.
+pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
+    let (mut findings, mut reported, mut seen) = (Vec::new(), Vec::new(), Vec::new());
     for (index, table) in tables.iter().enumerate() {
         let columns = table.columns.iter().filter(|column| column.kind() != Kind::Geometry);
-        findings.extend(columns.filter_map(|column| persons(index, column)));
-        let title = excerpt(table.title().unwrap_or_default());
+        findings
+            .extend(columns.filter_map(|column| persons(index, column, &mut reported, &mut seen)));
+        let title = excerpt(&mask_identity_numbers(table.title().unwrap_or_default()));
         findings.extend(table.hidden().iter().map(|hidden| Finding {
             table: index,
             column: None,
@@ -42,13 +50,13 @@ pub fn findings(tables: &[Table]) -> Vec<Finding> {
             ),
         }));
     }
-    findings
+    (findings, Judged::new(reported, seen))
 }
 
 fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
     match hidden {
         Hidden::Sheet(name) => {
-            let name = excerpt(name);
+            let name = excerpt(&mask_identity_numbers(name));
             say(
                 format!("Arbetsboken har ett dolt blad, ”{name}”."),
                 format!("The workbook has a hidden sheet, “{name}”."),
@@ -69,38 +77,35 @@ fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
     }
 }
 
-/// Finds numbers of persons in a column.
-fn persons(table: usize, column: &Column) -> Option<Finding> {
-    /// So many numbers in one column say by their check digits what they are.
-    const MANY: usize = 10;
-    let (mut all, mut checked) = (0_usize, 0_usize);
-    let mut marked = vec![false; column.values.ends.len()];
-    let mut bare = marked.clone();
-    for (index, value) in column.different().enumerate() {
-        for found in person::matches(value) {
-            all += 1;
-            checked += usize::from(found.is_checked);
-            if found.is_checked && found.is_person {
-                let list = if found.is_marked { &mut marked } else { &mut bare };
-                list.get_mut(index).into_iter().for_each(|value| *value = true);
-            }
+/// Finds identity numbers in a column. Appends them to `reported`, and other numbers to `seen`.
+fn persons(
+    table: usize,
+    column: &Column,
+    reported: &mut Vec<u64>,
+    seen: &mut Vec<u64>,
+) -> Option<Finding> {
+    let mut tally = Tally::recording(seen);
+    let field = Field { name: column.name(), ..Field::default() };
+    // Each value is searched once, in the order of the rows.
+    let mut flags = vec![false; column.values.ends.len()];
+    for code in &column.codes {
+        if flags.get_mut(*code as usize).is_some_and(|flag| !core::mem::replace(flag, true)) {
+            tally.add(column.values.text(*code), field, *code as usize);
         }
     }
-    // Of any other numbers, one in ten has a true check digit by chance.
-    let are_identities = checked * 2 >= all;
-    if !are_identities && all >= MANY {
-        return None;
+    flags.fill(false);
+    for hit in tally.finish() {
+        reported.push(hit.number);
+        flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
     }
-    let is_one = |code: &u32| {
-        let has = |list: &[bool]| list.get(*code as usize).copied().unwrap_or_default();
-        has(&marked) || (are_identities && has(&bare))
-    };
+    let is_one = |code: &u32| flags.get(*code as usize).copied().unwrap_or_default();
     let first = column.codes.iter().position(is_one)? + 1;
     let count = column.codes.iter().filter(|code| is_one(code)).count();
-    let name = excerpt(column.key());
+    let key = mask_identity_numbers(column.key());
+    let name = excerpt(&key);
     Some(Finding {
         table,
-        column: Some(column.key().to_owned()),
+        column: Some(key),
         message: say(
             format!(
                 "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}."

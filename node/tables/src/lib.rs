@@ -19,9 +19,9 @@
 //!
 //! [`pxweb`] chooses what to ask of the API of official statistics, and makes a file of it.
 //!
-//! [`findings`](fn@findings) says what a person should see before a file leaves the agency: personal identity
-//! numbers, and what a workbook holds and does not show. [`about`](fn@about) finds what can be
-//! said of a file before anybody has described it.
+//! [`check_privacy`] searches a whole file for personal identity numbers and hidden content, and
+//! [`findings`](fn@findings) only its tables. [`about`](fn@about) finds what can be said of a file
+//! before anybody has described it.
 //!
 //! # Example
 //!
@@ -69,6 +69,7 @@ mod packed;
 mod person;
 mod place;
 mod plan;
+mod privacy;
 pub mod pxweb;
 mod query;
 mod read;
@@ -85,6 +86,7 @@ pub use findings::{Finding, findings};
 pub use kind::Kind;
 pub use packed::Damaged;
 pub use place::{Places, Position};
+pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
 pub use query::{BETWEEN, Comparison, Filter, Page, Query, Unanswerable};
 pub use read::{Hint, Unreadable, read};
 pub use role::Role;

@@ -37,6 +37,21 @@ pub const INFLATED_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// The most files in a packed one that are looked at.
 pub const ENTRIES_MAX: usize = 4_096;
 
+/// The most archives and documents inside each other that the privacy check opens. A workbook
+/// embedded in a document in a compressed tar archive in a zip file has five levels.
+pub const PRIVACY_DEPTH_MAX: usize = 8;
+
+/// The most files that the privacy check opens in all archives of one file: four full archives.
+pub const PRIVACY_PARTS_MAX: usize = 4 * ENTRIES_MAX;
+
+/// The most distinct numbers that the privacy check compares at a time, which take 50 MB.
+/// Further numbers form a new sample.
+pub const PRIVACY_SAMPLE_MAX: usize = 900_000;
+
+/// The most groups of similar numbers that the privacy check keeps apart: one for each column of
+/// the widest sheet. Further numbers share a group.
+pub const PRIVACY_GROUPS_MAX: usize = COLUMNS_MAX;
+
 /// From how much of a text its delimiter is found: thousands of rows, and every
 /// delimiter is tried on them.
 pub const SAMPLE_BYTES: usize = 1024 * 1024;

@@ -1,144 +1,344 @@
-//! Swedish personal identity numbers in texts.
+//! Finds numbers that are written like Swedish personal identity numbers.
 //!
-//! Invariant: a number counts only with a day that exists and a true check digit.
-//! Numbers of companies have 20 or more for a month, and are nobody's.
+//! This module looks at one number at a time. Many other numbers have a valid date and check
+//! digit by chance, so [`crate::privacy`] also compares each with the numbers around it.
+//!
+//! Invariant: the time is linear in the length of the text.
 
 use crate::date;
 
-/// What was found in a text that has the form of an identity number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Match {
-    /// Whether the check digit is true: it is for one in ten numbers that mean nothing.
-    pub(crate) is_checked: bool,
-    /// Whether it is a person's.
-    pub(crate) is_person: bool,
-    /// Whether its form alone says what it is: a mark before the last four, or the century.
-    pub(crate) is_marked: bool,
+/// From this year on, a date is more often a timestamp or part of a reference than a birthday.
+const RECENT_FROM: u64 = 2015;
+
+/// The last year that a two-digit year or an unpunctuated number is assumed to mean.
+const RECENT_TO: u64 = 2039;
+
+/// How a number is written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Spelling {
+    /// With a dash or plus sign before the last four digits, or as a VAT number.
+    Distinctive,
+    /// With a space, slash or underscore before the last four digits.
+    Spaced,
+    /// Ten digits.
+    Ten,
+    /// Twelve digits.
+    Twelve,
+    /// Nine digits: a spreadsheet dropped the leading zero of a year from 2001 to 2009.
+    Nine,
+    /// Seven or eight digits: a spreadsheet dropped the leading zeros of the year 2000.
+    Short,
 }
 
-/// Finds everything in a text that may be an identity number.
-pub(crate) fn matches(text: &str) -> impl Iterator<Item = Match> {
+/// A number that is written like an identity number, whether or not it is a valid one.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Candidate {
+    /// The byte offset in the text.
+    pub(crate) start: usize,
+    /// The ten digits without the century.
+    pub(crate) number: u64,
+    pub(crate) spelling: Spelling,
+    pub(crate) has_date: bool,
+    /// The year, if the date is valid and recent.
+    pub(crate) recent_year: Option<u64>,
+    /// Whether it also reads as something more common: a timestamp, an amount, part of a code.
+    pub(crate) is_ambiguous: bool,
+}
+
+impl Candidate {
+    /// Returns whether the last digit is the Luhn check digit of the others.
+    pub(crate) fn has_check_digit(&self) -> bool {
+        let (mut rest, mut sum) = (self.number, 0);
+        while rest > 0 {
+            let doubled = rest / 10 % 10 * 2;
+            sum += rest % 10 + doubled / 10 + doubled % 10;
+            rest /= 100;
+        }
+        sum % 10 == 0
+    }
+
+    pub(crate) fn is_valid(&self) -> bool {
+        self.has_date && self.has_check_digit()
+    }
+
+    /// Returns whether the month is 20 or more, as in an organisation number.
+    pub(crate) fn has_organisation_month(&self) -> bool {
+        self.number / 1_000_000 % 100 >= 20
+    }
+}
+
+/// Returns all candidates in a text, in order.
+pub(crate) fn candidates(text: &str) -> impl Iterator<Item = Candidate> {
     let bytes = text.as_bytes();
     let mut at = 0;
     core::iter::from_fn(move || {
         loop {
             at += bytes.get(at..)?.iter().position(u8::is_ascii_digit)?;
-            let begin = at;
-            let mut digits = run(bytes, begin).to_vec();
-            at += digits.len();
-            let mut has_mark = false;
-            if let (6 | 8, Some(b'-' | b'+' | b' ')) = (digits.len(), bytes.get(at)) {
-                let last = run(bytes, at + 1);
-                if last.len() == 4 {
-                    digits.extend(last);
-                    has_mark = bytes.get(at) != Some(&b' ');
-                    at += 5;
-                }
-            }
-            // Decimals and parts of longer names are no numbers of persons.
-            let before = begin.checked_sub(1).and_then(|before| bytes.get(before));
-            let is_part = |beside: Option<&u8>| {
-                beside.is_some_and(|byte| {
-                    byte.is_ascii_alphanumeric() || [b'.', b'_', b'-', b'/'].contains(byte)
-                })
-            };
-            let ends_part = bytes.get(at).is_some_and(|byte| {
-                byte.is_ascii_alphanumeric() || [b'-', b'_', b'/'].contains(byte)
-            });
-            if is_part(before) || ends_part {
+            // A space in a URL is not part of the number that follows it.
+            if at > 0 && from(bytes, at - 1).starts_with(b"%20") {
+                at += 2;
                 continue;
             }
-            if let Some(found) = check(&digits, has_mark) {
-                return Some(found);
+            let start = at;
+            let first = Digits::at(bytes, start);
+            at += first.count;
+            let Some(written) = Written::parse(text, start, first) else { continue };
+            let Some(candidate) = written.candidate(bytes, start) else { continue };
+            if candidate.is_valid() {
+                at = written.end;
             }
+            return Some(candidate);
         }
     })
 }
 
-/// Returns the digits from here on.
-fn run(bytes: &[u8], from: usize) -> &[u8] {
-    let rest = bytes.get(from..).unwrap_or_default();
-    let end = rest.iter().position(|byte| !byte.is_ascii_digit()).unwrap_or(rest.len());
-    rest.get(..end).unwrap_or_default()
+fn from(bytes: &[u8], at: usize) -> &[u8] {
+    bytes.get(at..).unwrap_or_default()
 }
 
-fn check(digits: &[u8], has_mark: bool) -> Option<Match> {
-    let number = |from: usize, to: usize| {
-        digits
-            .get(from..to)
-            .unwrap_or_default()
-            .iter()
-            .fold(0, |sum, digit| sum * 10 + i64::from(digit - b'0'))
-    };
-    let (year, ten) = match digits.len() {
-        12 if [16, 18, 19, 20].contains(&number(0, 2)) => (number(0, 4), digits.get(2..)?),
-        // A year that has a 29 February.
-        10 => (2000, digits),
-        _ => return None,
-    };
-    let rest = digits.len() - 8;
-    let (month, day) = (number(rest, rest + 2), number(rest + 2, rest + 4));
-    // Who is registered in Sweden without living there has 60 more for a day.
-    let day = if day > 60 { day - 60 } else { day };
-    let is_person = date::days(year, month, day).is_some();
-    let is_marked = has_mark || digits.len() == 12;
-    Some(Match { is_checked: is_checked(ten), is_person, is_marked })
+/// A sequence of digits. The value is only meaningful for up to 19 of them.
+#[derive(Debug, Clone, Copy)]
+struct Digits {
+    value: u64,
+    count: usize,
 }
 
-/// Returns whether the last digit is the one that follows from the others (Luhn).
-fn is_checked(ten: &[u8]) -> bool {
-    let sum: u32 = ten
-        .iter()
-        .enumerate()
-        .map(|(index, digit)| {
-            let product = u32::from(digit - b'0') * if index % 2 == 0 { 2 } else { 1 };
-            product / 10 + product % 10
+impl Digits {
+    fn at(bytes: &[u8], at: usize) -> Self {
+        let digits = from(bytes, at).iter().take_while(|byte| byte.is_ascii_digit());
+        digits.fold(Self { value: 0, count: 0 }, |sum, digit| Self {
+            value: sum.value.wrapping_mul(10).wrapping_add(u64::from(digit - b'0')),
+            count: sum.count + 1,
         })
-        .sum();
-    sum.is_multiple_of(10)
+    }
+
+    /// Appends a short group of digits.
+    fn then(self, next: Self) -> Self {
+        let shifted = (0..next.count).fold(self.value, |value, _| value.wrapping_mul(10));
+        Self { value: shifted.wrapping_add(next.value), count: self.count + next.count }
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+fn is_dash(character: char) -> bool {
+    matches!(character, '-' | '\u{96}' | '\u{ad}' | '\u{2010}'..='\u{2015}' | '\u{2043}')
+        || matches!(character, '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}')
+}
 
-    fn persons(text: &str) -> usize {
-        matches(text).filter(|found| found.is_person && found.is_checked).count()
+fn is_space(character: char) -> bool {
+    matches!(character, ' ' | '\u{a0}' | '\u{2000}'..='\u{200d}' | '\u{202f}' | '\u{205f}')
+        || matches!(character, '\u{2060}' | '\u{3000}' | '\u{feff}')
+}
+
+/// Skips up to `most` matching characters and returns the offset after them.
+fn skip(text: &str, at: usize, most: usize, matches: impl Fn(char) -> bool) -> usize {
+    let characters = text.get(at..).unwrap_or_default().chars().take(most);
+    at + characters.take_while(|character| matches(*character)).map(char::len_utf8).sum::<usize>()
+}
+
+/// Reads the separator before the last four digits. Returns its spelling and its end.
+fn separator(text: &str, at: usize) -> Option<(Spelling, usize)> {
+    let spaces = skip(text, at, 3, is_space);
+    let dash = skip(text, spaces, 2, is_dash).max(skip(text, spaces, 1, |sign| sign == '+'));
+    if dash == spaces {
+        let end = spaces.max(skip(text, at, 1, |sign| sign == '/' || sign == '_'));
+        return (end > at).then_some((Spelling::Spaced, end));
     }
+    let end = skip(text, dash, 3, |next| is_space(next) || next == '\r' || next == '\n');
+    // In `101010 -1212` the dash may be a minus sign.
+    let is_sign = spaces > at && end == dash;
+    Some((if is_sign { Spelling::Spaced } else { Spelling::Distinctive }, end))
+}
 
-    /// The number of somebody in every Swedish textbook, who never was.
-    #[test]
-    fn numbers_of_persons_are_found_in_all_forms() {
-        for text in [
-            "121212-1212",
-            "19121212-1212",
-            "191212121212",
-            "1212121212",
-            "121212+1212",
-            "Sökande: 121212-1212, Provby",
-            "(19121212-1212)",
-            "121212-1212.",
-        ] {
-            assert_eq!(persons(text), 1, "{text}");
+/// The digits of a number without its punctuation.
+#[derive(Debug, Clone, Copy)]
+struct Written {
+    digits: Digits,
+    end: usize,
+    /// `None` if the digits are not separated into a date and four more.
+    separated: Option<Spelling>,
+    is_ambiguous: bool,
+}
+
+impl Written {
+    /// Reads the number whose first group of digits is `first`.
+    fn parse(text: &str, start: usize, first: Digits) -> Option<Self> {
+        let end = start + first.count;
+        let whole = Self { digits: first, end, separated: None, is_ambiguous: false };
+        match first.count {
+            1 => whole.with_exponent(text.as_bytes()).or_else(|| whole.with_thousands(text)),
+            3 => whole.with_thousands(text),
+            2 | 4 => whole.with_month_and_day(text)?.with_last_four(text),
+            6 => whole.with_last_four(text),
+            8 => whole.with_last_four(text).or(Some(whole)),
+            7 | 9 | 10 | 12 => Some(whole),
+            _ => None,
         }
-        assert_eq!(persons("121272-1219"), 1, "a coordination number");
-        assert_eq!(persons("121212-1212 och 19121212-1212"), 2);
     }
 
-    #[test]
-    fn what_only_looks_like_one_is_let_pass() {
-        for text in [
-            "121212-1213",     // another check digit
-            "556036-0793",     // a company
-            "165560360793",    // a company, as authorities write it
-            "17.1212121212",   // a coordinate
-            "DNR-121212-1212", // part of another name
-            "121312-1212",
-            "2024-01-01",
-            "12121212121212",
-            "",
-        ] {
-            assert_eq!(persons(text), 0, "{text}");
-        }
+    /// Appends the group of `count` digits at an offset.
+    fn with_group(self, text: &str, at: usize, count: usize) -> Option<Self> {
+        let group = Digits::at(text.as_bytes(), at);
+        (group.count == count).then(|| Self {
+            digits: self.digits.then(group),
+            end: at + count,
+            ..self
+        })
     }
+
+    /// Reads the rest of `1980-01-01`.
+    fn with_month_and_day(self, text: &str) -> Option<Self> {
+        let is_separator = |sign| is_dash(sign) || is_space(sign) || sign == '.' || sign == '/';
+        let next = |so_far: Self| {
+            let at = skip(text, so_far.end, 1, is_separator);
+            so_far.with_group(text, at, 2)
+        };
+        // After such a date, a plus sign begins a time zone.
+        next(next(self)?).filter(|date| text.as_bytes().get(date.end) != Some(&b'+'))
+    }
+
+    fn with_last_four(self, text: &str) -> Option<Self> {
+        let (spelling, at) = separator(text, self.end)?;
+        if let Some(written) = self.with_group(text, at, 4) {
+            return Some(Self { separated: Some(spelling), ..written });
+        }
+        // A VAT number with a dash looks like the identifier of a body of water.
+        let vat = self.with_group(text, at, 6).filter(|vat| vat.digits.count == 12)?;
+        (vat.digits.value % 100 == 1).then_some(Self { is_ambiguous: true, ..vat })
+    }
+
+    /// Reads the rest of `8 001 011 234`, as a spreadsheet formats a large number.
+    fn with_thousands(self, text: &str) -> Option<Self> {
+        let next = |so_far: Self| so_far.with_group(text, skip(text, so_far.end, 1, is_space), 3);
+        Some(Self { is_ambiguous: true, ..next(next(next(self)?)?)? })
+    }
+
+    /// Reads the rest of `1.98001011234E+11`, if no digit was rounded away.
+    fn with_exponent(self, bytes: &[u8]) -> Option<Self> {
+        bytes.get(self.end).filter(|point| matches!(point, b'.' | b','))?;
+        let fraction = Digits::at(bytes, self.end + 1);
+        let mut at = self.end + 1 + fraction.count;
+        bytes.get(at).filter(|letter| letter.eq_ignore_ascii_case(&b'e'))?;
+        at += 1 + usize::from(bytes.get(at + 1) == Some(&b'+'));
+        let exponent = Digits::at(bytes, at);
+        let places = usize::try_from(exponent.value).ok().filter(|n| [8, 9, 11].contains(n))?;
+        // Trailing zeros are not written.
+        let zeros = places.checked_sub(fraction.count).filter(|zeros| *zeros <= 1)?;
+        let digits = self.digits.then(fraction).then(Digits { value: 0, count: zeros });
+        Some(Self { digits, end: at + exponent.count, ..self })
+    }
+
+    /// Interprets the digits, unless their surroundings make them part of something else.
+    fn candidate(self, bytes: &[u8], start: usize) -> Option<Candidate> {
+        let (before, after) = (bytes.get(..start)?, from(bytes, self.end));
+        let Digits { mut value, mut count } = self.digits;
+        let mut spelling = self.separated.unwrap_or(match count {
+            12 => Spelling::Twelve,
+            10 => Spelling::Ten,
+            9 => Spelling::Nine,
+            _ => Spelling::Short,
+        });
+        let mut is_ambiguous = self.is_ambiguous || spelling >= Spelling::Nine;
+        let has_century = |value: u64| [16, 18, 19, 20].contains(&(value / 10_000_000_000));
+        if spelling == Spelling::Twelve && value % 100 == 1 {
+            let is_vat = ends_with_country(before);
+            if is_vat || !has_century(value) {
+                (value, count) = (value / 100, 10);
+                spelling = if is_vat && !is_ambiguous { Spelling::Distinctive } else { spelling };
+                is_ambiguous = spelling != Spelling::Distinctive;
+            }
+        }
+        let number = value % 10_000_000_000;
+        let year = match value / 100_000_000 {
+            // Authorities write 16 before an organisation number, also a sole trader's.
+            year if count == 12 && year / 100 != 16 => year,
+            year if 2000 + year % 100 <= RECENT_TO => 2000 + year % 100,
+            year => 1900 + year % 100,
+        };
+        let has_date = (count < 12 || has_century(value)) && is_birthday(year, number);
+        if is_fragment(before, after, spelling) {
+            return None;
+        }
+        let recent_year = Some(year).filter(|year| has_date && *year >= RECENT_FROM);
+        if spelling != Spelling::Distinctive {
+            let is_time = number / 100 % 100 < 24 && number % 100 < 60;
+            is_ambiguous |= !(1900..=RECENT_TO).contains(&year)
+                || (recent_year.is_some() && (is_time || spelling == Spelling::Spaced))
+                || touches_letters(before, after)
+                || (spelling == Spelling::Spaced && is_among_numbers(before, after));
+        }
+        Some(Candidate { start, number, spelling, has_date, recent_year, is_ambiguous })
+    }
+}
+
+/// Returns whether ten digits begin with a date and go on with a birth number.
+fn is_birthday(year: u64, number: u64) -> bool {
+    let (month, day) = (number / 1_000_000 % 100, number / 10_000 % 100);
+    // A coordination number has 60 added to the day.
+    let day = if day > 60 { day - 60 } else { day };
+    let [year, month, day] = [year, month, day].map(u64::cast_signed);
+    number % 10_000 >= 10 && date::days(year, month, day).is_some()
+}
+
+/// Returns whether a text ends with the `SE` of a VAT number.
+fn ends_with_country(before: &[u8]) -> bool {
+    let before = before.strip_suffix(b" ").or(before.strip_suffix(b"-")).unwrap_or(before);
+    match before {
+        [.., letter, _, _] if letter.is_ascii_alphanumeric() => false,
+        [.., s, e] => [*s, *e].eq_ignore_ascii_case(b"se"),
+        _ => false,
+    }
+}
+
+/// Returns whether the digits are part of a decimal number, a hash or a UUID.
+fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
+    /// How far to look for more digits in the same word: a hash has one every few letters.
+    const REACH: usize = 12;
+    let has_digit = |word: &mut dyn Iterator<Item = &u8>| {
+        word.take(REACH).take_while(|byte| byte.is_ascii_alphanumeric()).any(u8::is_ascii_digit)
+    };
+    let is_hex = |bytes: &[u8]| bytes.iter().all(u8::is_ascii_hexdigit);
+    let is_uuid_group = |group: &[u8]| matches!(group, [b'-', hex @ .., b'-'] if is_hex(hex));
+    let is_uuid = before.last_chunk::<6>().is_some_and(|group| is_uuid_group(group))
+        && before.len().checked_sub(11).and_then(|at| before.get(at)) == Some(&b'-')
+        || after.first_chunk::<6>().is_some_and(|group| is_uuid_group(group))
+            && after.get(10) == Some(&b'-');
+    if is_uuid {
+        return true;
+    }
+    if spelling == Spelling::Distinctive {
+        let is_decimal = |pair: &[u8]| matches!(pair, [b'0'..=b'9', b'.']);
+        return before.last_chunk::<2>().is_some_and(|pair| is_decimal(pair))
+            && matches!(after, [b'.', b'0'..=b'9', ..]);
+    }
+    // A comma between two long numbers separates the items of a list.
+    let is_fraction = match before {
+        [.., b'0'..=b'9', b'.'] => true,
+        [whole @ .., b','] => {
+            (1..9).contains(&whole.iter().rev().take(9).take_while(|b| b.is_ascii_digit()).count())
+        }
+        _ => false,
+    };
+    let has_fraction = match after {
+        [point @ (b'.' | b','), rest @ ..] => {
+            let fraction = Digits::at(rest, 0);
+            fraction.value != 0 && (*point == b'.' || fraction.count < 6)
+        }
+        _ => false,
+    };
+    is_fraction
+        || has_fraction
+        || (!before.ends_with(b"%20") && has_digit(&mut before.iter().rev()))
+        || has_digit(&mut after.iter())
+}
+
+fn touches_letters(before: &[u8], after: &[u8]) -> bool {
+    // `&L`, `&C` and `&R` align the text of a sheet's header or footer.
+    let is_alignment = matches!(before, [.., b'&', b'L' | b'C' | b'R']);
+    (before.last().is_some_and(u8::is_ascii_alphabetic) && !is_alignment)
+        || after.first().is_some_and(u8::is_ascii_alphabetic)
+}
+
+fn is_among_numbers(before: &[u8], after: &[u8]) -> bool {
+    matches!(before, [.., b'0'..=b'9', b' ' | b'/' | b'_'])
+        || matches!(after, [b' ' | b'/' | b'_', b'0'..=b'9', ..])
 }

@@ -119,7 +119,7 @@ fn packed(bytes: &[u8], was_packed: bool, room: &Room) -> Result<Vec<Table>, Ref
 }
 
 /// Returns whether a file in a packed one is read.
-fn may_be_table(name: &str) -> bool {
+pub(crate) fn may_be_table(name: &str) -> bool {
     const ENDS: [&str; 12] =
         ["csv", "tsv", "tab", "txt", "px", "json", "geojson", "xlsx", "xlsm", "xls", "ods", "skv"];
     let name = name.to_ascii_lowercase();
@@ -253,7 +253,7 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
 
 /// Returns whether a text is a page or other markup: a name in angle brackets at the very
 /// beginning.
-fn is_markup(text: &str) -> bool {
+pub(crate) fn is_markup(text: &str) -> bool {
     let name = text.strip_prefix('<').and_then(|name| name.chars().next());
     name.is_some_and(|first| first.is_ascii_alphabetic() || ['!', '?'].contains(&first))
 }

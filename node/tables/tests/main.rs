@@ -3,6 +3,8 @@
 #![cfg(test)]
 
 mod files;
+mod old_workbooks;
+mod privacy;
 mod questions;
 mod summaries;
 mod traps;

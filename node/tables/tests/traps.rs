@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::io::Write as _;
 
-use dela_tables::{Column, Hint, Kind, findings, read};
+use dela_tables::{Column, Hint, Kind, check_privacy, findings, read};
 
 use crate::{shown, tables};
 
@@ -267,9 +267,7 @@ fn damaged_files_never_end_the_reader() {
             let mut changed = file.to_vec();
             changed[at] ^= 0xff;
             for bytes in [&file[..at], &file[at..], &changed] {
-                if let Ok(tables) = read(bytes, Hint::default()) {
-                    findings(&tables);
-                }
+                check_privacy(bytes, "", &read(bytes, Hint::default()));
             }
         }
     }

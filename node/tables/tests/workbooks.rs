@@ -94,7 +94,7 @@ const SHEET: &str = r#"<worksheet><sheetData>
     <row r="4"><c r="B4"><v>5</v></c><c r="C4"><v>6</v></c><c r="D4"><v>7</v></c><c r="E4"><v>8</v></c></row>
     </sheetData><mergeCells><mergeCell ref="A1:A2"/><mergeCell ref="B1:C1"/><mergeCell ref="D1:E1"/><mergeCell ref="A3:A4"/></mergeCells></worksheet>"#;
 
-fn workbook(sheet: &[u8]) -> Vec<u8> {
+pub(crate) fn workbook(sheet: &[u8]) -> Vec<u8> {
     workbook_with("", "", sheet)
 }
 

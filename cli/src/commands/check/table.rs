@@ -1,58 +1,154 @@
-//! What `dela check` says of a file with data: which tables are in it, what their columns
-//! are, and what should not leave the agency.
+//! `dela check` for a file that is not a catalogue: its tables, and the privacy check.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::path::Path;
 
-use dela_tables::{Column, Finding, Hint, Kind, Sentence, Table, findings, read};
+use dela_protocol::api::{self, CheckReport, Severity};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_tables::{
+    Column, Finding, Hint, Kind, PrivacyReport, Sentence, Table, Unreadable, check_privacy,
+    mask_identity_numbers, read,
+};
 use serde_json::json;
 
 use crate::error::Error;
 use crate::output::{self, Output, clean, count};
 use crate::source::Source;
 
-/// How files with data end; what else there is describes them.
-const ENDINGS: [&str; 9] = ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson"];
+/// The extensions of tables. Such a file is an error if it has no table.
+const TABLE_EXTENSIONS: [&str; 9] =
+    ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson"];
+
+/// The extensions that only RDF has.
+const RDF_EXTENSIONS: [&str; 9] =
+    ["ttl", "turtle", "rdf", "owl", "rdfs", "jsonld", "nt", "nq", "trig"];
+
+/// Strings by which a catalogue is recognised even if it has a syntax error.
+const CATALOGUE_MARKS: [&str; 8] = [
+    "w3.org/ns/dcat",
+    "rdf-syntax-ns",
+    "@prefix",
+    "@context",
+    "rdf:RDF",
+    "dcat:",
+    "project-open-data",
+    "/api/3/action",
+];
+
+/// How much of a file is searched for those strings. Namespaces are declared at the top.
+const HEAD_BYTES: usize = 64 * 1024;
 
 /// How many rows are shown: enough to see what stands where.
 const ROWS_SHOWN: usize = 3;
 
-/// Returns whether a file has data, by its name.
-pub(super) fn has_data(name: &str) -> bool {
-    let ending = Path::new(name).extension().and_then(|ending| ending.to_str());
-    ending.is_some_and(|ending| ENDINGS.iter().any(|known| known.eq_ignore_ascii_case(ending)))
+/// A local file that could be shared.
+pub(super) struct DataFile<'a> {
+    path: &'a str,
+    bytes: Vec<u8>,
 }
 
-/// Reads the tables of a file and shows them, and what a person should see first.
-pub(super) fn check(source: &Source, output: &mut Output) -> Result<(), Error> {
-    let hint = Hint { name: Some(&source.name), ..Hint::default() };
-    let tables = read(source.bytes(), hint).map_err(|error| {
-        let told = Error::refused(format!("{}: {}", source.name, said(&error.0.message, output)));
-        match &error.0.hint {
-            Some(hint) => told.hint(said(hint, output)),
-            None => told,
+impl<'a> DataFile<'a> {
+    /// Reads a regular file. Returns `None` for anything else, and for a file that is
+    /// unreadable or empty, which [`Source::read`] reports.
+    pub(super) fn read(path: &'a str) -> Option<Self> {
+        if path == "-" || has_extension(path, &RDF_EXTENSIONS) || !Path::new(path).is_file() {
+            return None;
         }
-    })?;
-    let found = findings(&tables);
-    if output.is_json() {
-        let tables: Vec<_> = tables.iter().map(body).collect();
-        output.json(&json!({ "tables": tables, "findings": found }).to_string())?;
-    } else {
-        for table in &tables {
-            show(&source.name, table, output)?;
-        }
-        for Finding { message, remedy, .. } in &found {
-            let (message, remedy) = (said(message, output), said(remedy, output));
-            output.line(&format!("{}: warning: {message}", source.name))?;
-            output.field("remedy", &remedy)?;
-        }
+        let mut bytes = Vec::new();
+        File::open(path).ok()?.take(SHARED_FILE_BYTES_MAX + 1).read_to_end(&mut bytes).ok()?;
+        (!bytes.trim_ascii().is_empty()).then_some(Self { path, bytes })
     }
-    if found.is_empty() {
-        return Ok(());
+
+    pub(super) fn is_named_table(&self) -> bool {
+        has_extension(self.path, &TABLE_EXTENSIONS)
     }
-    let findings = count(u64::try_from(found.len()).unwrap_or(u64::MAX), "finding", "findings");
-    Err(Error::refused(format!("{} has {findings} that a person should see", source.name))
-        .hint("share it only where that is meant"))
+
+    pub(super) fn looks_like_catalogue(&self) -> bool {
+        let head = String::from_utf8_lossy(self.bytes.get(..HEAD_BYTES).unwrap_or(&self.bytes));
+        // Images and PDF files can have RDF as metadata.
+        let is_text = !head.contains('\0') && !head.starts_with("%PDF") && !head.contains("<svg");
+        is_text && CATALOGUE_MARKS.iter().any(|mark| head.contains(mark))
+    }
+
+    /// Prints the tables of the file, and the findings and warnings of the privacy check.
+    pub(super) fn check(&self, output: &mut Output) -> Result<(), Error> {
+        let shown = self.path.split_inclusive('/').map(mask_identity_numbers).collect::<String>();
+        if self.bytes.len() as u64 > SHARED_FILE_BYTES_MAX {
+            let most = SHARED_FILE_BYTES_MAX >> 20;
+            return Err(Error::refused(format!("{shown} is larger than {most} MiB"))
+                .hint("a node does not accept it; split it into smaller files"));
+        }
+        let name = file_name(self.path);
+        let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
+        let PrivacyReport { findings, warnings, .. } = check_privacy(&self.bytes, name, &tables);
+        let refusal = tables.as_ref().err().map(|Unreadable(refusal)| refusal);
+        let tables = tables.as_deref().unwrap_or_default();
+        if output.is_json() {
+            let tables: Vec<_> = tables.iter().map(body).collect();
+            let no_table = refusal.map(|refusal| &refusal.message);
+            let all = json!({
+                "tables": tables, "findings": findings, "warnings": warnings, "no_table": no_table,
+            });
+            output.json(&all.to_string())?;
+        } else {
+            for table in tables {
+                show(&shown, table, output)?;
+            }
+            if let Some(refusal) = refusal.filter(|_| !self.is_named_table()) {
+                output.line(&format!("{shown}: no table: {}", said(&refusal.message, output)))?;
+            }
+            for Finding { message, remedy, .. } in &findings {
+                let (message, remedy) = (said(message, output), said(remedy, output));
+                output.line(&format!("{shown}: warning: {message}"))?;
+                output.field("remedy", &remedy)?;
+            }
+            for warning in &warnings {
+                output.line(&format!("{shown}: warning: {}", said(warning, output)))?;
+            }
+        }
+        if let Some(refusal) = refusal.filter(|_| self.is_named_table()) {
+            let error = Error::refused(format!("{shown}: {}", said(&refusal.message, output)));
+            return Err(match &refusal.hint {
+                Some(hint) => error.hint(said(hint, output)),
+                None => error,
+            });
+        }
+        if findings.is_empty() {
+            return Ok(());
+        }
+        let findings = count(findings.len() as u64, "finding", "findings");
+        Err(Error::refused(format!("{shown} has {findings} that a person should see"))
+            .hint("share it only where that is meant"))
+    }
+}
+
+/// Adds the findings of the privacy check to the report on a catalogue, as warnings.
+pub(super) fn add_privacy_warnings(source: &Source, report: &mut CheckReport, language: &str) {
+    let text = |one: Sentence| if language == "sv" { one.swedish } else { one.english };
+    let name = file_name(&source.name);
+    for finding in check_privacy(source.bytes(), name, &Ok(Vec::new())).findings {
+        report.warnings += 1;
+        report.findings.push(api::Finding {
+            severity: Severity::Warning,
+            rule: "personal-identity-number".to_owned(),
+            subject: mask_identity_numbers(name),
+            path: None,
+            line: None,
+            message: text(finding.message),
+            why: String::new(),
+            remedy: text(finding.remedy),
+        });
+    }
+}
+
+fn file_name(path: &str) -> &str {
+    Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
+}
+
+fn has_extension(path: &str, known: &[&str]) -> bool {
+    let extension = Path::new(path).extension().unwrap_or_default();
+    known.iter().any(|known| extension.eq_ignore_ascii_case(known))
 }
 
 fn said(sentence: &Sentence, output: &Output) -> String {

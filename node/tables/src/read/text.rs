@@ -165,7 +165,7 @@ fn by_letters(bytes: &[u8]) -> Old {
 }
 
 /// Returns a character of code page 850.
-fn dos(byte: u8) -> char {
+pub(crate) fn dos(byte: u8) -> char {
     const SIGNS: &str = "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐\
         └┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u{ad}±‗¾¶§÷¸°¨·¹³²■\u{a0}";
     let sign = byte.checked_sub(0x80).and_then(|sign| SIGNS.chars().nth(usize::from(sign)));

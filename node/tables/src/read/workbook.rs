@@ -197,18 +197,23 @@ impl Sheets {
             None if self.hidden.is_empty() => {
                 Err(Refusal::new(say("Arbetsboken är tom.", "the workbook is empty")))
             }
-            None => Err(Refusal::with_hint(
-                say(
-                    "Arbetsboken visar ingenting: alla blad med innehåll är dolda.",
-                    "the workbook shows nothing: all sheets with something in them are hidden",
-                ),
-                say(
-                    "Ta bort de dolda bladen, eller visa det som ska delas.",
-                    "delete the hidden sheets, or show what is to be shared",
-                ),
-            )),
+            None => Err(all_hidden()),
         }
     }
+}
+
+/// Returns the refusal for a workbook that has only hidden sheets.
+pub(crate) fn all_hidden() -> Refusal {
+    Refusal::with_hint(
+        say(
+            "Arbetsboken visar ingenting: alla blad med innehåll är dolda.",
+            "the workbook shows nothing: all sheets with something in them are hidden",
+        ),
+        say(
+            "Ta bort de dolda bladen, eller visa det som ska delas.",
+            "delete the hidden sheets, or show what is to be shared",
+        ),
+    )
 }
 
 /// Says that a workbook cannot be opened without its password.

@@ -11,6 +11,7 @@ use flate2::Crc;
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
 
 use crate::limits::{ENTRIES_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX};
+use crate::read::text::dos;
 use crate::sentence::{Refusal, say};
 
 /// Numbers as such files have them, the lowest byte first; nothing beyond the end.
@@ -40,11 +41,34 @@ impl Room {
         self.read(Bytes::Alone(Box::new(MultiGzDecoder::new(bytes))), None)
     }
 
+    /// Unpacks as much of a `.gz` file as possible. Also returns whether that is all of it.
+    pub(crate) fn salvage_gzip(&self, bytes: &[u8]) -> (Vec<u8>, bool) {
+        self.salvage(Bytes::Alone(Box::new(MultiGzDecoder::new(bytes))), None)
+    }
+
+    fn salvage(&self, bytes: Bytes<'_>, expected: Option<u32>) -> (Vec<u8>, bool) {
+        /// Doubling a buffer of hundreds of megabytes would exceed the reader's memory limit.
+        const STEP_BYTES_MAX: usize = 32 * 1024 * 1024;
+        let (mut inflated, mut unpacked) = (self.open(bytes, expected), Vec::new());
+        loop {
+            let step = unpacked.len().clamp(8 * 1024, STEP_BYTES_MAX);
+            unpacked.reserve_exact(step);
+            match inflated.by_ref().take(step as u64).read_to_end(&mut unpacked) {
+                Ok(count) if count == step => {}
+                result => return (unpacked, result.is_ok()),
+            }
+        }
+    }
+
+    /// Returns whether nothing more may be unpacked.
+    pub(crate) fn is_used_up(&self) -> bool {
+        self.0.get() == 0
+    }
+
     /// Reads to the end what must have this checksum, if it is known.
     fn read(&self, bytes: Bytes<'_>, expected: Option<u32>) -> Result<Vec<u8>, Refusal> {
-        let mut unpacked = Vec::new();
-        let read = self.open(bytes, expected).read_to_end(&mut unpacked);
-        read.map(|_| unpacked).map_err(|_| self.refusal())
+        let (unpacked, is_whole) = self.salvage(bytes, expected);
+        if is_whole { Ok(unpacked) } else { Err(self.refusal()) }
     }
 
     fn open<'a>(&'a self, bytes: Bytes<'a>, expected: Option<u32>) -> Inflated<'a> {
@@ -53,7 +77,7 @@ impl Room {
 
     /// Says why something could not be unpacked to its end.
     fn refusal(&self) -> Refusal {
-        if self.0.get() > 0 { broken() } else { too_large() }
+        if self.is_used_up() { too_large() } else { broken() }
     }
 }
 
@@ -77,6 +101,10 @@ pub(crate) struct Zip<'a> {
     entries: BTreeMap<String, Entry<'a>>,
     /// Whether it has files that are encrypted, or packed in a way that is not read here.
     pub(crate) has_locked: bool,
+    /// Whether it has more files than were listed.
+    pub(crate) is_cut: bool,
+    /// Its comments, and the names of the files that cannot be opened.
+    pub(crate) remarks: Vec<String>,
     room: &'a Room,
 }
 
@@ -104,7 +132,8 @@ impl<'a> Zip<'a> {
             at = place::<8>(bytes, long.checked_add(48)?)?;
         }
         let (mut entries, mut has_locked) = (BTreeMap::new(), false);
-        for _ in 0..count.min(ENTRIES_MAX) {
+        let mut remarks = vec![decode_name(bytes.get(end + END_BYTES..).unwrap_or_default())];
+        for index in 0..count.min(ENTRIES_MAX) {
             let header = bytes.get(at..)?;
             if !header.starts_with(b"PK\x01\x02") {
                 return None;
@@ -112,14 +141,24 @@ impl<'a> Zip<'a> {
             let [name, extra, comment] = [28, 30, 32].map(|field| place::<2>(header, field));
             let (name, extra, comment) = (name?, extra?, comment?);
             // Some programs write paths as Windows has them.
-            let path = String::from_utf8_lossy(header.get(46..46 + name)?).replace('\\', "/");
-            match Entry::open(bytes, header, name, extra) {
-                Some(entry) => _ = entries.insert(path, entry),
-                None => has_locked = true,
+            let mut path = decode_name(header.get(46..46 + name)?).replace('\\', "/");
+            // An archive can have two files of the same name. Neither may hide the other.
+            while entries.contains_key(&path) {
+                let (stem, extension) = path.split_at(path.rfind('.').unwrap_or(path.len()));
+                path = format!("{stem} ({}){extension}", index + 1);
+            }
+            let remark = header.get(46 + name + extra..).and_then(|rest| rest.get(..comment));
+            remarks.extend(remark.filter(|remark| !remark.is_empty()).map(decode_name));
+            if let Some(entry) = Entry::open(bytes, header, name, extra) {
+                entries.insert(path, entry);
+            } else {
+                has_locked = true;
+                remarks.push(path);
             }
             at = at.checked_add(46 + name + extra + comment)?;
         }
-        Some(Self { entries, has_locked, room })
+        let is_cut = bytes.get(at..).is_some_and(|next| next.starts_with(b"PK\x01\x02"));
+        Some(Self { entries, has_locked, is_cut, remarks, room })
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {
@@ -152,6 +191,12 @@ impl<'a> Zip<'a> {
         self.room.read(entry.bytes(), Some(entry.checksum))
     }
 
+    /// Unpacks as much of a file in it as possible. Also returns whether that is all of it.
+    pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
+        let salvage = |entry: &Entry<'_>| self.room.salvage(entry.bytes(), Some(entry.checksum));
+        self.find(name).map(salvage).unwrap_or_default()
+    }
+
     /// Finds a file by its name, whose letters may be small here and large there.
     fn find(&self, name: &str) -> Option<&Entry<'a>> {
         let is_it = |(found, _): &(&String, &Entry<'a>)| found.eq_ignore_ascii_case(name);
@@ -166,6 +211,14 @@ impl<'a> Zip<'a> {
     /// Says why a file in it could not be read to its end.
     pub(crate) fn refusal(&self) -> Refusal {
         self.room.refusal()
+    }
+}
+
+/// Decodes a name or a comment. Windows writes them in code page 850 in Sweden.
+fn decode_name(bytes: &[u8]) -> String {
+    match core::str::from_utf8(bytes) {
+        Ok(name) => name.to_owned(),
+        Err(_) => bytes.iter().map(|byte| dos(*byte)).collect(),
     }
 }
 

@@ -52,7 +52,7 @@ pub(crate) fn read(text: &str) -> Option<Result<Vec<Table>, Refusal>> {
 }
 
 /// Divides a text after the tag it begins with. Values in quotation marks may have `>`.
-fn split_tag(text: &str) -> (&str, &str) {
+pub(crate) fn split_tag(text: &str) -> (&str, &str) {
     let mut quote = None;
     let end = text.bytes().position(|byte| {
         match quote {
@@ -86,13 +86,19 @@ const LATIN: &str = "nbsp iexcl cent pound curren yen brvbar sect uml copy ordf 
 
 /// Returns the character that is written by this name or number.
 fn character(name: &str) -> Option<char> {
-    const OTHERS: [(&str, char); 9] = [
+    const OTHERS: [(&str, char); 15] = [
         ("amp", '&'),
         ("lt", '<'),
         ("gt", '>'),
         ("quot", '"'),
         ("apos", '\''),
         ("ndash", '–'),
+        ("mdash", '—'),
+        ("hyphen", '\u{2010}'),
+        ("dash", '\u{2010}'),
+        ("plus", '+'),
+        ("ensp", '\u{2002}'),
+        ("emsp", '\u{2003}'),
         ("minus", '\u{2212}'),
         ("thinsp", '\u{2009}'),
         ("euro", '€'),
@@ -116,7 +122,7 @@ fn character(name: &str) -> Option<char> {
 }
 
 /// Adds text, with the characters that are written by name.
-fn unescape(text: &str, to: &mut String) {
+pub(crate) fn unescape(text: &str, to: &mut String) {
     let mut parts = text.split('&');
     to.push_str(parts.next().unwrap_or_default());
     for part in parts {

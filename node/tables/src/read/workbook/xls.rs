@@ -3,6 +3,8 @@
 //! Invariant: the file is a disk in small, with chains of sectors; none is followed
 //! further than the file is long.
 
+mod content;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +13,8 @@ use super::{Merged, Sheet, Sheets, protected};
 use crate::read::zip::{broken, number, place};
 use crate::sentence::{Refusal, say};
 use crate::table::Table;
+
+pub(crate) use content::{Content, visit};
 
 /// Reads all visible sheets.
 pub(crate) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
@@ -118,9 +122,15 @@ impl<'a> Disk<'a> {
     }
 
     /// Reads a chain of sectors; one that bites its own tail ends there.
-    fn chain(&self, mut sector: usize) -> Vec<u8> {
+    fn chain(&self, sector: usize) -> Vec<u8> {
+        self.chain_up_to(sector, self.bytes.len())
+    }
+
+    /// Reads a chain of sectors until it has at least `length` bytes.
+    fn chain_up_to(&self, mut sector: usize, length: usize) -> Vec<u8> {
+        let length = length.min(self.bytes.len());
         let mut read = Vec::new();
-        while let Some(bytes) = self.sector(sector).filter(|_| read.len() < self.bytes.len()) {
+        while let Some(bytes) = self.sector(sector).filter(|_| read.len() < length) {
             read.extend_from_slice(bytes);
             sector = self.next.get(sector).copied().unwrap_or(usize::MAX);
         }
@@ -136,13 +146,13 @@ impl<'a> Disk<'a> {
         const SMALL: usize = 64;
         let mut read = Vec::new();
         if length >= self.small_below {
-            read = self.chain(first);
+            read = self.chain_up_to(first, length);
         } else {
             let mut sector = first;
             while let Some(bytes) =
                 sector.checked_mul(SMALL).and_then(|at| self.small.get(at..at + SMALL))
             {
-                if read.len() >= length {
+                if read.len() >= length.min(self.small.len()) {
                     break;
                 }
                 read.extend_from_slice(bytes);
@@ -169,6 +179,18 @@ fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
         let record = rest.get(4..4 + length)?;
         rest = rest.get(4 + length..)?;
         Some((form, record))
+    })
+}
+
+/// Returns the records of a sheet without those of its embedded charts. A chart is a nested
+/// substream from BOF to EOF, and caches its series in the same record types as cells.
+fn sheet_records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
+    let mut depth = 0_usize;
+    records(stream).filter(move |(form, _)| {
+        depth += usize::from(*form == 0x0809);
+        let is_own = depth <= 1;
+        depth = depth.saturating_sub(usize::from(*form == 0x000a));
+        is_own
     })
 }
 
@@ -313,7 +335,7 @@ impl Book {
         let mut hidden = BTreeSet::new();
         let mut waiting = None;
         sheet.is_broken_off = true;
-        for (form, record) in records(stream) {
+        for (form, record) in sheet_records(stream) {
             let field = |at| place::<2>(record, at).unwrap_or(0);
             let (row, column) = (field(0), field(2));
             match form {

@@ -1,0 +1,346 @@
+//! Decides which valid numbers are identity numbers, and which are valid by chance.
+//!
+//! One in 137 random ten-digit numbers has a valid date and check digit, and one in ten
+//! timestamps. A number with a distinctive spelling or a label counts by itself. Other numbers
+//! are compared with those of the same field, spelling and preceding word.
+//!
+//! Invariant: a number is never dismissed because of numbers that are written differently.
+
+use core::hash::{BuildHasher as _, BuildHasherDefault};
+use std::collections::{BTreeMap, HashSet};
+use std::hash::DefaultHasher;
+
+use super::label::Label;
+use crate::limits::{PRIVACY_GROUPS_MAX, PRIVACY_SAMPLE_MAX};
+use crate::person::{Candidate, Spelling, candidates};
+
+/// The probability of a correct check digit in a number that has none.
+const CHECK_DIGIT_CHANCE: f64 = 0.1;
+
+/// The probability that four random digits are a month and a day, coordination numbers included.
+const DATE_CHANCE: f64 = 0.0732;
+
+/// The probability that two random digits are the century of a living person.
+const CENTURY_CHANCE: f64 = 0.02;
+
+/// A result is significant if chance explains it less often than this.
+const SIGNIFICANCE: f64 = 0.001;
+
+/// The same for ambiguous numbers, of which a file can have hundreds of columns.
+const AMBIGUOUS_SIGNIFICANCE: f64 = 0.000_02;
+
+/// A single valid number counts if chance produces one in a group of its size less often than this.
+const SINGLE_SIGNIFICANCE: f64 = 0.04;
+
+/// A group with this many numbers is judged by itself. Smaller groups of a field are pooled.
+const GROUP_MIN: u32 = 10;
+
+/// A column, an XML element or a JSON key: a place whose values are of one kind.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Field<'a> {
+    pub(crate) name: &'a str,
+    /// Separates fields that have the same name, or none.
+    pub(crate) index: usize,
+    /// Whether the values are mostly internal identifiers, which makes plain digits ambiguous.
+    pub(crate) is_technical: bool,
+}
+
+/// An identity number, and the position that the caller gave for its text.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Hit {
+    pub(crate) number: u64,
+    pub(crate) position: usize,
+}
+
+/// The numbers in the cells of a file's tables, which the second pass does not judge again.
+#[derive(Debug, Default)]
+pub(crate) struct Judged {
+    /// Sorted.
+    reported: Vec<u64>,
+    /// Sorted. Each number is doubled, plus one if its spelling was distinctive.
+    seen: Vec<u64>,
+}
+
+impl Judged {
+    pub(crate) fn new(mut reported: Vec<u64>, mut seen: Vec<u64>) -> Self {
+        for numbers in [&mut reported, &mut seen] {
+            numbers.sort_unstable();
+            numbers.dedup();
+        }
+        Self { reported, seen }
+    }
+
+    fn key(candidate: &Candidate) -> u64 {
+        candidate.number * 2 + u64::from(candidate.spelling == Spelling::Distinctive)
+    }
+}
+
+/// The field, the spelling, the year of a possible series of references, and the preceding word.
+type GroupKey = (u64, Spelling, Option<u64>, u64);
+
+/// Collects the numbers of one column or document.
+#[derive(Debug, Default)]
+pub(crate) struct Tally<'a> {
+    judged: Option<&'a Judged>,
+    /// Whether the text includes the cells that were judged.
+    has_cells: bool,
+    /// Every number so far, if the caller builds a [`Judged`].
+    record: Option<&'a mut Vec<u64>>,
+    groups: BTreeMap<GroupKey, Group>,
+    /// A repeated number is no new evidence, so each is counted once in its field.
+    distinct: HashSet<(u64, Spelling, u64)>,
+    hits: Vec<Hit>,
+}
+
+impl<'a> Tally<'a> {
+    /// Creates a tally that appends the numbers it sees to `record`.
+    pub(crate) fn recording(record: &'a mut Vec<u64>) -> Self {
+        Self { record: Some(record), ..Self::default() }
+    }
+
+    /// Creates a tally for the second pass.
+    pub(super) fn after(judged: &'a Judged, has_cells: bool) -> Self {
+        Self { judged: Some(judged), has_cells, ..Self::default() }
+    }
+
+    /// Adds the numbers in a text.
+    pub(crate) fn add(&mut self, text: &str, field: Field<'_>, position: usize) {
+        /// The shortest spelling.
+        const BYTES_MIN: usize = 7;
+        if text.len() < BYTES_MIN {
+            return;
+        }
+        for candidate in candidates(text) {
+            if candidate.spelling != Spelling::Short || candidate.is_valid() {
+                let before = text.as_bytes().get(..candidate.start).unwrap_or_default();
+                self.add_candidate(&candidate, before, field, position);
+            }
+        }
+    }
+
+    fn add_candidate(&mut self, one: &Candidate, before: &[u8], field: Field<'_>, position: usize) {
+        let is_distinctive = one.spelling == Spelling::Distinctive;
+        // The hyphen joins a registry's prefix to its own number.
+        let is_case_number =
+            before.last_chunk::<4>().is_some_and(|end| end.eq_ignore_ascii_case(b"dnr-"));
+        if is_case_number || (is_distinctive && !one.has_date) {
+            return;
+        }
+        let mut is_dismissed = false;
+        if let Some(judged) = self.judged {
+            let is_reported = one.has_date && judged.reported.binary_search(&one.number).is_ok();
+            if is_reported && self.has_cells {
+                return;
+            }
+            is_dismissed = !is_reported && judged.seen.binary_search(&Judged::key(one)).is_ok();
+        }
+        let hit = one.is_valid().then_some(Hit { number: one.number, position });
+        let label = hit.and_then(|_| Label::before(before).or_else(|| Label::of_name(field.name)));
+        if label == Some(Label::Person) || (is_distinctive && one.recent_year.is_none()) {
+            return self.hits.extend(hit);
+        }
+        if is_dismissed || one.spelling == Spelling::Short {
+            return;
+        }
+        if let Some(record) = &mut self.record {
+            record.push(Judged::key(one));
+        }
+        if self.distinct.len() == PRIVACY_SAMPLE_MAX {
+            self.judge();
+        }
+        let field_key =
+            BuildHasherDefault::<DefaultHasher>::new().hash_one((field.name, field.index));
+        let series = match one.spelling {
+            Spelling::Distinctive => one.recent_year,
+            Spelling::Twelve => one.recent_year.map(|_| 0),
+            _ => None,
+        };
+        let mut key = (field_key, one.spelling, series, last_word(before));
+        if self.groups.len() >= PRIVACY_GROUPS_MAX && !self.groups.contains_key(&key) {
+            key = (0, one.spelling, series, 0);
+        }
+        let group = self.groups.entry(key).or_default();
+        if self.distinct.insert((field_key, one.spelling, one.number)) {
+            group.count(one);
+        }
+        if let Some(hit) = hit {
+            group.hits.push(hit);
+            group.has_plain |=
+                !one.is_ambiguous && !field.is_technical && label != Some(Label::Other);
+            group.has_organisation_label |= label == Some(Label::Organisation);
+        }
+    }
+
+    /// Judges the groups so far and starts new ones.
+    fn judge(&mut self) {
+        self.distinct.clear();
+        let mut pools: BTreeMap<GroupKey, Group> = BTreeMap::new();
+        for ((field, spelling, series, _), group) in core::mem::take(&mut self.groups) {
+            if group.total < GROUP_MIN {
+                pools.entry((field, spelling, series, 0)).or_default().merge(group);
+            } else if group.has_identities(spelling) {
+                self.hits.extend(group.hits);
+            }
+        }
+        for ((_, spelling, ..), group) in pools {
+            if group.has_identities(spelling) {
+                self.hits.extend(group.hits);
+            }
+        }
+    }
+
+    /// Returns every occurrence of an identity number, in no particular order.
+    pub(crate) fn finish(mut self) -> Vec<Hit> {
+        self.judge();
+        self.hits
+    }
+}
+
+/// Returns a hash of the word directly before a number, or zero if there is none.
+fn last_word(before: &[u8]) -> u64 {
+    let near = before.iter().rev().take(24);
+    let word = near.skip_while(|byte| byte.is_ascii_punctuation() || **byte == b' ');
+    let word = word.take_while(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii());
+    word.fold(0, |hash, byte| hash.wrapping_mul(131).wrapping_add(u64::from(*byte)))
+}
+
+/// Counts of distinct numbers that are written alike.
+#[derive(Debug, Default)]
+struct Group {
+    total: u32,
+    /// Numbers with a valid date and a correct check digit.
+    valid: u32,
+    /// Numbers with a valid date and a wrong check digit.
+    near_misses: u32,
+    /// Valid organisation numbers.
+    organisations: u32,
+    /// Numbers that have neither a valid date nor the month of an organisation number.
+    others: u32,
+    /// Those of `others` with a correct check digit, which payment references have.
+    checked_others: u32,
+    /// The current and the longest run of consecutive valid numbers.
+    run: u32,
+    longest_run: u32,
+    /// Whether a valid number has no more common reading.
+    has_plain: bool,
+    has_organisation_label: bool,
+    hits: Vec<Hit>,
+}
+
+impl Group {
+    fn count(&mut self, candidate: &Candidate) {
+        let is_checked = u32::from(candidate.has_check_digit());
+        self.total += 1;
+        if candidate.has_date {
+            self.valid += is_checked;
+            self.near_misses += 1 - is_checked;
+        } else if candidate.spelling == Spelling::Nine || !candidate.has_organisation_month() {
+            self.others += 1;
+            self.checked_others += is_checked;
+        } else {
+            self.organisations += is_checked;
+        }
+        self.run = if candidate.is_valid() { self.run + 1 } else { 0 };
+        self.longest_run = self.longest_run.max(self.run);
+    }
+
+    fn merge(&mut self, other: Self) {
+        self.total += other.total;
+        self.valid += other.valid;
+        self.near_misses += other.near_misses;
+        self.organisations += other.organisations;
+        self.others += other.others;
+        self.checked_others += other.checked_others;
+        self.longest_run = self.longest_run.max(other.longest_run);
+        self.has_plain |= other.has_plain;
+        self.has_organisation_label |= other.has_organisation_label;
+        self.hits.extend(other.hits);
+    }
+
+    fn has_identities(&self, spelling: Spelling) -> bool {
+        if self.hits.is_empty() {
+            return false;
+        }
+        if spelling == Spelling::Distinctive {
+            // References such as 20250314-0042 come in series, and nine in ten are near misses.
+            return self.near_misses < GROUP_MIN || self.exceeds_chance() || self.has_long_run();
+        }
+        self.has_sole_traders()
+            || self.stands_out(spelling)
+            || self.exceeds_chance()
+            || self.has_long_run()
+    }
+
+    /// Returns whether these are organisation numbers, among which a valid one is a person's.
+    fn has_sole_traders(&self) -> bool {
+        let are_references =
+            self.checked_others * 4 > self.valid && self.checked_others * 50 > self.organisations;
+        (self.has_plain && self.organisations * 2 >= self.total && !are_references)
+            || (self.has_organisation_label && self.near_misses <= self.valid * 3)
+    }
+
+    /// Returns whether the group is too small for random numbers to explain its valid ones.
+    fn stands_out(&self, spelling: Spelling) -> bool {
+        let century = if spelling == Spelling::Twelve { CENTURY_CHANCE } else { 1.0 };
+        let chance = century * DATE_CHANCE * CHECK_DIGIT_CHANCE;
+        let is_small = f64::from(self.total) * chance < SINGLE_SIGNIFICANCE;
+        let are_references = self.checked_others > self.valid;
+        self.has_plain
+            && self.near_misses <= self.valid
+            && !are_references
+            && (is_small || binomial_tail(self.valid, self.total, chance) < SIGNIFICANCE)
+    }
+
+    /// Returns whether too many numbers with a valid date also have a correct check digit.
+    fn exceeds_chance(&self) -> bool {
+        let level = if self.has_plain { SIGNIFICANCE } else { AMBIGUOUS_SIGNIFICANCE };
+        let dated = self.valid + self.near_misses;
+        // Where all numbers have check digits, only the dates are evidence.
+        let all_have_check_digits = self.checked_others * 2 > self.others;
+        let checked = self.valid + self.checked_others + self.organisations;
+        binomial_tail(self.valid, dated, CHECK_DIGIT_CHANCE) < level
+            && (!all_have_check_digits || binomial_tail(self.valid, checked, DATE_CHANCE) < level)
+    }
+
+    /// Returns whether a block of valid numbers stands among many others.
+    fn has_long_run(&self) -> bool {
+        let dated = f64::from(self.valid + self.near_misses);
+        // Consecutive numbers often share their date, so only the check digit is left to chance.
+        let chance = dated * CHECK_DIGIT_CHANCE.powf(f64::from(self.longest_run));
+        self.longest_run > 0 && chance < AMBIGUOUS_SIGNIFICANCE && self.near_misses > 0
+    }
+}
+
+/// Returns the probability of at least `successes` in `trials`, or 1 if that many are expected.
+fn binomial_tail(successes: u32, trials: u32, chance: f64) -> f64 {
+    let (k, n) = (f64::from(successes), f64::from(trials));
+    if k <= n * chance {
+        return 1.0;
+    }
+    let ratio = |i: u32| (n - f64::from(i)) / f64::from(i + 1);
+    let ways: f64 = (0..successes).map(|i| ratio(i).ln()).sum();
+    let mut term = (ways + k * chance.ln() + (n - k) * (1.0 - chance).ln()).exp();
+    let mut sum = term;
+    for i in successes..trials {
+        term *= ratio(i) * chance / (1.0 - chance);
+        sum += term;
+    }
+    sum
+}
+
+#[cfg(test)]
+mod tests {
+    use super::binomial_tail;
+
+    #[test]
+    fn binomial_tails_match_exact_values() {
+        for (successes, trials, chance, exact) in [
+            (3, 3, 0.1, 0.001),
+            (3, 4, 0.1, 0.0037),
+            (8, 10, 0.5, 56.0 / 1024.0),
+            (1, 20, 0.1, 1.0),
+        ] {
+            assert!((binomial_tail(successes, trials, chance) - exact).abs() < 1e-12);
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! Recognises a file by its bytes, unpacks it, and passes each part to the search for its format.
+//!
+//! Invariant: the depth, the number of parts and the unpacked bytes are bounded for the file as a
+//! whole, and reaching a bound is reported.
+
+use flate2::bufread::GzDecoder;
+
+use super::markup::Dialect;
+use super::report::{Gap, Log, Place};
+use super::tally::{Field, Judged, Tally};
+use super::{binary, has_identity_number, json, lines, markup, tar};
+use crate::limits::{PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
+use crate::read::workbook::xls::{self, Content};
+use crate::read::zip::{Room, Zip};
+use crate::read::{is_markup, may_be_table, text};
+use crate::sentence::beginning;
+
+/// The signatures of images and PDF, whose first bytes can pass for text.
+const OPAQUE: [&[u8]; 5] = [b"%PDF-", b"\x89PNG", b"\xff\xd8\xff", b"GIF87a", b"GIF89a"];
+
+/// The signatures of text formats that encode some of their content.
+const ENCODED: [&str; 5] = ["{\\rtf", "%!PS", "MIME-Version:", "Received:", "-----BEGIN "];
+
+/// The extensions of formats that can be checked. Unrecognisable bytes mean that they are damaged.
+const CHECKABLE: [&str; 20] = [
+    "csv", "tsv", "skv", "txt", "px", "json", "geojson", "xml", "html", "xlsx", "xlsm", "xls",
+    "ods", "docx", "odt", "pptx", "odp", "zip", "gz", "tgz",
+];
+
+/// The parts by which an Office Open XML package is recognised.
+const OFFICE_PARTS: [&str; 4] =
+    ["[Content_Types].xml", "xl/workbook.xml", "word/document.xml", "ppt/presentation.xml"];
+
+/// Searches a file and its name. `cells` are the numbers that were judged in its tables.
+pub(super) fn search(bytes: &[u8], name: &str, cells: &Judged) -> Log {
+    let room = Room::of(bytes.len());
+    let mut walk = Walk { room: &room, cells, parts: 0, log: Log::default() };
+    if has_identity_number(name) {
+        walk.log.add_file_name();
+    }
+    let place = Place::default();
+    walk.file(bytes, &Part { name, place, depth: 0, has_cells: true, package: None });
+    walk.log
+}
+
+/// The file itself, or a file inside it.
+#[derive(Clone)]
+struct Part<'a> {
+    name: &'a str,
+    place: Place,
+    depth: usize,
+    /// Whether the table readers may have taken cells from it.
+    has_cells: bool,
+    /// The kind of office document that it is a part of.
+    package: Option<Dialect>,
+}
+
+impl Part<'_> {
+    fn member<'a>(&self, name: &'a str, package: Option<Dialect>) -> Part<'a> {
+        let is_sheet = name.starts_with("xl/worksheets/")
+            || name.eq_ignore_ascii_case("xl/sharedStrings.xml")
+            || name == "content.xml";
+        let has_cells = if package.is_some() { is_sheet } else { may_be_table(name) };
+        Part {
+            name,
+            place: self.place.member(name, package.is_some()),
+            depth: self.depth + 1,
+            has_cells: self.has_cells && has_cells,
+            package,
+        }
+    }
+
+    /// Returns whether a program added it for its own use, so that a warning would not help.
+    fn is_housekeeping(&self) -> bool {
+        let name = self.name.to_ascii_lowercase();
+        let in_package = ["printersettings", "thumbnail", "layout-cache", "fonts/"];
+        (self.package.is_some() && in_package.iter().any(|part| name.contains(part)))
+            || (self.depth > 0 && (name.starts_with("__macosx/") || name.ends_with(".ds_store")))
+    }
+
+    fn has_checkable_name(&self) -> bool {
+        let extension = self.name.rsplit_once('.').unwrap_or_default().1;
+        CHECKABLE.iter().any(|known| known.eq_ignore_ascii_case(extension))
+    }
+}
+
+struct Walk<'a> {
+    room: &'a Room,
+    cells: &'a Judged,
+    parts: usize,
+    log: Log,
+}
+
+impl<'a> Walk<'a> {
+    fn tally(&self, part: &Part<'_>) -> Tally<'a> {
+        Tally::after(self.cells, part.has_cells)
+    }
+
+    /// Counts a part. Returns false, and reports it once, when there are too many.
+    fn admit(&mut self) -> bool {
+        self.parts += 1;
+        if self.parts == PRIVACY_PARTS_MAX + 1 {
+            self.log.add_gap(&Place::default(), Gap::TooManyFiles);
+        }
+        self.parts <= PRIVACY_PARTS_MAX
+    }
+
+    fn file(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let container: Option<fn(&mut Self, &[u8], &Part<'_>)> = match bytes {
+            [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::zip),
+            [0x1f, 0x8b, ..] => Some(Self::gzip),
+            [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
+            _ if tar::is_tar(bytes) => Some(Self::tar),
+            _ => None,
+        };
+        match container {
+            Some(_) if part.depth >= PRIVACY_DEPTH_MAX => {
+                self.log.add_gap(&part.place, Gap::TooDeep);
+            }
+            Some(open) => open(self, bytes, part),
+            None if OPAQUE.iter().any(|signature| bytes.starts_with(signature)) => {
+                self.unknown(bytes, part);
+            }
+            None => match text::decode(bytes).filter(|decoded| is_readable(&decoded.text)) {
+                Some(decoded) => self.text(&decoded.text, part),
+                None if part.has_checkable_name() && !part.is_housekeeping() => {
+                    self.strings(bytes, part);
+                    self.log.add_gap(&part.place, Gap::Damaged);
+                }
+                None => self.unknown(bytes, part),
+            },
+        }
+    }
+
+    fn unknown(&mut self, bytes: &[u8], part: &Part<'_>) {
+        self.strings(bytes, part);
+        if !part.is_housekeeping() {
+            self.log.add_unsupported(&part.place);
+        }
+    }
+
+    fn strings(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let mut tally = self.tally(part);
+        binary::search(bytes, Field { is_technical: true, ..Field::default() }, &mut tally);
+        self.log.add_numbers(&part.place, tally.finish(), None);
+    }
+
+    fn text(&mut self, text: &str, part: &Part<'_>) {
+        let mut tally = self.tally(part);
+        let start = text.trim_start();
+        let is_encoded = ENCODED.iter().any(|signature| start.starts_with(signature));
+        if is_markup(start) {
+            let head = beginning(start, 1_000).to_ascii_lowercase();
+            let is_html = ["<html", "<!doctype html", "<body", "<table", "<div", "<p>"];
+            let is_html = is_html.iter().any(|tag| head.contains(tag));
+            let dialect =
+                part.package.unwrap_or(if is_html { Dialect::Html } else { Dialect::Xml });
+            markup::search(text, dialect, &mut tally);
+        } else if start.starts_with(['{', '[']) && !is_encoded {
+            json::search(text, &mut tally);
+        } else {
+            lines::search(text, &mut tally);
+        }
+        // Line numbers inside an office document would mean nothing to its author.
+        self.log.add_numbers(&part.place, tally.finish(), part.package.is_none().then_some(text));
+        if is_encoded || (part.package.is_none() && text.contains(";base64,")) {
+            self.log.add_unsupported(&part.place);
+        }
+    }
+
+    /// Searches bytes that were unpacked, even if unpacking stopped early.
+    fn unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &Part<'_>) {
+        if !is_whole {
+            let gap = if self.room.is_used_up() { Gap::TooLarge } else { Gap::Damaged };
+            self.log.add_gap(&part.place, gap);
+        }
+        // A character that was cut in two would make all the text look like another encoding.
+        let end = bytes.iter().rposition(u8::is_ascii).filter(|_| !is_whole);
+        self.file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
+    }
+
+    fn gzip(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let decoder = GzDecoder::new(bytes);
+        let header = decoder.header().map(|header| [header.filename(), header.comment()]);
+        let mut names = self.tally(part);
+        for name in header.into_iter().flatten().flatten() {
+            names.add(&String::from_utf8_lossy(name), Field::default(), 0);
+        }
+        self.log.add_numbers(&part.place.names(), names.finish(), None);
+        let name = part.name.rsplit_once('.').map_or("", |(stem, _)| stem);
+        let inner = Part { name, depth: part.depth + 1, ..part.clone() };
+        self.unpacked(self.room.salvage_gzip(bytes), &inner);
+    }
+
+    fn zip(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let Some(zip) = Zip::open(bytes, self.room) else {
+            return self.log.add_gap(&part.place, Gap::Damaged);
+        };
+        let package = if OFFICE_PARTS.iter().any(|name| zip.has(name)) {
+            Some(Dialect::OfficeOpenXml)
+        } else {
+            (zip.has("content.xml") && zip.has("mimetype")).then_some(Dialect::OpenDocument)
+        };
+        if zip.has_locked {
+            self.log.add_gap(&part.place, Gap::Locked);
+        }
+        if zip.is_cut {
+            self.log.add_gap(&part.place, Gap::TooManyFiles);
+        }
+        let mut names = Tally::after(self.cells, false);
+        for name in zip.names().chain(zip.remarks.iter().map(String::as_str)) {
+            names.add(name, Field::default(), 0);
+        }
+        self.log.add_numbers(&part.place.names(), names.finish(), None);
+        for name in zip.names() {
+            if !self.admit() {
+                return;
+            }
+            let unpacked = zip.salvage(name);
+            let is_encrypted = name == "META-INF/manifest.xml"
+                && unpacked.0.windows(15).any(|word| word == b"encryption-data");
+            if is_encrypted {
+                self.log.add_gap(&part.place, Gap::Locked);
+            }
+            self.unpacked(unpacked, &part.member(name, package));
+            if self.room.is_used_up() {
+                return self.log.add_gap(&part.place, Gap::TooLarge);
+            }
+        }
+    }
+
+    fn tar(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let mut names = Tally::after(self.cells, false);
+        for member in tar::members(bytes) {
+            match member {
+                _ if !self.admit() => break,
+                Some(member) if member.is_file => {
+                    // The rest of the header has octal numbers, and the folder of a long name.
+                    names.add(&member.name, Field::default(), 0);
+                    let rest = member.header.get(157..).unwrap_or_default();
+                    binary::search(rest, Field::default(), &mut names);
+                    self.file(member.content, &part.member(&member.name, None));
+                }
+                Some(member) => binary::search(member.content, Field::default(), &mut names),
+                None => self.log.add_gap(&part.place, Gap::Damaged),
+            }
+        }
+        self.log.add_numbers(&part.place.names(), names.finish(), None);
+    }
+
+    /// Searches an xls file, or another file of Office before 2007.
+    fn compound_file(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let mut tally = self.tally(part);
+        let mut is_understood = true;
+        xls::visit(bytes, &mut |content| match content {
+            Content::Cell { column, text } => {
+                tally.add(text, Field { index: column + 1, ..Field::default() }, 0);
+            }
+            Content::Bytes(bytes) => binary::search(bytes, Field::default(), &mut tally),
+            Content::Embedded { name, bytes } if self.admit() => {
+                self.file(bytes, &part.member(name, Some(Dialect::Xml)));
+            }
+            Content::Embedded { .. } => {}
+            Content::Unknown(bytes) => {
+                is_understood = false;
+                binary::search(bytes, Field { is_technical: true, ..Field::default() }, &mut tally);
+            }
+            Content::Encrypted => self.log.add_gap(&part.place, Gap::Locked),
+            Content::Damaged => self.log.add_gap(&part.place, Gap::Damaged),
+        });
+        self.log.add_numbers(&part.place, tally.finish(), None);
+        if !is_understood {
+            self.log.add_unsupported(&part.place);
+        }
+    }
+}
+
+/// Returns whether decoded bytes are text: binary data has control characters throughout.
+fn is_readable(text: &str) -> bool {
+    let sample = beginning(text, 4_096);
+    let is_control = |byte: &u8| matches!(byte, 1..=8 | 14..=25 | 27);
+    sample.bytes().filter(is_control).count() * 32 <= sample.len()
+}
