@@ -36,6 +36,7 @@ use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 
 mod counted;
 mod editions;
+pub(crate) mod identity;
 mod linked;
 mod notes;
 mod plan;
@@ -286,7 +287,9 @@ impl Publisher {
         let withdraw =
             if request.adds_only { Withdraw::These(BTreeSet::new()) } else { Withdraw::Missing };
         let part = Part { left: self.shares.all(), withdraw, hold_new: false };
-        let mut planned = turn.plan(held, reading, part, request.dry_run).await?;
+        let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
+        let private = blocking(move || Ok(identity::warnings(&reading.statements, language)));
+        planned.report.warnings.splice(..0, private.await?);
         if planned.left > 0 {
             planned.report.warnings.insert(0, words::left_to_sources(planned.left, language));
         }
@@ -356,7 +359,8 @@ impl Publisher {
         let change = blocking(move || Ok(plan::change(&compared, &index)?)).await?;
         let entry = change.is_some().then_some(statement);
         let position = turn.share(entry, id, file).await?.0.unwrap_or_default();
-        let mut warnings = check::description(kind, &description, options);
+        let mut warnings = Vec::from_iter(identity::warning(&description, options.language));
+        warnings.extend(check::description(kind, &description, options));
         let keeper = self.shares.keeper(&id);
         warnings
             .extend(keeper.map(|source| words::kept(&source, description.iri(), options.language)));

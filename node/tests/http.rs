@@ -27,6 +27,7 @@ mod governing;
 mod harvest;
 mod health;
 mod hiding;
+mod identity_numbers;
 mod insight;
 mod links;
 mod notes;

@@ -369,7 +369,10 @@ fn send(
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
-    let NoteReport { id, note, change, similar, datasets } = answer.value;
+    let NoteReport { id, note, change, similar, datasets, warnings } = answer.value;
+    for warning in &warnings {
+        output.warning(&clean(&format!("{}; {}", warning.message, warning.remedy)));
+    }
     if dry_run {
         output.say("nothing was signed");
     } else {

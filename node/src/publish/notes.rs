@@ -6,13 +6,14 @@
 use dela_catalogue::calendar::Day;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose;
+use dela_catalogue::language::Language;
 use dela_protocol::api::{NewNote, NoteReport};
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::Note;
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::{PublishError, Publisher, blocking, plan, refused_form};
+use super::{PublishError, Publisher, blocking, identity, plan, refused_form};
 use crate::clock::now;
 use crate::index::Index;
 
@@ -56,5 +57,6 @@ fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description),
     let statement = Statement::describe(RecordKind::Note, &description);
     let change = plan::change(&statement, index)?;
     let (similar, datasets) = index.resembling(&note)?;
-    Ok((NoteReport { id, note, change, similar, datasets }, description))
+    let warnings = Vec::from_iter(identity::warning(&description, Language::English));
+    Ok((NoteReport { id, note, change, similar, datasets, warnings }, description))
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ChangeKind, DatasetSummary};
+use super::{ChangeKind, DatasetSummary, Finding};
 use crate::dcat::Text;
 use crate::id::{AgencyId, EntityId};
 use crate::note::{Benefit, Note, NoteKind, RequestState};
@@ -186,4 +186,7 @@ pub struct NoteReport {
     /// Datasets that may have what a request or a question is about; at most 3.
     #[serde(default)]
     pub datasets: Vec<DatasetSummary>,
+    /// Problems that do not stop the note, such as a personal identity number in its text.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub warnings: Vec<Finding>,
 }

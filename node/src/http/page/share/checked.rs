@@ -58,6 +58,11 @@ pub(super) fn dataset(language: Language, description: &Description, form: &Form
     }
 }
 
+/// Warns that a text which is about to be published has a personal identity number.
+pub(super) fn identity_number(language: Language) -> Markup {
+    html! { p.warning role="alert" { (say::IDENTITY_NUMBER.text(language)) } }
+}
+
 /// Lists findings in a file, the errors first.
 pub(super) fn findings(language: Language, findings: &[Finding]) -> Markup {
     listed_by_severity(language, findings, None)

@@ -393,7 +393,11 @@ fn changes(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
 fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
     let StagedImport { report, findings, .. } = laid;
     let kept = report.warnings.iter().filter(|found| found.rule == "kept-by-source");
+    let private =
+        report.warnings.iter().filter(|found| found.rule == crate::publish::identity::RULE);
+    let warning = sheet.text(super::super::words::share::IDENTITY_NUMBER);
     html! {
+        @for found in private { p.warning { (found.subject) ": " (warning) } }
         @for found in kept { p.warning lang="en" { (found.message) ". " (found.remedy) } }
         @if report.not_carried.triples > 0 {
             details {

@@ -8,16 +8,17 @@ use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{NewNote, NoteList, NoteReport};
 use dela_protocol::dcat::Text;
 use dela_protocol::note::{NoteKind, RequestState};
+use dela_tables::has_identity_number;
 use maud::{Markup, html};
 
 use super::super::App;
 use super::super::dataset::date;
 use super::super::notes::{rows, subject};
 use super::super::words::notes::{self as words, desk as say};
-use super::FormPage;
 use super::field::{Fields as Form, Line};
 use super::sheet::go;
 use super::signed::{Fields, SignedIn, Submitted, refused};
+use super::{FormPage, checked};
 use crate::clock::now;
 use crate::http::error::{Kind, Refusal};
 use crate::http::parameters::to_the_end;
@@ -108,6 +109,8 @@ fn row(
         &[("open", say::PUBLISH)]
     };
     let reason = format!("reason-{id}");
+    let texts = [&letter.title, &letter.text, &letter.creator];
+    let is_private = texts.into_iter().any(|text| has_identity_number(text));
     html! {
         article.hit {
             h3 { (letter.title) }
@@ -118,6 +121,7 @@ fn row(
             }
             @if !letter.text.is_empty() { p.description lang=(letter.language) { (letter.text) } }
             @if !letter.page.is_empty() { p { (super::super::link::address(&letter.page)) } }
+            @if is_private { (checked::identity_number(sheet.language())) }
             form.letter method="post" action=(sheet.path("/share/notes")) {
                 (sheet.secret_field())
                 input type="hidden" name="id" value=(id);
@@ -200,11 +204,11 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
     let language = signed.language();
     let new = new_note(&fields, language);
     let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
+    let was_warned = fields.one("warned") == "yes";
     let publisher = app.publisher.clone();
     let done = to_the_end(async move {
         let foreseen = publisher.note(new.clone(), true).await?;
-        let is_known = !foreseen.similar.is_empty() || !foreseen.datasets.is_empty();
-        if is_known && !is_meant {
+        if (is_known(&foreseen) && !is_meant) || (!foreseen.warnings.is_empty() && !was_warned) {
             return Ok::<_, Refusal>((foreseen, false));
         }
         Ok((publisher.note(new, false).await?, true))
@@ -226,6 +230,10 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
         }
         Err(refusal) => refused(refusal, language),
     }
+}
+
+fn is_known(report: &NoteReport) -> bool {
+    !report.similar.is_empty() || !report.datasets.is_empty()
 }
 
 fn new_note(fields: &Fields, language: Language) -> NewNote {
@@ -284,7 +292,11 @@ fn write(
             (sheet.secret_field())
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
-                (resembling(sheet, known))
+                @if !known.warnings.is_empty() {
+                    input type="hidden" name="warned" value="yes";
+                    (checked::identity_number(sheet.language()))
+                }
+                @if is_known(known) { (resembling(sheet, known)) }
             }
             @if answered.is_some() {
                 input type="hidden" name="answers" value=(answers);

@@ -11,6 +11,7 @@ use super::checked::Form;
 use super::files::WaitingFile;
 use super::sketch::Closed;
 use super::{FormPage, checked};
+use crate::publish::identity;
 use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary;
 
@@ -30,6 +31,9 @@ pub(super) fn page(
     let main = html! {
         h1 { (sheet.text(say::PREVIEW_TITLE)) }
         p { (sheet.text(say::PREVIEW_LEAD)) }
+        @if identity::warning(description, sheet.language()).is_some() {
+            (checked::identity_number(sheet.language()))
+        }
         @if !is_asked { (buttons(sheet, draft, None)) }
         div.preview { (seen(sheet.language(), &resource, file.is_some())) }
         @if let Some((file, _)) = file { div.preview { (file.shown(sheet.frame)) } }

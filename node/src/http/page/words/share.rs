@@ -350,6 +350,10 @@ pub(in crate::http::page) const NUMBER_NEEDED: Words =
 // What is found, and the score
 
 pub(in crate::http::page) const CHECKED: Words = words("Granskning", "Checks");
+pub(in crate::http::page) const IDENTITY_NUMBER: Words = words(
+    "Texten innehåller ett personnummer. Ta bort det om det inte ska vara offentligt.",
+    "The text contains a personal identity number. Remove it unless it is meant to be public.",
+);
 pub(in crate::http::page) const NO_FINDINGS: Words =
     words("Inga problem hittades.", "No problems found.");
 pub(in crate::http::page) const TO_MEND: Words =
