@@ -32,6 +32,7 @@ mod compression;
 mod error;
 mod examiner;
 mod folder;
+mod fsync;
 mod high_water;
 mod newest;
 mod reader;
@@ -53,6 +54,7 @@ use bundle::{Label, Packed};
 use commit::Plan;
 use compression::Packer;
 use folder::{Condition, Folder, Witness};
+use fsync::EngineFiles;
 use tables::{Directory, TableError, Tables};
 
 /// What keeps other processes from a store, until it is dropped.
@@ -100,6 +102,7 @@ pub struct SledStore {
     high_water_path: PathBuf,
     high_water: HighWater,
     acts: Acts,
+    files: EngineFiles,
 }
 
 /// A store that was opened.
@@ -154,7 +157,9 @@ impl SledStore {
         let high_water_path = high_water.to_owned();
         let changes_max = options.changes_max;
         let acts = Acts::beside(high_water);
-        let store = Self { shared, packer, changes_max, high_water_path, high_water: mark, acts };
+        let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
+        let store =
+            Self { shared, packer, changes_max, high_water_path, high_water: mark, acts, files };
         Ok(Opened { store, set_aside })
     }
 
@@ -535,7 +540,11 @@ impl Store for SledStore {
         let shared = &self.shared;
         let last =
             shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
+        let failed = |error| StoreError::io(shared.folder.dir(), error);
+        let blobs = self.files.blobs().map_err(failed)?;
         shared.check_damage(shared.tables.db.flush().map_err(TableError::from))?;
+        // Before the witness and the high-water mark, which must never be ahead of the disk.
+        self.files.sync(blobs).map_err(failed)?;
         shared.folder.witness(Witness { origin: shared.origin, last_change: last })
     }
 }
