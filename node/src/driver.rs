@@ -203,7 +203,9 @@ impl Driver {
                     continue;
                 }
                 Some(verified) = self.verified.1.recv() => Some(verified),
-                event = self.network.next() => self.translate(event),
+                event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
+                    self.translate(event)
+                }
                 () = tokio::time::sleep(tells_in), if self.is_news => continue,
                 () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
             };

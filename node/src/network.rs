@@ -405,13 +405,21 @@ impl Network {
     }
 
     /// Waits for what happens next. Nothing is lost when the wait is cancelled.
+    ///
+    /// Every peer may download the files of [`NetworkConfig::shelves`] meanwhile; see
+    /// [`Network::next_gated`].
     pub async fn next(&mut self) -> NetworkEvent {
+        self.next_gated(|_| true).await
+    }
+
+    /// Waits as [`Network::next`] does, and serves files only to the peers that `may_read` accepts.
+    pub async fn next_gated(&mut self, may_read: impl Fn(&NodeId) -> bool) -> NetworkEvent {
         loop {
             if let Some(event) = self.events.pop_front() {
                 return event;
             }
             tokio::select! {
-                event = self.swarm.select_next_some() => self.on_swarm(event),
+                event = self.swarm.select_next_some() => self.on_swarm(event, &may_read),
                 _ = self.tick.tick() => self.on_tick(),
             }
         }

@@ -113,7 +113,8 @@ fn disk(found: &Findings) -> Option<Found> {
 fn identity(found: &Findings) -> Option<Found> {
     let message = "a second node runs with the identity of this one, and what either publishes \
                    may reach nobody";
-    let hint = "stop the one that is a copy: two nodes of one agency need a data folder each";
+    let hint = "stop the copy, but keep its data folder: what was published there may exist nowhere \
+                else, and must be published again at the original";
     found.reflection.is_double.then(|| (TroubleKind::Identity, message.to_owned(), hint.to_owned()))
 }
 

@@ -80,6 +80,16 @@ impl Lives {
         }
         now < seen.double_until
     }
+
+    /// Returns whether two nodes with this identity were seen recently.
+    pub fn is_double(&self, node: &NodeId, now: Timestamp) -> bool {
+        self.0.get(node).is_some_and(|seen| now < seen.double_until)
+    }
+
+    /// Forgets a node's lives, for when one of two nodes with its identity may have stopped.
+    pub fn forget(&mut self, node: &NodeId) {
+        self.0.remove(node);
+    }
 }
 
 /// How our clock stands beside those of others.

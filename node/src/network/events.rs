@@ -17,6 +17,7 @@ use libp2p::{PeerId, identify, mdns, ping};
 use super::address;
 use super::behaviour::BehaviourEvent;
 use super::codec::{self, Malformed, SyncCodec};
+use super::files::MayRead;
 use super::tables::{Pushed, Waiting};
 use super::upkeep::BookDial;
 use super::{Link, Network, NetworkEvent};
@@ -28,15 +29,16 @@ pub(super) const OURSELVES: &str = "it is our own address; it will not be dialle
 const SOFTWARE_CHARS_MAX: usize = 64;
 
 impl Network {
-    pub(super) fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) {
+    pub(super) fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>, may_read: &MayRead<'_>) {
         match event {
-            SwarmEvent::Behaviour(event) => self.on_behaviour(event),
+            SwarmEvent::Behaviour(event) => self.on_behaviour(event, may_read),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 self.on_connected(peer_id, connection_id, &endpoint);
             }
             SwarmEvent::ConnectionClosed { peer_id, num_established: 0, .. } => {
                 self.on_disconnected(peer_id);
             }
+            SwarmEvent::ConnectionClosed { peer_id, .. } => self.on_fewer_connections(peer_id),
             SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
                 self.on_dial_failed(connection_id, &error);
             }
@@ -59,13 +61,13 @@ impl Network {
         }
     }
 
-    fn on_behaviour(&mut self, event: BehaviourEvent) {
+    fn on_behaviour(&mut self, event: BehaviourEvent, may_read: &MayRead<'_>) {
         match event {
             BehaviourEvent::Gossip(event) => self.on_gossip(event),
             BehaviourEvent::Sync(event) => self.on_sync(event),
             BehaviourEvent::Peers(event) => self.on_peers(event),
             BehaviourEvent::Presence(event) => self.on_presence(event),
-            BehaviourEvent::Files(event) => self.on_files(event),
+            BehaviourEvent::Files(event) => self.on_files(event, may_read),
             BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
                 self.on_identified(peer_id, &info);
             }

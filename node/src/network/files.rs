@@ -1,7 +1,8 @@
 //! Pieces of files, asked for and answered; see [`dela_protocol::pieces`].
 //!
 //! Invariants: files are read where answers are written, in the task of a connection, so
-//! that no disk holds up the network; and a peer gets so much in a minute.
+//! that no disk holds up the network; a peer gets so much in a minute; and a peer that may not
+//! read records gets the same response as for a file that is not here.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -114,6 +115,9 @@ impl request_response::Codec for FilesCodec {
     }
 }
 
+/// Decides whether a peer may download files.
+pub(super) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
+
 /// Where a piece is waited for.
 type PieceReply = oneshot::Sender<Option<Vec<u8>>>;
 
@@ -145,11 +149,15 @@ impl Network {
         }
     }
 
-    pub(super) fn on_files(&mut self, event: EventOf<FilesCodec>) {
+    pub(super) fn on_files(&mut self, event: EventOf<FilesCodec>, may_read: &MayRead<'_>) {
         match event {
             Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
                 if self.pieces.serves(peer, Instant::now()) {
-                    let answer = PieceAnswer::Asked(request);
+                    let answer = if address::node_of(&peer).is_some_and(|node| may_read(&node)) {
+                        PieceAnswer::Asked(request)
+                    } else {
+                        PieceAnswer::Got(None)
+                    };
                     // Fails where the peer has gone already.
                     self.swarm.behaviour_mut().files.send_response(channel, answer).ok();
                 }

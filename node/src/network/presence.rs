@@ -3,10 +3,15 @@
 //!
 //! Those that we chose to connect to are believed: whoever connects to us may be one
 //! stranger with many names. Where we chose nobody, three are heard.
+//!
+//! Two nodes with one identity are two connections to one peer here. When a peer's life
+//! changes, both connections are probed, and both are notified of the result, so that a copy
+//! learns of the original as it connects and the original recovers as the copy disconnects.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;
 
+use dela_protocol::id::NodeId;
 use dela_protocol::presence::{Clock, Lives, Presence};
 use libp2p::PeerId;
 use libp2p::request_response::{Message, OutboundRequestId};
@@ -18,6 +23,13 @@ use super::{Network, NetworkEvent, address};
 
 /// So many of those that connected to us are heard together, and no fewer.
 const HEARD_MIN: usize = 3;
+
+/// Connections to one peer. Consecutive requests take turns on them, so this many reach all.
+const CONNECTIONS: usize = 2;
+
+/// Open requests to one peer beyond which it triggers no more: a periodic one, a probe and a
+/// notification on each connection.
+const OPEN_MAX: usize = 1 + 2 * CONNECTIONS;
 
 /// How peers see this node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -33,8 +45,18 @@ pub struct Reflection {
 pub(super) struct Presences {
     life: u64,
     lives: Lives,
-    asked: HashMap<OutboundRequestId, (PeerId, Now)>,
+    asked: HashMap<OutboundRequestId, OpenRequest>,
     said: BTreeMap<PeerId, Said>,
+}
+
+/// A request that has no response yet.
+#[derive(Debug)]
+struct OpenRequest {
+    peer: PeerId,
+    sent_at: Now,
+    /// Whether it was sent after the peer's life changed. A response from the former life then
+    /// proves that both are running.
+    is_probe: bool,
 }
 
 /// What a peer said last.
@@ -42,6 +64,8 @@ pub(super) struct Presences {
 struct Said {
     asked_at: Instant,
     of_us: Reflection,
+    /// The life in its last request.
+    life: Option<u64>,
 }
 
 impl Presences {
@@ -77,13 +101,60 @@ impl Network {
 
     /// Shows this node to a peer, and asks what it sees.
     pub(super) fn show_to(&mut self, peer: PeerId) {
+        self.send_presence(peer, false);
+    }
+
+    fn send_presence(&mut self, peer: PeerId, is_probe: bool) {
         let now = self.now();
-        let own = Presence { at: now.wall, life: self.presences.life, is_double: false };
+        let lives = &self.presences.lives;
+        let is_double =
+            address::node_of(&peer).is_some_and(|node| lives.is_double(&node, now.wall));
+        let own = Presence { at: now.wall, life: self.presences.life, is_double };
         let id = self.swarm.behaviour_mut().presence.send_request(&peer, Ok(own));
-        self.presences.asked.insert(id, (peer, now));
+        self.presences.asked.insert(id, OpenRequest { peer, sent_at: now, is_probe });
         let said = self.presences.said.entry(peer);
-        let unknown = Said { asked_at: now.instant, of_us: Reflection::default() };
+        let unknown = Said { asked_at: now.instant, of_us: Reflection::default(), life: None };
         said.or_insert(unknown).asked_at = now.instant;
+    }
+
+    /// Sends requests that a peer has triggered, unless too many to it are open.
+    fn send_triggered(&mut self, peer: PeerId, count: usize, is_probe: bool) {
+        let open = self.presences.asked.values().filter(|open| open.peer == peer).count();
+        if open + count <= OPEN_MAX && self.links.contains_key(&peer) {
+            for _ in 0..count {
+                self.send_presence(peer, is_probe);
+            }
+        }
+    }
+
+    /// Handles the end of one of a peer's connections, which may have been that of a copy.
+    pub(super) fn on_fewer_connections(&mut self, peer: PeerId) {
+        let Some(node) = address::node_of(&peer) else { return };
+        let was_double = self.presences.lives.is_double(&node, self.now().wall);
+        self.presences.lives.forget(&node);
+        if was_double {
+            self.send_triggered(peer, 1, false);
+        }
+    }
+
+    /// Follows up on a peer's request: probes a new life, and refreshes a changed verdict on us.
+    fn follow_up(&mut self, peer: PeerId, request: &Presence, is_double: bool) {
+        let Some(said) = self.presences.said.get_mut(&peer) else { return };
+        let has_new_life = said.life.replace(request.life).is_some_and(|life| life != request.life);
+        if has_new_life && !is_double {
+            self.send_triggered(peer, CONNECTIONS, true);
+        } else if request.is_double != said.of_us.is_double {
+            self.send_triggered(peer, 1, false);
+        }
+    }
+
+    /// Notes the life that answered a probe, and notifies both nodes if there are two.
+    fn on_probed(&mut self, peer: PeerId, node: NodeId, life: u64) {
+        let now = self.now().wall;
+        let was_double = self.presences.lives.is_double(&node, now);
+        if self.presences.lives.see(node, life, now) && !was_double {
+            self.send_triggered(peer, CONNECTIONS, false);
+        }
     }
 
     /// Shows this node to those that have not seen it for a while.
@@ -113,9 +184,14 @@ impl Network {
                 let own = Presence { at: now, life: self.presences.life, is_double };
                 // Fails where the peer has gone already.
                 self.swarm.behaviour_mut().presence.send_response(channel, own).ok();
+                self.follow_up(peer, &request, is_double);
             }
             Event::Message { message: Message::Response { request_id, response }, .. } => {
-                let Some((peer, asked)) = self.presences.asked.remove(&request_id) else { return };
+                let Some(open) = self.presences.asked.remove(&request_id) else { return };
+                let OpenRequest { peer, sent_at: asked, is_probe } = open;
+                if let Some(node) = address::node_of(&peer).filter(|_| is_probe) {
+                    self.on_probed(peer, node, response.life);
+                }
                 // It was said about halfway between question and answer.
                 let at = asked.wall.after(asked.instant.elapsed() / 2);
                 let clock = Some(Clock::beside(at, response.at));

@@ -91,6 +91,24 @@ async fn two_nodes_with_one_identity_are_both_told_and_clocks_are_compared() {
 }
 
 #[tokio::test]
+async fn a_copy_is_noticed_as_it_connects_and_forgotten_as_it_stops() {
+    // No periodic request is due while the test runs.
+    let pace = Pace { presence: Duration::from_secs(60 * 60), ..fast() };
+    let (friend, address) = start(NetworkConfig { pace, ..quick(1) }).await;
+    let settings = || NetworkConfig { peers: vec![address.clone()], pace, ..quick(2) };
+    let mut nodes = vec![friend, start(settings()).await.0];
+    run_until(&mut nodes, |nodes| nodes[1].reflection().clock.is_some()).await;
+    assert!(!nodes[1].reflection().is_double);
+
+    nodes.push(start(settings()).await.0);
+    run_until(&mut nodes, |nodes| nodes[1..].iter().all(|node| node.reflection().is_double)).await;
+
+    nodes.pop().unwrap().shutdown().await;
+    run_until(&mut nodes, |nodes| !nodes[1].reflection().is_double).await;
+    assert_eq!(nodes[1].connections().len(), 1, "the original is still connected");
+}
+
+#[tokio::test]
 async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
     const NODES: u8 = 24;
     let (first, address) = start(quick(1)).await;

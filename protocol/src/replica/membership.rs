@@ -133,8 +133,8 @@ impl<S: Store> Replica<S> {
         self.council.is_open() || of.is_some_and(is_full)
     }
 
-    /// Returns whether a peer may be told what the federation publishes.
-    pub(super) fn may_read(&self, peer: &NodeId) -> bool {
+    /// Returns whether a peer may read what the federation publishes: records and files alike.
+    pub fn may_read(&self, peer: &NodeId) -> bool {
         let of = self.peers.get(peer).and_then(|peer| peer.agency);
         self.council.may_read(of.as_ref()) && !of.is_some_and(|agency| self.is_blocked(&agency))
     }
