@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use data_encoding::HEXLOWER;
@@ -117,7 +118,7 @@ struct Origin {
     network: u64,
     /// The part of the net that it lies in, where many networks have one owner.
     region: u64,
-    /// The form that was sent: sent twice, it is one letter.
+    /// The form and its contents: submitted twice unchanged, it is one letter.
     form: u64,
     /// How much it looks like rubbish.
     doubts: u8,
@@ -150,6 +151,8 @@ pub struct Inbox {
 struct Inner {
     folder: PathBuf,
     key: [u8; 32],
+    /// How many forms were shown since the start.
+    forms_shown: AtomicU64,
     letters: Mutex<BTreeMap<LetterId, Received>>,
 }
 
@@ -178,14 +181,18 @@ impl Inbox {
                 }
             }
         }
-        Ok(Self { inner: Arc::new(Inner { folder, key, letters: Mutex::new(letters) }) })
+        let (forms_shown, letters) = (AtomicU64::new(0), Mutex::new(letters));
+        Ok(Self { inner: Arc::new(Inner { folder, key, forms_shown, letters }) })
     }
 
     /// Returns what a form carries that is shown to somebody now: proof that it was fetched
-    /// from here, by whom, and when.
+    /// from here, by whom, and when. No two forms carry the same.
     pub fn form(&self, from: IpAddr, now: Timestamp) -> String {
         let seconds = now.as_millis() / 1_000;
-        format!("{seconds}-{:016x}", self.seal(from, seconds))
+        let count = self.inner.forms_shown.fetch_add(1, Ordering::Relaxed);
+        let unique = [now.as_millis().to_be_bytes(), count.to_be_bytes()];
+        let nonce = self.number("nonce", unique.as_flattened());
+        format!("{seconds}-{nonce:016x}-{:016x}", self.seal(from, seconds, nonce))
     }
 
     /// Takes a letter; returns the id by which who wrote it finds the answer.
@@ -197,7 +204,9 @@ impl Inbox {
         now: Timestamp,
     ) -> Result<LetterId, NotTaken> {
         let age = self.age_of(form, from, now).ok_or(NotTaken::Form)?;
-        let form = self.number("form", form.as_bytes());
+        // With the contents: two people at one computer may submit the same form.
+        let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
+        let form = self.number("form", &submitted);
         let (network, region) = places(from);
         let mut letters = self.letters();
         self.forget_old(&mut letters, now);
@@ -331,16 +340,18 @@ impl Inbox {
 
     /// Returns how long ago a form was shown; `None` if it was not, or to somebody else.
     fn age_of(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
-        let (seconds, seal) = form.split_once('-')?;
-        let seconds: u64 = seconds.parse().ok()?;
-        let is_own = u64::from_str_radix(seal, 16).ok()? == self.seal(from, seconds);
+        let (seconds, rest) = form.split_once('-')?;
+        let (nonce, seal) = rest.split_once('-')?;
+        let (seconds, nonce) = (seconds.parse().ok()?, u64::from_str_radix(nonce, 16).ok()?);
+        let is_own = u64::from_str_radix(seal, 16).ok()? == self.seal(from, seconds, nonce);
         let age = Duration::from_secs((now.as_millis() / 1_000).checked_sub(seconds)?);
         (is_own && age <= FORM_VALID).then_some(age)
     }
 
-    fn seal(&self, from: IpAddr, seconds: u64) -> u64 {
+    fn seal(&self, from: IpAddr, seconds: u64, nonce: u64) -> u64 {
         let mut sealed = places(from).0;
         sealed.extend(seconds.to_be_bytes());
+        sealed.extend(nonce.to_be_bytes());
         self.number("seal", &sealed)
     }
 
@@ -460,7 +471,7 @@ mod tests {
         let (one, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([198, 51, 100, 1]));
         let form = inbox.form(one, at(0));
         for (form, from, seconds) in
-            [("", one, 60), ("1800000000-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
+            [("", one, 60), ("1800000000-0-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
         {
             let sent = inbox.receive(letter("Skräp"), form, from, at(seconds));
             assert!(matches!(sent, Err(NotTaken::Form)), "{form} {from} {seconds}");
@@ -468,6 +479,20 @@ mod tests {
         let first = inbox.receive(letter("Badvatten"), &form, one, at(60)).unwrap();
         assert_eq!(inbox.receive(letter("Badvatten"), &form, one, at(61)).unwrap(), first);
         assert_eq!(inbox.waiting().len(), 1);
+    }
+
+    #[test]
+    fn two_visitors_behind_one_address_never_share_a_letter() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let school = IpAddr::from([192, 0, 2, 1]);
+        let (first, second) = (inbox.form(school, at(0)), inbox.form(school, at(0)));
+        // The same text in two forms of the same millisecond, and two texts in one form.
+        let ids = [(&first, "Skolmat"), (&second, "Skolmat"), (&first, "Färdtjänst")]
+            .map(|(form, title)| inbox.receive(letter(title), form, school, at(60)).unwrap());
+        let titles = ids.each_ref().map(|id| inbox.find(id).unwrap().letter.title);
+        assert_eq!(titles, ["Skolmat", "Skolmat", "Färdtjänst"]);
+        assert_eq!(BTreeSet::from(ids).len(), 3);
     }
 
     #[test]

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::HeaderMap;
-use dela_catalogue::language::Language;
-use dela_protocol::api::{HealthReport, Status};
+use dela_catalogue::language::{Language, Words, words};
+use dela_protocol::api::{HealthPart, HealthReport, HealthState, Role, Status};
 
 use super::App;
 use super::check::language_of;
@@ -13,14 +13,48 @@ use super::parameters::{Parameters, blocking};
 use crate::clock::now;
 use crate::council::Council;
 use crate::health::Examined;
-use crate::inbox::Inbox;
+use crate::inbox::{Inbox, Received};
 use crate::index::IndexError;
 use dela_protocol::time::Timestamp;
 
 /// How many requests that wait are counted: who has more knows it.
 const ASKED_MAX: usize = 50;
 
+const NONE_OVERDUE: Words = words(
+    "Ingen fråga har väntat en vecka på svar.",
+    "No question has waited a week for an answer.",
+);
+const OVERDUE: Words = words(
+    "Någon har väntat på svar i minst en vecka.",
+    "A question has waited a week or more for an answer.",
+);
+
+/// The lowest role that sees unpublished submissions from the public.
+pub(super) const SEES_SUBMISSIONS: Role = Role::Publish;
+
 impl App {
+    /// Returns the unpublished submissions that a role may see.
+    pub(super) fn submissions_for(&self, role: Role) -> Vec<Received> {
+        let inbox = self.inbox.as_ref().filter(|_| role >= SEES_SUBMISSIONS);
+        inbox.map(Inbox::waiting).unwrap_or_default()
+    }
+
+    /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report says
+    /// only whether an answer is overdue, as `/metrics` does, and counts no submissions.
+    pub(super) fn health_for(
+        &self,
+        role: Role,
+        language: Language,
+    ) -> Result<HealthReport, IndexError> {
+        let mut report = self.health(language)?;
+        let questions = report.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
+        if let Some(questions) = questions.filter(|_| role < SEES_SUBMISSIONS) {
+            let message = if questions.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
+            message.text(language).clone_into(&mut questions.message);
+        }
+        Ok(report)
+    }
+
     /// Examines the node.
     pub(super) fn health(&self, language: Language) -> Result<HealthReport, IndexError> {
         Ok(self.health_with(&self.status()?, language))
@@ -28,8 +62,8 @@ impl App {
 
     /// Returns since when people wait for the agency's word, one for each, the first first. While
     /// the index cannot tell, these are who wrote to this node.
-    pub(super) fn asked(&self) -> Vec<Timestamp> {
-        let letters = self.inbox.as_ref().map(Inbox::waiting).unwrap_or_default();
+    pub(super) fn asked(&self, role: Role) -> Vec<Timestamp> {
+        let letters = self.submissions_for(role);
         let notes = self.index.asked_of_own(ASKED_MAX).map(|list| list.notes).unwrap_or_default();
         let mut since: Vec<_> = letters.iter().map(|one| one.at).collect();
         since.extend(notes.iter().map(|one| one.signed_at));
@@ -47,7 +81,7 @@ impl App {
             published_at: head.map(|head| head.commitment().issued_at),
             awaiting: self.council.as_ref().map_or(0, Council::awaiting_own),
             applications: self.index.applications().len(),
-            asked: self.asked(),
+            asked: self.asked(SEES_SUBMISSIONS),
         };
         examined.report(now(), language)
     }
@@ -72,5 +106,6 @@ pub(super) async fn health(
 ) -> Result<Json<HealthReport>, Refusal> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
-    blocking(move || app.health(language)).await.map(Json)
+    let role = app.access.who(&headers)?.role;
+    blocking(move || app.health_for(role, language)).await.map(Json)
 }

@@ -217,7 +217,7 @@ async fn what_is_written_hears_what_is_there_already_and_is_said_once() {
 }
 
 /// Asks as the public does, and returns the answer.
-async fn ask(node: &Node, fields: &[(&str, &str)]) -> Answer {
+pub(super) async fn ask(node: &Node, fields: &[(&str, &str)]) -> Answer {
     let page = get(node, "/ask?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
     let page = page.text();

@@ -2,11 +2,12 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use dela_protocol::api::{MadeToken, Problem, TokenList, Trace};
+use dela_protocol::api::{HealthPart, HealthReport, MadeToken, Problem, TokenList, Trace};
 use futures::FutureExt as _;
 use tower::ServiceExt as _;
 
 use super::fixture::{Node, TOKEN, node};
+use super::notes::ask;
 use super::share::{Browser, hidden_field};
 use super::{Answer, get, send, write};
 
@@ -102,6 +103,36 @@ async fn a_token_does_what_its_role_may_until_it_is_revoked_and_the_trace_tells_
         let text = std::fs::read_to_string(node.dir.path().join(name)).unwrap();
         assert!(![&*watch, &*asa, TOKEN].iter().any(|token| text.contains(token)), "{name}");
     }
+}
+
+#[tokio::test]
+async fn a_read_token_sees_nothing_of_unpublished_submissions() {
+    let node = node();
+    let (read, publish) = (made(&node, "vakt", "read").await, made(&node, "Åsa", "publish").await);
+    let reader = Browser::sign_in_with(&node, &read).await;
+    let questions = async |token: &str| {
+        let report: HealthReport = with(&node, token, "GET", "/api/v1/health", "").await.json();
+        report.parts.into_iter().find(|one| one.part == HealthPart::Questions).unwrap()
+    };
+    let seen = async || {
+        let mut seen = vec![format!("{:?}", questions(&read).await)];
+        for path in ["/share?lang=en", "/share/notes?lang=en", "/feeds/search.atom?kind=note"] {
+            let page = reader.get(path).await;
+            assert_eq!(page.status, StatusCode::OK, "{path}");
+            seen.push(page.text());
+        }
+        seen
+    };
+    let before = seen().await;
+    let sent = ask(&node, &[("kind", "question"), ("title", "Min färdtjänst")]).await;
+    assert_eq!(sent.status, StatusCode::SEE_OTHER);
+
+    assert_eq!(seen().await, before);
+    let health = reader.get("/share/health?lang=en").await.text();
+    assert!(health.contains("No question has waited a week"), "{health}");
+    let publisher = Browser::sign_in_with(&node, &publish).await;
+    assert!(publisher.get("/share/notes").await.text().contains("Min färdtjänst"));
+    assert!(questions(&publish).await.message.contains("answer: 1,"));
 }
 
 #[tokio::test]

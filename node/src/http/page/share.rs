@@ -172,7 +172,7 @@ async fn home(
     signed
         .show(app, move |_, sheet| {
             let awaiting = council.map_or(0, |council| council.awaiting_own());
-            Ok(overview(sheet, awaiting, people.asked().len(), lacks_file))
+            Ok(overview(sheet, awaiting, people.asked(sheet.holder.role).len(), lacks_file))
         })
         .await
 }

@@ -18,7 +18,9 @@ pub(super) const TEXT: Words = words(
 
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let examined = app.clone();
-    signed.show(app, move |_, sheet| Ok(show(sheet, &examined.health(sheet.language())?))).await
+    let report =
+        move |sheet: &FormPage<'_>| examined.health_for(sheet.holder.role, sheet.language());
+    signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?))).await
 }
 
 fn show(sheet: &FormPage<'_>, report: &HealthReport) -> Markup {

@@ -21,8 +21,9 @@ use super::signed::{Fields, SignedIn, Submitted, refused};
 use super::{FormPage, checked};
 use crate::clock::now;
 use crate::http::error::{Kind, Refusal};
+use crate::http::health::SEES_SUBMISSIONS;
 use crate::http::parameters::to_the_end;
-use crate::inbox::{Inbox, Letter, Outcome, Received};
+use crate::inbox::{Letter, Outcome, Received};
 use crate::index::{Index, NotesRequest};
 use crate::search::note_words;
 use dela_catalogue::language::{Language, Words};
@@ -39,7 +40,7 @@ const KINDS: [NoteKind; 5] =
 
 /// Lists what waits, and what the agency has written.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let letters = app.inbox.as_ref().map(Inbox::waiting).unwrap_or_default();
+    let letters = app.submissions_for(signed.holder.role);
     let done = !signed.asked("done").is_empty();
     signed
         .show(app, move |index, sheet| {
@@ -74,13 +75,15 @@ fn page(
         h1 { (text(say::NAME)) }
         @if done { p.done role="status" { "✓ " (text(say::DONE)) } }
         p { a.button href=(sheet.path("/share/note")) { (text(say::WRITE)) } }
-        section {
-            h2 { (text(say::LETTERS)) }
-            @if letters.shown.is_empty() { p { (text(say::NO_LETTERS)) } } @else {
-                p { (text(say::LETTERS_TEXT)) }
+        @if sheet.holder.role >= SEES_SUBMISSIONS {
+            section {
+                h2 { (text(say::LETTERS)) }
+                @if letters.shown.is_empty() { p { (text(say::NO_LETTERS)) } } @else {
+                    p { (text(say::LETTERS_TEXT)) }
+                }
+                @for letter in &letters.shown { (letter) }
+                @if letters.more > 0 { p { "+ " (letters.more) " " (text(say::WAITING)) } }
             }
-            @for letter in &letters.shown { (letter) }
-            @if letters.more > 0 { p { "+ " (letters.more) " " (text(say::WAITING)) } }
         }
         section {
             h2 { (text(say::ASKED)) }
