@@ -1,7 +1,7 @@
 //! How good a description is, as the EU's portal counts it: the Metadata
 //! Quality Assessment (MQA) of data.europa.eu, 405 points in 23 indicators.
 //!
-//! Everything is judged from the description as it was published. Two
+//! Everything is judged from the description as it was published, and its shared files. Two
 //! indicators ask whether addresses answer; a node does not knock on strangers'
 //! doors, so these 80 points are told apart as not checked, and nobody loses
 //! them because a checker could not get through.
@@ -20,9 +20,11 @@ use dela_protocol::description::{Description, Node};
 use crate::vocabulary::Permission;
 use crate::{check, vocabulary};
 
+mod files;
 mod indicators;
 mod score;
 
+pub use files::with_files;
 pub use indicators::{Dimension, INDICATORS, Indicator, Of};
 pub use score::{Outcome, POINTS_MAX, Rating, Score, points_of};
 

@@ -14,7 +14,7 @@ use crate::links::Tested;
 use crate::search::Tally;
 use dela_catalogue::language::Language;
 use dela_catalogue::quality::{
-    self, Dimension, INDICATORS, Indicator, Marks, Of, POINTS_MAX, Rating,
+    self, Dimension, INDICATORS, Indicator, Marks, Of, POINTS_MAX, Rating, with_files,
 };
 use dela_catalogue::vocabulary;
 
@@ -66,7 +66,10 @@ impl Index {
         if record.kind() != RecordKind::Dataset {
             return Err(IndexError::NotScored(record.entity()));
         }
-        Ok(self.score(&record, &description, &Resource::of(&description), language))
+        let editions = self.editions(&record.agency(), &record.entity())?;
+        let files = editions.map(|editions| editions.files).unwrap_or_default();
+        let resource = Resource::of(&description);
+        Ok(self.score(&record, &description, &with_files(&resource, &files), language))
     }
 
     /// Returns an entry for clients, and what it scores if it is a dataset.
@@ -79,7 +82,9 @@ impl Index {
         let view = self.view(name, &described)?;
         let Described { record, description } = &described;
         let scored = record.kind() == RecordKind::Dataset;
-        let quality = scored.then(|| self.score(record, description, &view.resource, language));
+        let quality = scored.then(|| {
+            self.score(record, description, &with_files(&view.resource, &view.files), language)
+        });
         Ok((view, quality))
     }
 

@@ -19,7 +19,7 @@ use super::datasets::{dataset_kind, editions_in, modified};
 use super::shown::ShownReader;
 use crate::search::Document;
 use crate::search::indexer::{Source, SourceError};
-use dela_catalogue::quality::Marks;
+use dela_catalogue::quality::{Marks, with_files};
 
 /// What the search follows.
 #[derive(Debug, Clone)]
@@ -79,9 +79,11 @@ impl SearchSource {
         if let Some(note) = &note {
             resource.theme.clone_from(&note.about);
         }
-        // Only datasets are scored.
-        let scored = (kind == DatasetKind::Dataset).then(|| Marks::of(&description, &resource));
         let editions = editions_in(&self.reader, &record.agency(), &record.entity())?;
+        let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
+        // Only datasets are scored.
+        let scored = (kind == DatasetKind::Dataset)
+            .then(|| Marks::of(&description, &with_files(&resource, files)));
         Ok(Some(Document {
             id: record.entity(),
             agency: record.agency(),

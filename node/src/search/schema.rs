@@ -23,7 +23,7 @@ use dela_catalogue::vocabulary::{self, ckan};
 
 /// Grows with every change of what is indexed or how: an index of another
 /// version is built anew.
-pub(super) const VERSION: u32 = 8;
+pub(super) const VERSION: u32 = 9;
 
 /// How many words of addresses are kept of one entry: those of a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;

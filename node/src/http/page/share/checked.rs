@@ -6,6 +6,7 @@
 use dela_protocol::api::{Finding, Severity};
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
 use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
@@ -15,7 +16,7 @@ use super::super::words::share::form as field;
 use super::sketch::Closed;
 use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::language::Words;
-use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX};
+use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX, with_files};
 
 /// How many findings of a kind are shown: more than these are not mended in one
 /// go.
@@ -35,6 +36,8 @@ pub(super) struct Form<'a> {
     pub(super) address: &'a str,
     /// What it has no fields for.
     pub(super) closed: Closed,
+    /// The files that the dataset will share, which count in its score.
+    pub(super) files: &'a [DataFile],
 }
 
 impl Form<'_> {
@@ -194,7 +197,7 @@ fn capitalised(text: &str) -> String {
 /// Shows the score, and what would gain the most of what the form can give.
 fn score(language: Language, description: &Description, form: &Form<'_>) -> Markup {
     let text = |words: Words| words.text(language);
-    let score = Marks::of(description, &Resource::of(description)).score();
+    let score = Marks::of(description, &with_files(&Resource::of(description), form.files)).score();
     let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);
     let (mut gains, others): (Vec<_>, Vec<_>) = missed
         .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))

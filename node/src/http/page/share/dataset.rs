@@ -141,22 +141,25 @@ fn moved(language: dela_catalogue::language::Language) -> Response {
 pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let sketch = SavedDraft::from_fields(&fields);
+    let mut sketch = SavedDraft::from_fields(&fields);
+    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(&sketch.id)).flatten();
+    sketch.file = kept.and_then(|kept| kept.file);
     let draft = sketch.draft.clone();
-    let outcome = apart(language, move || sketch.outcome(&app.index, language)).await;
-    match outcome {
+    let judge = move || Ok((sketch.outcome(&app.index, language)?, sketch.files(&app.index)?));
+    match apart(language, judge).await {
         Err(response) => response,
-        Ok(Outcome::Made(description, closed)) => {
-            fragment(checked::dataset(language, &description, &Form { address: "", closed }))
+        Ok((Outcome::Made(description, closed), files)) => {
+            let form = Form { address: "", closed, files: &files };
+            fragment(checked::dataset(language, &description, &form))
         }
-        Ok(Outcome::Faults(faults)) => {
+        Ok((Outcome::Faults(faults), _)) => {
             let fields = FormFields { language, faults: &faults, kept: &[] };
             fragment(html! {
                 h2 { (say::FAULTS.text(language)) }
                 (dataset_form::faults(&fields, &draft))
             })
         }
-        Ok(Outcome::Moved) => fragment(html! {
+        Ok((Outcome::Moved, _)) => fragment(html! {
             p.warning { (say::MOVED.text(language)) ". " (say::MOVED_TEXT.text(language)) }
         }),
     }
@@ -171,13 +174,21 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
         return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
     };
     let (index, file) = (app.index.clone(), sketch.file.clone());
+    let listed = sketch.clone();
     let outcome = apart(language, move || sketch.outcome(&index, language)).await;
     match outcome {
         Err(response) => response,
         Ok(Outcome::Made(description, closed)) => {
-            let make = move |_: &Index, sheet: &FormPage<'_>| -> Result<Markup, Refusal> {
+            let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, Refusal> {
                 let file = file.as_ref().map(|file| (file, is_unsaid));
-                Ok(shown_before::page(sheet, &draft, &description, closed, file))
+                Ok(shown_before::page(
+                    sheet,
+                    &draft,
+                    &description,
+                    closed,
+                    file,
+                    &listed.files(index)?,
+                ))
             };
             signed.show(app, make).await
         }

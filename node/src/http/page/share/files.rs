@@ -62,6 +62,11 @@ impl WaitingFile {
         Ok(Self { upload, name, media_type, contents: read.contents, edition: read.edition })
     }
 
+    /// Returns the file as its dataset will list it.
+    pub(super) fn listed(&self) -> DataFile {
+        DataFile { name: self.name.clone(), editions: vec![self.edition.clone()] }
+    }
+
     /// Shows what everybody will see of it, and what should be seen before.
     pub(super) fn shown(&self, frame: &Frame) -> Markup {
         let bytes = self.edition.bytes.to_string();

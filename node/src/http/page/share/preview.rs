@@ -2,6 +2,7 @@
 
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};
 use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
 use super::super::language::Language;
@@ -22,10 +23,11 @@ pub(super) fn page(
     description: &Description,
     closed: Closed,
     file: Option<(&WaitingFile, bool)>,
+    files: &[DataFile],
 ) -> Markup {
     let resource = Resource::of(description);
     let address = sheet.path_with("/share/dataset", [("draft", draft)]);
-    let form = Form { address: &address, closed };
+    let form = Form { address: &address, closed, files };
     // What is asked about a file is asked below it.
     let is_asked = file.is_some_and(|(file, _)| !file.contents.findings.is_empty());
     let main = html! {
@@ -35,7 +37,7 @@ pub(super) fn page(
             (checked::identity_number(sheet.language()))
         }
         @if !is_asked { (buttons(sheet, draft, None)) }
-        div.preview { (seen(sheet.language(), &resource, file.is_some())) }
+        div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
         @if let Some((file, _)) = file { div.preview { (file.shown(sheet.frame)) } }
         (checked::dataset(sheet.language(), description, &form))
         (buttons(sheet, draft, file))

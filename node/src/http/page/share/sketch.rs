@@ -5,6 +5,7 @@ use dela_protocol::agency::profile_iri;
 use dela_protocol::api::Sort;
 use dela_protocol::dcat::term;
 use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{AgencyId, EntityId, RecordId};
 use dela_protocol::record::RecordKind;
 
@@ -132,6 +133,14 @@ impl SavedDraft {
             ..Draft::default()
         };
         Self { draft, ..Self::default() }
+    }
+
+    /// Returns the files that the dataset will share: the published ones and the one that waits.
+    pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, Refusal> {
+        let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
+        let mut files = published.flatten().map(|editions| editions.files).unwrap_or_default();
+        files.extend(self.file.as_ref().map(WaitingFile::listed));
+        Ok(files)
     }
 
     /// A new dataset, with what its file says of itself. Reads the disk.
