@@ -2,8 +2,10 @@
 //! within a budget, so that the address of a file works at every node.
 //!
 //! Invariants: a copy is asked for by the hash that its agency has signed, and each piece is
-//! checked before it is written; and a copy whose edition was withdrawn is removed.
+//! checked before it is written; a file is downloaded once, however many visitors wait for it;
+//! and a copy whose edition was withdrawn is removed.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -14,7 +16,7 @@ use dela_protocol::id::{AgencyId, EntityId, FileId, NodeId};
 use dela_protocol::pieces::{self, Leaves, PieceQuestion};
 use futures::StreamExt as _;
 use tokio::io::AsyncWriteExt as _;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -41,6 +43,10 @@ const FETCHED_WITHIN: Duration = Duration::from_secs(60);
 /// See [`FETCHED_WITHIN`].
 const BYTES_PER_SECOND: u64 = 150_000;
 
+/// How long a visitor waits for a download, which then goes on without them: a little less than
+/// an HTTP request may take, so that the response can say when to retry.
+const WAIT_MAX: Duration = Duration::from_secs(55);
+
 /// Pieces asked for at the same time: enough to keep a line busy over a sea.
 const PIECES_AT_ONCE: usize = 4;
 
@@ -63,7 +69,7 @@ pub enum NotFetched {
     /// Nobody has it.
     #[error("none of the {0} nodes that are connected has the file now")]
     Nowhere(usize),
-    /// Somebody else has asked for it already.
+    /// The download takes longer than a visitor waits, and goes on.
     #[error("the file is on its way here")]
     Coming,
     /// Its agency does not share it any more.
@@ -75,6 +81,19 @@ pub enum NotFetched {
     /// The node is stopping.
     #[error("the node is stopping")]
     Stopped,
+}
+
+impl NotFetched {
+    /// Returns the same error, for another visitor of the same download.
+    fn duplicate(&self) -> Self {
+        match self {
+            Self::Nowhere(nodes) => Self::Nowhere(*nodes),
+            Self::Coming => Self::Coming,
+            Self::TakenBack => Self::TakenBack,
+            Self::Disk(error) => Self::Disk(std::io::Error::new(error.kind(), error.to_string())),
+            Self::Stopped => Self::Stopped,
+        }
+    }
 }
 
 /// Where an edition is named.
@@ -94,20 +113,40 @@ pub struct Copies {
     readers: Readers,
     commands: mpsc::Sender<Command>,
     turns: Arc<Semaphore>,
-    coming: Arc<Mutex<BTreeSet<FileId>>>,
+    downloads: Arc<Mutex<BTreeMap<FileId, Download>>>,
     /// The turns of each agency of which files are being fetched.
     of_agencies: Arc<Mutex<BTreeMap<AgencyId, Arc<Semaphore>>>>,
 }
 
-/// A file that is being fetched, until this is dropped.
+/// A download in progress, which any number of visitors can wait for.
+#[derive(Debug, Clone)]
+struct Download {
+    /// The dataset for which it was started.
+    named: Named,
+    outcome: watch::Receiver<Option<Result<(), NotFetched>>>,
+}
+
+impl Download {
+    /// Waits until it ends.
+    async fn finished(&mut self) -> Result<(), NotFetched> {
+        let outcome = self.outcome.wait_for(Option::is_some).await;
+        match outcome.as_deref() {
+            Ok(Some(Ok(()))) => Ok(()),
+            Ok(Some(Err(error))) => Err(error.duplicate()),
+            Ok(None) | Err(_) => Err(NotFetched::Stopped),
+        }
+    }
+}
+
+/// Keeps a file among the downloads in progress, until this is dropped.
 struct Claim {
     file: FileId,
-    coming: Arc<Mutex<BTreeSet<FileId>>>,
+    downloads: Arc<Mutex<BTreeMap<FileId, Download>>>,
 }
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        self.coming.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.file);
+        self.downloads.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.file);
     }
 }
 
@@ -127,8 +166,8 @@ impl Copies {
         commands: mpsc::Sender<Command>,
     ) -> Self {
         let turns = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
-        let (coming, of_agencies) = (Arc::default(), Arc::default());
-        Self { files, index, readers, commands, turns, coming, of_agencies }
+        let (downloads, of_agencies) = (Arc::default(), Arc::default());
+        Self { files, index, readers, commands, turns, downloads, of_agencies }
     }
 
     /// Returns the files that are here.
@@ -136,14 +175,52 @@ impl Copies {
         &self.files
     }
 
-    /// Fetches an edition, unless it is here.
+    /// Fetches an edition unless it is here, or waits for the download that is in progress.
+    ///
+    /// The download goes on when the caller gives up, so that a later request finds the file.
     pub async fn fetch(
         &self,
         named: Named,
         name: &str,
         edition: &Edition,
     ) -> Result<(), NotFetched> {
-        let _claim = self.claim(edition.file).ok_or(NotFetched::Coming)?;
+        let until = Instant::now() + WAIT_MAX;
+        loop {
+            let mut download = self.join_or_start(named, name, edition);
+            let outcome = timeout_at(until, download.finished()).await;
+            let outcome = outcome.map_err(|_| NotFetched::Coming)?;
+            // Another dataset may name the same bytes, and its failure says nothing about this one.
+            if outcome.is_ok() || download.named == named {
+                return outcome;
+            }
+        }
+    }
+
+    /// Returns the download of a file, and starts it if there is none.
+    fn join_or_start(&self, named: Named, name: &str, edition: &Edition) -> Download {
+        let (report, outcome) = watch::channel(None);
+        let download = Download { named, outcome };
+        match self.downloads.lock().unwrap_or_else(PoisonError::into_inner).entry(edition.file) {
+            Entry::Occupied(running) => return running.get().clone(),
+            Entry::Vacant(place) => place.insert(download.clone()),
+        };
+        let claim = Claim { file: edition.file, downloads: Arc::clone(&self.downloads) };
+        let (copies, name, edition) = (self.clone(), name.to_owned(), edition.clone());
+        tokio::spawn(async move {
+            let outcome = copies.download(named, &name, &edition).await;
+            // First, so that a visitor who tries again starts a new download.
+            drop(claim);
+            report.send_replace(Some(outcome));
+        });
+        download
+    }
+
+    async fn download(
+        &self,
+        named: Named,
+        name: &str,
+        edition: &Edition,
+    ) -> Result<(), NotFetched> {
         let turns_of_agency = self.turns_of(named.agency);
         let _turn_of_agency = turns_of_agency.acquire().await.map_err(|_| NotFetched::Stopped)?;
         let _turn = self.turns.acquire().await.map_err(|_| NotFetched::Stopped)?;
@@ -168,12 +245,6 @@ impl Copies {
             }
         }
         Err(NotFetched::Nowhere(nodes.len()))
-    }
-
-    /// Takes it on to fetch a file, unless somebody does already.
-    fn claim(&self, file: FileId) -> Option<Claim> {
-        let is_new = self.coming.lock().unwrap_or_else(PoisonError::into_inner).insert(file);
-        is_new.then(|| Claim { file, coming: Arc::clone(&self.coming) })
     }
 
     fn turns_of(&self, agency: AgencyId) -> Arc<Semaphore> {

@@ -391,6 +391,8 @@ async fn headers(request: Request, next: Next) -> Response {
         .headers()
         .get(header::CONTENT_TYPE)
         .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
+    // A shared HTML file is no page of this site, and keeps its stricter policy.
+    let is_page = is_page && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
     let headers = response.headers_mut();
     let mut set = |name: HeaderName, value: &'static str| {
         headers.insert(name, HeaderValue::from_static(value));

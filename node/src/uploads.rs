@@ -28,11 +28,11 @@ use crate::files::{Draft, Files, Received};
 
 /// How many files wait here, and of how many bytes: some for each of the people who share an
 /// agency's data.
-const ALL: Room = Room { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
+const ALL: Room = Room { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };
 
 /// How much of that programs may take: one that begins uploads without end shuts out nobody who
 /// chooses a file on the page.
-const FOR_PROGRAMS: Room = Room { files: 48, bytes: 6 * SHARED_FILE_BYTES_MAX };
+const FOR_PROGRAMS: Room = Room { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
 
 /// How long one waits with which nobody goes on: whoever lost the connection in the evening
 /// goes on in the morning.
@@ -310,7 +310,7 @@ mod tests {
     fn thousands_that_are_begun_take_no_more_than_there_is_and_old_ones_give_way() {
         let (folder, uploads) = uploads();
         let begun = (0..2_000).filter_map(|_| uploads.begin(None, 1).ok()).count();
-        assert_eq!(begun, FOR_PROGRAMS.files);
+        assert_eq!(begun, 64, "as docs/reference/http-api.md promises");
         let chosen = uploads.files.draft();
         fs::write(chosen.path(), "abc").unwrap();
         uploads.hold(&Files::received(chosen).unwrap()).unwrap();

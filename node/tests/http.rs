@@ -18,6 +18,7 @@ mod council;
 mod counts;
 mod dataset_page;
 mod described;
+mod downloads;
 mod face;
 mod feed;
 mod feeds;

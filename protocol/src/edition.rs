@@ -145,6 +145,17 @@ pub fn is_file_name(name: &str) -> bool {
         && !name.ends_with('.')
 }
 
+/// Returns whether a character changes the direction of the text around it (Unicode's
+/// `Bidi_Control`), which can make `report\u{202e}vsc.exe` look like a CSV file.
+///
+/// Signed file names may contain these, so [`is_file_name`] accepts them; uploads do not.
+pub const fn is_bidi_control(character: char) -> bool {
+    matches!(
+        character,
+        '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}'
+    )
+}
+
 impl DataFile {
     fn to_wire(&self) -> WireFile {
         (self.name.clone(), self.editions.iter().map(Edition::to_wire).collect())

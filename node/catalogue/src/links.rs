@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::{Distribution, Resource};
+use dela_protocol::edition::is_bidi_control;
 use dela_protocol::limits::FILE_NAME_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
@@ -134,7 +135,7 @@ fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
 
 /// Replaces what no name of a file may have.
 fn plain(text: &str) -> String {
-    let is_bad = |c: char| c.is_control() || r#"/\:*?"<>|"#.contains(c);
+    let is_bad = |c: char| c.is_control() || is_bidi_control(c) || r#"/\:*?"<>|"#.contains(c);
     text.replace(is_bad, "-")
 }
 
@@ -143,6 +144,12 @@ mod tests {
     use dela_protocol::edition::is_file_name;
 
     use super::*;
+
+    #[test]
+    fn a_name_does_not_change_the_text_direction() {
+        let address = "https://a.example/r%E2%80%AEvsc.exe";
+        assert_eq!(file_name(&at(address, "CSV"), address, ""), "a.example_r-vsc.exe");
+    }
 
     fn at(address: &str, format: &str) -> Distribution {
         Distribution {

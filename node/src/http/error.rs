@@ -409,7 +409,9 @@ impl From<PublishError> for Refusal {
 fn no_file(error: &PublishError) -> Refusal {
     let (kind, hint) = match error {
         PublishError::FileName(_) => {
-            (Kind::BadRequest, "take letters, digits, spaces and a few signs: prover-2026.csv")
+            let hint = "rename it, for example to prover-2026.csv: use letters, digits, spaces and \
+                        punctuation, without control or text-direction characters";
+            (Kind::BadRequest, hint)
         }
         PublishError::NoFile(_) => (Kind::NotFound, "`files` of the dataset lists what it shares"),
         PublishError::TooManyFiles => (

@@ -20,7 +20,7 @@ use dela_catalogue::links::{Link, links};
 use dela_protocol::api::{EditionReport, Problem};
 use dela_protocol::dcat::{Distribution, Resource, Text, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
-use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::edition::{DataFile, Edition, is_bidi_control};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::note::Note;
@@ -205,7 +205,12 @@ pub(super) async fn take_back(
         ("name" = String, Path, description = "The name of the file"),
         ("edition" = Option<String>, Query, description = "The BLAKE3 hash of its bytes"),
     ),
-    responses((status = 200, body = Vec<u8>, content_type = "application/octet-stream"), Problems)
+    responses(
+        (status = 200, description = "The file, with the media type of its edition", content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
+        (status = 206, description = "The requested range", content((Vec<u8> = "*/*"))),
+        (status = 304, description = "The edition matches `If-None-Match`"),
+        Problems
+    )
 )]
 pub(super) async fn file(
     State(app): State<App>,
@@ -246,10 +251,8 @@ pub(super) async fn file(
     set(CONTENT_DISPOSITION, &saved_as(&name));
     set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
     set(ETAG, &tag);
-    set(
-        CACHE_CONTROL,
-        if wanted.is_some() { "public, max-age=604800, immutable" } else { "no-cache" },
-    );
+    // An edition never changes, but it can be taken back: caches must revalidate.
+    set(CACHE_CONTROL, "no-cache");
     // It is read from the disk as it is sent, and takes no memory.
     response.extensions_mut().insert(Counted);
     Slip::here().put(Use::Of(shared.named.dataset, Way::File));
@@ -263,7 +266,8 @@ fn names(headers: &HeaderMap, header: &HeaderName, tag: &str) -> bool {
 
 /// Says under which name a browser saves a file (RFC 6266).
 pub(super) fn saved_as(name: &str) -> String {
-    format!("attachment; filename*=UTF-8''{}", link::segment(name))
+    let name = name.replace(is_bidi_control, "_");
+    format!("attachment; filename*=UTF-8''{}", link::segment(&name))
 }
 
 /// Returns the files that an agency shares with an entry, and its id.
@@ -411,9 +415,7 @@ impl App {
         };
         let files = copies.files().clone();
         if files.find(&shared.edition.file).is_none() {
-            let Shared { named, name, edition } = shared.clone();
-            // Whoever asks again finds it, also where this took too long.
-            to_the_end(async move { copies.fetch(named, &name, &edition).await }).await?;
+            copies.fetch(shared.named, &shared.name, &shared.edition).await?;
         }
         Ok(files)
     }
@@ -472,5 +474,6 @@ mod tests {
     #[test]
     fn a_file_is_saved_under_its_name() {
         assert_eq!(saved_as("a b\"å.csv"), "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv");
+        assert_eq!(saved_as("r\u{202e}vsc.exe"), "attachment; filename*=UTF-8''r_vsc.exe");
     }
 }

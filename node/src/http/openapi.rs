@@ -16,7 +16,7 @@ use dela_catalogue::import::Form;
 use dela_catalogue::language::Language;
 use dela_catalogue::quality::Rating;
 use dela_catalogue::rdf::Format;
-use dela_protocol::api::{DatasetKind, Problem, Role, Sort};
+use dela_protocol::api::{AgencySort, DatasetKind, InsightSort, Problem, Role, Sort};
 use dela_protocol::id::{AgencyId, EntityId};
 use utoipa::openapi::path::{Parameter, ParameterIn, PathItem};
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, SchemaFormat, Type};
@@ -86,9 +86,11 @@ pub(super) fn frame() -> OpenApi {
              where; POST /api/v1/tokens makes others",
         ))
         .build();
-    // Only parameters refer to it, which are not looked through for schemas.
+    // Only parameters refer to the sort orders, and parameters are not looked through for schemas.
     let components = ComponentsBuilder::new()
         .schema_from::<Sort>()
+        .schema_from::<AgencySort>()
+        .schema_from::<InsightSort>()
         .schema_from::<Problem>()
         .security_scheme("token", SecurityScheme::Http(token))
         .build();

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use dela_protocol::api::EditionReport;
-use dela_protocol::edition::{DataFile, Edition, Editions, is_file_name};
+use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Position, RecordKind, Statement};
@@ -85,6 +85,9 @@ impl Publisher {
     ) -> Result<ReadFile, PublishError> {
         if !is_file_name(name) {
             return Err(PublishError::FileName(name.to_owned()));
+        }
+        if name.contains(is_bidi_control) {
+            return Err(PublishError::FileName(name.escape_debug().to_string()));
         }
         let media_type = media_type_of(name, media_type);
         let tables = self.files.draft();

@@ -114,7 +114,7 @@ pub struct TokenList {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Trace {
-    /// What was done.
+    /// The entries of the audit log.
     pub deeds: Vec<Deed>,
     /// What to send as `after` for those before; empty where there are none.
     #[serde(skip_serializing_if = "Option::is_none", default)]

@@ -272,7 +272,8 @@ fn filled(code: &str, address: &str) -> String {
     }
     let place = service_at(&quoted);
     let joined = format!("{place}{}", if place.contains('?') { '&' } else { '?' });
-    code.replace("URL?", &joined).replace("URL", &place)
+    // In one pass, since the address may itself contain "URL".
+    code.split("URL?").map(|part| part.replace("URL", &place)).collect::<Vec<_>>().join(&joined)
 }
 
 /// Returns the address of a service without what is asked of it there.
@@ -311,6 +312,10 @@ mod tests {
         assert_eq!(
             code(&WFS, "https://a.example/cgi?map=x.map"),
             "curl -L 'https://a.example/cgi?map=x.map&service=WFS&request=GetCapabilities'"
+        );
+        assert_eq!(
+            code(&WMS, "https://a.example/URL/wms?map=URL"),
+            "curl -L 'https://a.example/URL/wms?map=URL&service=WMS&request=GetCapabilities'"
         );
     }
 

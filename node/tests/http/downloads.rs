@@ -1,0 +1,112 @@
+//! The headers, names and score of shared files.
+
+use axum::http::StatusCode;
+use dela_protocol::api::{
+    DatasetQuality, EditionReport, IndicatorOutcome, Problem, PublishReport, SearchPage,
+};
+use serde_json::Value;
+
+use super::fixture::{Node, node};
+use super::share::{Browser, cycles, hidden_field};
+use super::{Answer, get, write};
+
+const SAMPLES: &str = "Badplats;Halt\nÅviken;12\nAlsjön;15\n";
+
+/// Publishes a dataset without distributions, as `dela put --new` does.
+async fn bare_dataset(node: &Node) -> String {
+    let dataset = r#"{"title": [{"text": "Siktdjup"}], "description": [{"text": "Per sjö"}],
+        "licence": "CC0-1.0"}"#;
+    let published = write(node, "POST", "/api/v1/datasets", "application/json", dataset).await;
+    published.json::<PublishReport>().id.to_string()
+}
+
+async fn put(node: &Node, id: &str, name: &str, media_type: &str, file: &str) -> Answer {
+    write(node, "POST", &format!("/api/v1/datasets/{id}/files?name={name}"), media_type, file).await
+}
+
+#[tokio::test]
+async fn caches_revalidate_an_edition_and_shared_html_stays_in_a_sandbox() {
+    let node = node();
+    let id = bare_dataset(&node).await;
+    let report: EditionReport = put(&node, &id, "a.html", "text/html", "<p>Hej</p>").await.json();
+    let path = format!("/dataset/{id}/file/a.html?edition={}", report.edition.file);
+    let file = get(&node, &path).await;
+    assert_eq!(file.header("content-type"), "text/html");
+    assert_eq!(file.header("cache-control"), "no-cache");
+    assert_eq!(file.header("content-security-policy"), "sandbox; default-src 'none'");
+    let page = get(&node, &format!("/dataset/{id}?lang=sv")).await;
+    assert!(page.header("content-security-policy").contains("script-src 'self'"));
+}
+
+#[tokio::test]
+async fn a_name_that_changes_the_text_direction_is_refused() {
+    let node = node();
+    let id = bare_dataset(&node).await;
+    for (encoded, shown) in [("%E2%80%AE", "202e"), ("%E2%81%A7", "2067"), ("%D8%9C", "61c")] {
+        let refused = put(&node, &id, &format!("a{encoded}vsc.exe"), "text/csv", SAMPLES).await;
+        assert_eq!(refused.status, StatusCode::BAD_REQUEST, "{encoded}");
+        let problem: Problem = refused.json();
+        assert!(problem.detail.contains(&format!("a\\u{{{shown}}}vsc.exe")), "{problem:?}");
+        assert!(problem.hint.unwrap().contains("text-direction"));
+    }
+    let hebrew = put(&node, &id, "%D7%90%D7%91.csv", "text/csv", SAMPLES).await;
+    assert_eq!(hebrew.status, StatusCode::OK, "right-to-left letters are no controls");
+}
+
+#[tokio::test]
+async fn a_shared_file_counts_as_a_distribution_in_the_score() {
+    let node = node();
+    let id = bare_dataset(&node).await;
+    let path = format!("/api/v1/datasets/{id}/quality");
+    let without: DatasetQuality = get(&node, &path).await.json();
+    let is_sufficient = async || {
+        let found = get(&node, "/api/v1/datasets?q=siktdjup&quality=sufficient").await;
+        found.json::<SearchPage>().total == 1
+    };
+    assert!(!is_sufficient().await);
+
+    put(&node, &id, "a.csv", "text/csv", SAMPLES).await;
+    let with: DatasetQuality = get(&node, &path).await.json();
+    let outcome = |name| with.indicators.iter().find(|one| one.name == name).unwrap().outcome;
+    assert_eq!(outcome("download_url"), IndicatorOutcome::Met);
+    assert_eq!(outcome("download_url_status"), IndicatorOutcome::Unchecked);
+    // Download address 20, media type 10, open and machine-readable 40, licence 30, size 5.
+    assert_eq!(with.points, without.points + 105);
+    assert!(is_sufficient().await, "the search index agrees");
+}
+
+#[tokio::test]
+async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address() {
+    let node = node();
+    let browser = Browser::sign_in(&node).await;
+    let mut fields = cycles();
+    fields.retain(|(name, _)| !name.starts_with("d0."));
+    let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
+    assert!(without.contains("+20 Download address"), "{without}");
+
+    let sent = browser.begin_with_file("", "a.csv", SAMPLES).await;
+    let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
+    fields.push(("draft", &draft));
+    let checked = browser.post("/share/dataset/check?lang=en", &fields).await.text();
+    let sent = browser.post("/share/dataset?lang=en", &fields).await;
+    for page in [checked, browser.follow(&sent).await.text()] {
+        assert!(
+            page.contains("class=\"score\"") && !page.contains("+20 Download address"),
+            "{page}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn the_api_description_defines_every_schema_and_lets_files_have_any_media_type() {
+    let described = get(&node(), "/api/v1/openapi.json").await;
+    let (text, api) = (described.text(), described.json::<Value>());
+    let names = text.split("#/components/schemas/").skip(1);
+    let names: Vec<&str> = names.filter_map(|rest| rest.split('"').next()).collect();
+    assert!(names.contains(&"AgencySort"));
+    for name in names {
+        assert!(api["components"]["schemas"].get(name).is_some(), "{name} is not defined");
+    }
+    let file = &api["paths"]["/dataset/{id}/file/{name}"]["get"]["responses"]["200"];
+    assert!(file["content"].get("*/*").is_some(), "{file}");
+}
