@@ -5,6 +5,7 @@
 
 mod json;
 mod table;
+mod terminal;
 mod text;
 
 use std::env;
@@ -20,13 +21,11 @@ use indicatif::{ProgressBar, ProgressStyle};
 use crate::args::{Color, Global};
 
 pub(crate) use table::{Column, Table};
+pub(crate) use terminal::Terminal;
 pub(crate) use text::{bytes, clean, count, moment, number, shorten, title, width, wrap};
 
 /// The widest we write for people to read: longer lines are hard to follow.
 const PROSE_COLUMNS_MAX: usize = 100;
-
-/// The longest answer that is read: the longest name of an agency, many times over.
-const TYPED_BYTES_MAX: u64 = 4 * 1024;
 
 const BOLD: Style = Style::new().bold();
 const DIM: Style = Style::new().dimmed();
@@ -97,15 +96,24 @@ impl Output {
         if self.stdout_is_terminal {
             writeln!(self.stdout, "{}", json::lay_out(json))
         } else {
-            writeln!(self.stdout, "{}", json.trim_end())
+            writeln!(self.stdout, "{}", json::escape(json.trim_end()))
         }
     }
 
     /// Writes one line of JSON, as streams have it.
     pub(crate) fn json_line(&mut self, json: &str) -> io::Result<()> {
         // A line break between two members is white space to JSON.
-        writeln!(self.stdout, "{}", json.replace(['\n', '\r'], " "))?;
+        writeln!(self.stdout, "{}", json::escape(&json.replace(['\n', '\r'], " ")))?;
         self.stdout.flush()
+    }
+
+    /// Writes JSON lines as they arrive.
+    pub(crate) fn json_lines(&mut self, body: impl Read) -> io::Result<()> {
+        let mut stdout = io::BufWriter::new(&mut self.stdout);
+        for line in BufReader::new(body).lines() {
+            writeln!(stdout, "{}", json::escape(&line?))?;
+        }
+        stdout.flush()
     }
 
     /// Writes a line of data.
@@ -204,21 +212,6 @@ impl Output {
 
     pub(crate) fn hint(&mut self, text: &str) {
         self.talk(format_args!("{CYAN}hint:{CYAN:#} {}", text::clean(text)));
-    }
-
-    /// Returns whether somebody can be asked, who reads what is said and types.
-    pub(crate) fn can_ask() -> bool {
-        io::stdin().is_terminal() && io::stderr().is_terminal()
-    }
-
-    /// Asks somebody at the terminal, and returns the line that is typed; nothing where
-    /// the input ends.
-    pub(crate) fn ask(&mut self, question: &str) -> io::Result<String> {
-        write!(self.stderr, "{} ", text::clean(question))?;
-        self.stderr.flush()?;
-        let mut line = String::new();
-        io::stdin().lock().take(TYPED_BYTES_MAX).read_line(&mut line)?;
-        Ok(line)
     }
 
     /// Writes to stderr. That nobody listens there is no reason to fail.

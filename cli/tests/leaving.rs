@@ -11,7 +11,7 @@ use crate::node::{Canned, Ended, FakeNode, Received, TOKEN, answer};
 const RESIGNATION: &str = "POST /api/v1/federation/resignation";
 
 /// A node whose agency is one of two members.
-fn member(request: &Received) -> Canned {
+pub(crate) fn member(request: &Received) -> Canned {
     let (own, other) = ("01".repeat(32), "02".repeat(32));
     let member = |agency: &str| {
         format!(
@@ -48,7 +48,7 @@ fn leave(node: &FakeNode) -> Ended {
 }
 
 /// Returns what a node was told to change.
-fn changes(node: &FakeNode) -> Vec<String> {
+pub(crate) fn changes(node: &FakeNode) -> Vec<String> {
     let lines = node.received().into_iter().map(|request| request.line);
     lines.filter(|line| !line.starts_with("GET") && !line.contains("dry_run")).collect()
 }

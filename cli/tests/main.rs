@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up should end")]
 
+#[cfg(target_os = "linux")]
+mod confirming;
 mod errors;
 mod leaving;
 mod node;

@@ -424,7 +424,7 @@ fn names(names: &[&str]) -> Vec<String> {
     names.iter().map(|&name| name.to_owned()).collect()
 }
 
-fn status() -> Status {
+pub(crate) fn status() -> Status {
     let id = FederationId::from_bytes([7; 32]);
     Status {
         version: "0.1.0".to_owned(),

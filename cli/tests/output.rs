@@ -4,7 +4,9 @@ use std::fs;
 use std::io::Read as _;
 use std::process::{Command, Stdio};
 
-use crate::node::{Canned, FakeNode, ID, RECORD, TOKEN, TURTLE, dela};
+use dela_protocol::api::{NodeState, Status};
+
+use crate::node::{Canned, FakeNode, ID, RECORD, TOKEN, TURTLE, dela, status};
 
 #[test]
 fn json_is_the_nodes_own_with_what_later_versions_add() {
@@ -13,6 +15,37 @@ fn json_is_the_nodes_own_with_what_later_versions_add() {
     let body = later.clone();
     let node = FakeNode::answering(move |_| Canned::new(200, "application/json", body.clone()));
     assert_eq!(node.dela(&["peers", "--json"]).done(), format!("{later}\n"));
+}
+
+#[test]
+fn piped_json_escapes_what_a_terminal_would_act_on() {
+    let name = "Å\u{9b}31m\u{202e}\u{7f}";
+    let node = FakeNode::answering(move |request| {
+        if request.line.contains("/rows") {
+            return Canned::new(200, "application/x-ndjson", format!("{{\"a\":\"{name}\"}}\n"));
+        }
+        Canned::json(&Status { agency_name: name.to_owned(), ..status() })
+    });
+    for verb in [&["status", "--json"][..], &["rows", ID, "--jsonl"]] {
+        let json = node.dela(verb).done();
+        assert!(json.contains(r#""Å\u009b31m\u202e\u007f""#), "{json}");
+    }
+}
+
+#[test]
+fn only_a_health_check_fails_on_an_unwell_node() {
+    for (state, code) in [
+        (NodeState::Ready, 0),
+        (NodeState::CatchingUp, 0),
+        (NodeState::Confirming, 0),
+        (NodeState::Recovering, 1),
+        (NodeState::Impaired, 1),
+    ] {
+        let node = FakeNode::answering(move |_| Canned::json(&Status { state, ..status() }));
+        assert_eq!(node.dela(&["status"]).code, 0, "{state:?}");
+        assert_eq!(node.dela(&["status", "--check"]).code, code, "{state:?}");
+        assert_eq!(node.dela(&["status", "--check", "--json"]).code, code, "{state:?}");
+    }
 }
 
 #[test]

@@ -79,7 +79,11 @@ impl Reader {
         let folder = tempfile::tempdir().unwrap();
         for (program, verb) in [("dela", "client"), ("delad", "node")] {
             let path = folder.path().join(program);
-            fs::write(&path, format!("#!/bin/sh\nexec '{PROGRAM}' {verb} -- \"$@\"\n")).unwrap();
+            // Without the terminal of whoever runs the tests, where `dela` would ask for confirmation.
+            let is_detached = program == "dela" && cfg!(target_os = "linux");
+            let detach = if is_detached { "setsid -w " } else { "" };
+            let script = format!("#!/bin/sh\nexec {detach}'{PROGRAM}' {verb} -- \"$@\"\n");
+            fs::write(&path, script).unwrap();
             let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
             fs::set_permissions(&path, mode).unwrap();
         }

@@ -37,8 +37,11 @@ const SEVENTH: usize = 6;
 /// said, and what it said beside that.
 fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, String) {
     let member = &cluster.members[index];
-    let output = Command::new(PROGRAM)
-        .args(["client", "--", "--node", &member.http])
+    // Without the terminal of whoever runs the tests, where `dela` would ask for confirmation.
+    let detach: &[&str] = if cfg!(target_os = "linux") { &["setsid", "-w"] } else { &[] };
+    let output = Command::new("env")
+        .args(detach)
+        .args([PROGRAM, "client", "--", "--node", &member.http])
         .args(arguments)
         .env("DELA_TOKEN_FILE", member.data.join("token"))
         .output()
@@ -48,13 +51,17 @@ fn typed(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, 
 }
 
 /// Runs `dela`, which is to succeed.
-fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> String {
+pub(crate) fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> String {
     let (is_done, told, beside) = typed(cluster, index, arguments);
     assert!(is_done, "dela {}: {told}{beside}", arguments.join(" "));
     told
 }
 
-fn read<T: serde::de::DeserializeOwned>(cluster: &Cluster, index: usize, arguments: &[&str]) -> T {
+pub(crate) fn read<T: serde::de::DeserializeOwned>(
+    cluster: &Cluster,
+    index: usize,
+    arguments: &[&str],
+) -> T {
     let told = dela(cluster, index, &[&["--json"], arguments].concat());
     serde_json::from_str(&told).unwrap()
 }
@@ -104,7 +111,7 @@ fn never_emptied(cluster: &mut Cluster, index: usize, before: u64) {
     cluster.wait_for(index, "the node to be searched where it has moved", answers).unwrap();
 }
 
-fn join(cluster: &Cluster, index: usize, invitation: &str) {
+pub(crate) fn join(cluster: &Cluster, index: usize, invitation: &str) {
     let told = dela(cluster, index, &["federation", "join", invitation]);
     assert!(told.contains("the node belongs to"), "{told}");
 }
@@ -152,7 +159,7 @@ fn ended(cluster: &mut Cluster, motion: &str, how: MotionProgress) {
     }
 }
 
-fn name(cluster: &Cluster, index: usize) -> String {
+pub(crate) fn name(cluster: &Cluster, index: usize) -> String {
     cluster.members[index].sample.name.clone()
 }
 

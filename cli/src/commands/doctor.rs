@@ -1,7 +1,7 @@
 //! `dela doctor`.
 
 use clap::Args;
-use dela_protocol::api::HealthState;
+use dela_protocol::api::{HealthPart, HealthState};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
@@ -33,7 +33,9 @@ impl DoctorArgs {
                     HealthState::Warning => '!',
                     HealthState::Bad => '✗',
                 };
-                output.field(part.part.name(), &format!("{mark} {}", part.message))?;
+                let label =
+                    if part.part == HealthPart::Reach { "reachability" } else { part.part.name() };
+                output.field(label, &format!("{mark} {}", part.message))?;
             }
             for part in report.parts.iter().filter(|part| part.state >= HealthState::Warning) {
                 output.suggest(part.hint.as_deref().unwrap_or_default());

@@ -234,7 +234,8 @@ struct AmendArgs {
     /// Seats it takes to change the charter
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
-    /// Whether nodes of no member may read
+    /// Whether nodes of non-members may fetch records and files; either way, each member's HTTP
+    /// side (page and API) serves them to anybody who can connect to it
     #[arg(long, value_name = "BOOL")]
     guests_read: Option<bool>,
     /// Also where the seat has voted for another amendment that can pass yet

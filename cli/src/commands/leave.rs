@@ -15,7 +15,8 @@ use crate::output::{Output, clean, count};
 /// Withdraw everything that the agency publishes, and leave the federation
 ///
 /// Removes the sources, withdraws all entries in one publication, resigns, and says what
-/// stays where. Nothing is done before it is confirmed. If it breaks off, run it again: it goes
+/// stays where. Uploaded files move to the node's trash. If there is a terminal, nothing is done
+/// before it is confirmed there; a script without one is not asked. If it breaks off, run it again: it goes
 /// on where it was. To take along to another federation what is published, run `dela
 /// federation resign` instead, and move the node.
 #[derive(Debug, Args)]
@@ -58,6 +59,11 @@ impl Parting {
         let sources = u64::try_from(self.sources.len()).unwrap_or(u64::MAX);
         let mut told =
             vec![format!("{entries} of {}: withdrawn, at all nodes", clean(&self.agency))];
+        if self.entries > 0 {
+            told.push(
+                "their uploaded files are no longer served, and move to the trash".to_owned(),
+            );
+        }
         if sources > 0 {
             told.push(format!("{} removed", count(sources, "source is", "sources are")));
         }
@@ -129,7 +135,8 @@ fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> 
         "elsewhere",
         "what portals, harvesters and people have fetched: tell those you know",
     )?;
-    output.field("this node", &format!("keys, older editions and shared files, in {folder}"))?;
+    let here = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
+    output.field("this node", &here)?;
     let peers = u64::try_from(client.peers()?.value.peers.len()).unwrap_or(u64::MAX);
     if peers == 0 {
         output.warning("no other node is connected, so none has heard of it yet");

@@ -171,7 +171,7 @@ impl RowsArgs {
                 // The names of the columns stand above the first piece.
                 body.skip_until(b'\n')?;
             }
-            output.stream(body)?;
+            if self.csv { output.stream(body) } else { output.json_lines(body) }?;
             match stream.next.filter(|next| (after + 1..end).contains(next)) {
                 Some(next) => after = next,
                 None => return self.demand_rows(stream.total.unwrap_or(1)),

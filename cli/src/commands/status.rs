@@ -1,9 +1,10 @@
 //! `dela status`.
 
 use clap::Args;
-use dela_protocol::api::{NodeState, RecoveryStatus, SourcesStatus, Trouble, TroubleKind};
+use dela_protocol::api::{NodeState, RecoveryStatus, SourcesStatus, Status, Trouble, TroubleKind};
 
 use crate::args::Global;
+use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Output, clean, count, moment, number};
 
@@ -13,17 +14,30 @@ use crate::output::{Output, clean, count, moment, number};
 /// index holds, and the root: two nodes with the same root hold the same, but for
 /// agencies that one of them blocks.
 #[derive(Debug, Args)]
-pub(crate) struct StatusArgs {}
+pub(crate) struct StatusArgs {
+    /// Exit with 1 if the node is impaired or recovering, for health checks
+    #[arg(long)]
+    check: bool,
+}
 
 impl StatusArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Self {} = self;
         let client = global.client();
         let answer = client.status()?;
+        let state = answer.value.state;
         if output.is_json() {
-            return Ok(output.json(&answer.json)?);
+            output.json(&answer.json)?;
+        } else {
+            Self::show(&answer.value, &client, output)?;
         }
-        let status = answer.value;
+        if self.check && matches!(state, NodeState::Impaired | NodeState::Recovering) {
+            let error = Error::refused(format!("the node is {}", described(state).0));
+            return Err(error.hint("`dela doctor` shows what to do"));
+        }
+        Ok(())
+    }
+
+    fn show(status: &Status, client: &Client, output: &mut Output) -> Result<(), Error> {
         let (state, advice) = described(status.state);
         output.heading(&format!(
             "{} at {} is {state}",

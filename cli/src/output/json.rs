@@ -5,8 +5,28 @@
 //! terminal would act on are escaped, which JSON holds for equal.
 
 use core::fmt::Write as _;
+use std::borrow::Cow;
 
 use super::text::is_active;
+
+/// Returns equal JSON in which the characters that a terminal would act on are escaped. Piped
+/// output often ends up on a terminal too.
+pub(crate) fn escape(json: &str) -> Cow<'_, str> {
+    // Valid JSON has these only inside strings, and the controls below the space already escaped.
+    let needs_escape = |c: char| c > ' ' && is_active(c);
+    if !json.contains(needs_escape) {
+        return Cow::Borrowed(json);
+    }
+    let mut text = String::with_capacity(json.len());
+    for character in json.chars() {
+        if needs_escape(character) {
+            write!(text, "\\u{:04x}", u32::from(character)).expect("a String takes all");
+        } else {
+            text.push(character);
+        }
+    }
+    Cow::Owned(text)
+}
 
 /// Returns the JSON with line breaks and indentation.
 pub(crate) fn lay_out(json: &str) -> String {

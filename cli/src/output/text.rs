@@ -6,13 +6,13 @@
 use std::borrow::Cow;
 
 use dela_protocol::dcat::Text;
+use dela_protocol::edition::is_bidi_control;
 use dela_protocol::time::Timestamp;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// Returns whether a terminal would act on the character instead of showing it.
 pub(crate) fn is_active(character: char) -> bool {
-    character.is_control()
-        || matches!(character, '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
+    character.is_control() || is_bidi_control(character)
 }
 
 /// Returns the text on one line, without what a terminal would act on.

@@ -16,7 +16,7 @@ use crate::network;
 /// What an invitation begins with.
 const SCHEME: &str = "dela:";
 
-/// The most addresses in one: a square with four is still read by a telephone.
+/// The most addresses in one: a phone can still scan a QR code with four.
 pub const PEERS_MAX: usize = 4;
 
 /// The longest that is read: a name and a few addresses take some hundred bytes.

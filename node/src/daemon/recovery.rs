@@ -10,7 +10,7 @@
 
 use std::fmt::Write as _;
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
@@ -20,6 +20,7 @@ use dela_protocol::key::SecretKey;
 use serde::Deserialize;
 
 use super::keys::statements;
+use super::terminal;
 use crate::clock::now;
 use crate::config::{Config, Flags};
 use crate::durable;
@@ -178,7 +179,9 @@ pub(super) fn run(
         RecoveryCommand::Begin { draft, statements, before } => {
             begin(config, draft, statements, *before)
         }
-        RecoveryCommand::Sign { draft, key, yes } => sign(draft, key, of_the_holder, *yes),
+        RecoveryCommand::Sign { draft, key, yes } => {
+            sign(draft, key, of_the_holder, (!yes).then_some(agrees))
+        }
         RecoveryCommand::Finish { drafts } => finish(config, drafts),
     }
 }
@@ -244,7 +247,7 @@ fn sign(
     draft_file: &Path,
     key_path: &Path,
     passphrase_file: Option<&Path>,
-    yes: bool,
+    confirm: Option<fn(&str) -> bool>,
 ) -> Result<String, RecoverError> {
     let mut draft = read_draft(draft_file)?;
     let text = told(&draft);
@@ -257,13 +260,13 @@ fn sign(
     };
     let key = key_file::read(key_path, passphrase.as_ref())?;
     draft.sign(&key)?;
-    if !yes && !agrees(&text) {
+    if confirm.is_some_and(|agrees| !agrees(&text)) {
         return Err(RecoverError::NotAgreed);
     }
     durable::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
     let signed = draft.signers().count();
     let left = draft.needed().saturating_sub(signed);
-    let shown = if yes { text } else { String::new() };
+    let shown = if confirm.is_none() { text } else { String::new() };
     Ok(format!(
         "{shown}signed with {}: {signed} of {} have, {}\nSend {} back.\n",
         key.public(),
@@ -370,16 +373,14 @@ fn told(draft: &RecoveryDraft) -> String {
 /// Shows what is to be signed, and asks.
 #[expect(clippy::print_stderr, reason = "a question to the person at the keyboard")]
 fn agrees(text: &str) -> bool {
-    eprint!(
+    let question = format!(
         "{text}\nIs that the agency, and do you know from its people that this is their key?\n"
     );
-    if !is_at_a_terminal() {
+    let Some(reply) = terminal::prompt(&format!("{question}Type yes to sign: ")) else {
+        eprint!("{question}");
         return false;
-    }
-    eprint!("Type yes to sign: ");
-    drop(io::stderr().flush());
-    let mut line = String::new();
-    io::stdin().read_line(&mut line).is_ok() && line.trim() == "yes"
+    };
+    reply.trim() == "yes"
 }
 
 /// Returns the agency whose statements are in these files, or in the folder, and its

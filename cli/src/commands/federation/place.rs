@@ -24,7 +24,7 @@ use crate::output::Output;
 /// nobody: it says which federation is meant, and at which nodes to begin.
 #[derive(Debug, Args)]
 pub(super) struct InviteArgs {
-    /// Print it as a square for telephones too
+    /// Also print it as a QR code
     #[arg(long)]
     qr: bool,
 }
@@ -60,7 +60,7 @@ pub(super) struct FoundArgs {
     /// Files with the cards of the other founders (`dela federation card --to-found`)
     #[arg(value_name = "FILE")]
     cards: Vec<PathBuf>,
-    /// Let only members read; otherwise anybody may
+    /// Let only members' nodes fetch records and files; each node's HTTP side still serves anybody
     #[arg(long)]
     members_only: bool,
     /// Seats it takes to admit a member; more than half if not said
@@ -87,7 +87,7 @@ impl InviteArgs {
         let invitation = &answer.value;
         output.line(&invitation.invitation)?;
         if self.qr {
-            output.line(&square(&invitation.invitation)?)?;
+            output.line(&qr_code(&invitation.invitation)?)?;
         }
         if invitation.peers.is_empty() {
             output.suggest(
@@ -110,8 +110,9 @@ fn stays_here(peer: &str) -> bool {
     peer.starts_with("/ip4/127.") || peer.starts_with("/ip6/::1/") || peer.contains("/localhost/")
 }
 
-fn square(text: &str) -> Result<String, Error> {
-    let code = QrCode::new(text).map_err(|error| Error::refused(format!("no square: {error}")))?;
+fn qr_code(text: &str) -> Result<String, Error> {
+    let code = QrCode::new(text)
+        .map_err(|error| Error::refused(format!("cannot make a QR code: {error}")))?;
     // Light on dark, as terminals mostly are, with the margin that readers need.
     let dark = Dense1x2::Light;
     Ok(code.render::<Dense1x2>().dark_color(dark).light_color(Dense1x2::Dark).build())
@@ -214,10 +215,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invitation_fits_a_square() {
+    fn an_invitation_fits_a_qr_code() {
         let peer = "&peer=/ip4/192.0.2.7/tcp/4801/p2p/12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBD";
         let text = format!("dela:{}?name=Öppna+data{}", "7".repeat(64), peer.repeat(4));
-        let drawn = square(&text).unwrap();
+        let drawn = qr_code(&text).unwrap();
         assert!(drawn.lines().count() > 20, "{drawn}");
     }
 }

@@ -1,7 +1,8 @@
 //! Asking before what admits, removes, moves or cannot be taken back.
 //!
-//! Invariant: who sits at a terminal reads what would follow, and says yes, before
-//! anything is done; a program is never asked, and `--yes` asks nobody.
+//! Invariant: if there is a terminal, the consequences are shown there and confirmed before
+//! anything is done, even if the standard streams are redirected. Without a terminal, or with
+//! `--yes`, nothing is asked.
 
 use clap::Args;
 use dela_protocol::api::{MotionProgress, NewMotion, NewVote, Voted, is_typed};
@@ -9,11 +10,11 @@ use dela_protocol::api::{MotionProgress, NewMotion, NewVote, Voted, is_typed};
 use super::show;
 use crate::client::Client;
 use crate::error::Error;
-use crate::output::{Output, clean, number};
+use crate::output::{Output, Terminal, clean, number};
 
 #[derive(Debug, Args)]
 pub(in crate::commands) struct SureArgs {
-    /// Do it without asking first; who sits at no terminal is never asked
+    /// Do not ask for confirmation; without a terminal, none is asked for anyway
     #[arg(long)]
     yes: bool,
 }
@@ -26,7 +27,7 @@ impl SureArgs {
         motion: &NewMotion,
         output: &mut Output,
     ) -> Result<(), Error> {
-        if !self.asks() {
+        if self.terminal().is_none() {
             return Ok(());
         }
         self.before(&client.foresee_motion(motion)?.value, output)
@@ -39,7 +40,7 @@ impl SureArgs {
         vote: &NewVote,
         output: &mut Output,
     ) -> Result<(), Error> {
-        if !vote.is_for || !self.asks() {
+        if !vote.is_for || self.terminal().is_none() {
             return Ok(());
         }
         self.before(&client.foresee_vote(vote)?.value, output)
@@ -74,27 +75,24 @@ impl SureArgs {
         whose: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        if !self.asks() {
-            return Ok(());
-        }
-        for line in told {
-            output.detail(line);
-        }
+        let Some(terminal) = self.terminal() else { return Ok(()) };
+        output.finish()?;
         let is_sure = match whose {
             None => {
-                let answer = output.ask("go on? [y/N]")?.to_lowercase();
+                let answer = terminal.ask(told, "go on? [y/N]")?.to_lowercase();
                 ["y", "yes", "j", "ja"].contains(&answer.trim())
             }
             Some(name) => {
                 let name = clean(name);
                 let question = format!("this cannot be undone; type {name} to go on:");
-                is_typed(&name, &output.ask(&question)?)
+                is_typed(&name, &terminal.ask(told, &question)?)
             }
         };
         if is_sure { Ok(()) } else { Err(Error::refused("nothing was done")) }
     }
 
-    fn asks(&self) -> bool {
-        !self.yes && Output::can_ask()
+    /// Returns the terminal at which to ask, unless nothing is to be asked.
+    fn terminal(&self) -> Option<Terminal> {
+        if self.yes { None } else { Terminal::open() }
     }
 }

@@ -56,7 +56,7 @@ impl Scene {
     fn signed(&self, draft: &str, holder: &str) -> Result<PathBuf, RecoverError> {
         let copy = self.path(&format!("{draft}-{holder}"));
         fs::copy(self.path(draft), &copy).unwrap();
-        sign(&copy, &self.path(holder), None, true).map(|_| copy)
+        sign(&copy, &self.path(holder), None, None).map(|_| copy)
     }
 }
 
@@ -135,9 +135,10 @@ fn only_a_holder_signs_and_only_who_agrees() {
     begin(&config, &scene.path("draft"), &[], None).unwrap();
     make(&scene.path("stranger.key"), None).unwrap();
     let before = fs::read(scene.path("draft")).unwrap();
-    let stranger = sign(&scene.path("draft"), &scene.path("stranger.key"), None, true).unwrap_err();
+    let stranger = sign(&scene.path("draft"), &scene.path("stranger.key"), None, None).unwrap_err();
     assert!(matches!(stranger, RecoverError::Recovery(RecoveryError::NotAHolder(_))));
-    let silent = sign(&scene.path("draft"), &scene.path(HOLDERS[0]), None, false).unwrap_err();
+    let silent =
+        sign(&scene.path("draft"), &scene.path(HOLDERS[0]), None, Some(|_| false)).unwrap_err();
     assert!(matches!(silent, RecoverError::NotAgreed));
     assert_eq!(fs::read(scene.path("draft")).unwrap(), before);
     let again = begin(&config, &scene.path("draft"), &[], None).unwrap_err();

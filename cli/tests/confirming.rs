@@ -1,0 +1,67 @@
+//! Destructive commands ask at the terminal, wherever the standard streams are redirected to.
+//!
+//! `script` provides the pseudo-terminal and `setsid` takes it away; both are in util-linux.
+
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
+use crate::leaving::{changes, member};
+use crate::node::{FakeNode, TOKEN};
+
+/// Ways to run a command in which there is a terminal, but not on every stream.
+const REDIRECTED: [&str; 4] = [
+    "dela > /dev/null 2>&1",
+    "dela 2>&1 | cat > /dev/null",
+    "echo yes | dela > /dev/null 2>&1",
+    "setsid -w dela > /dev/null 2>&1",
+];
+
+/// Runs a shell line under a pseudo-terminal, types a reply, and returns what the terminal shows.
+fn at_terminal(node: &FakeNode, line: &str, verb: &str, reply: &str) -> String {
+    let program = env!("CARGO_BIN_EXE_dela");
+    let dela = format!("'{program}' --node {} {verb} --token {TOKEN}", node.url);
+    let mut script = Command::new("script")
+        .args(["-qc", &line.replace("dela", &dela), "/dev/null"])
+        .env("SHELL", "/bin/sh")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut keyboard = script.stdin.take().unwrap();
+    writeln!(keyboard, "{reply}").unwrap();
+    String::from_utf8(script.wait_with_output().unwrap().stdout).unwrap()
+}
+
+#[test]
+fn nothing_is_changed_unless_it_is_confirmed_at_the_terminal() {
+    for verb in ["leave", "federation resign", "federation rotate"] {
+        for line in REDIRECTED {
+            let node = FakeNode::answering(member);
+            let shown = at_terminal(&node, line, verb, "no");
+            assert!(shown.contains("this cannot be undone; type"), "{verb}, {line}: {shown}");
+            assert_eq!(changes(&node), Vec::<String>::new(), "{verb}, {line}");
+        }
+    }
+}
+
+#[test]
+fn the_consequences_are_shown_and_the_typed_name_confirms() {
+    for line in REDIRECTED {
+        let node = FakeNode::answering(member);
+        let shown = at_terminal(&node, line, "leave", "Sjöviks kommun");
+        assert!(shown.contains("withdrawn, at all nodes") && shown.contains("trash"), "{shown}");
+        assert!(changes(&node).contains(&"POST /api/v1/withdrawals".to_owned()), "{line}");
+    }
+}
+
+#[test]
+fn a_script_without_a_terminal_is_not_asked() {
+    let node = FakeNode::answering(member);
+    let ended = Command::new("setsid")
+        .args(["-w", env!("CARGO_BIN_EXE_dela"), "--node", &node.url, "leave", "--token", TOKEN])
+        .stdin(Stdio::null())
+        .output()
+        .unwrap();
+    assert_eq!(ended.status.code(), Some(0), "{ended:?}");
+    assert!(changes(&node).contains(&"POST /api/v1/withdrawals".to_owned()));
+}
