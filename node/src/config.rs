@@ -1,12 +1,14 @@
 //! Settings: one struct, defaults in one place, and one order of precedence:
 //! the file, then the environment (`DELA_*`), then the flags.
 //!
-//! Invariant: an unknown key is an error that names the known ones, so that a
-//! misspelt setting is never silently the default.
+//! Invariant: a misspelt setting is never silently the default. An unknown key in the file is an
+//! error that names the known ones. An unknown variable is ignored with a warning, because
+//! container platforms set `DELA_*` variables of their own.
 
 use std::env;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use clap::Args;
 use figment::Figment;
@@ -252,7 +254,7 @@ impl Config {
         }
         let config: Self = Figment::from(Serialized::defaults(Self { data, ..Self::default() }))
             .merge(Toml::file(path))
-            .merge(Env::prefixed("DELA_").ignore(&OTHER_VARIABLES))
+            .merge(Env::prefixed("DELA_").filter(|key| is_setting(key.as_str())))
             .merge(Serialized::defaults(flags))
             .extract()
             .map_err(Box::new)?;
@@ -367,6 +369,30 @@ fn is_web_address(url: &str) -> bool {
     let host = rest.and_then(|rest| rest.split('/').next()).unwrap_or_default();
     let is_plain = |c: char| c.is_ascii_graphic() && !"?#@<>\"{}|\\^`".contains(c);
     !host.is_empty() && !host.starts_with(':') && url.chars().all(is_plain)
+}
+
+/// Returns whether a variable's name, without its prefix, names a setting or a part of one.
+fn is_setting(key: &str) -> bool {
+    static SETTINGS: LazyLock<serde_json::Value> = LazyLock::new(|| {
+        // Without the data folder, whose name need not be valid UTF-8.
+        let defaults = Config { data: PathBuf::new(), ..Config::default() };
+        serde_json::to_value(defaults).expect("the defaults are plain values")
+    });
+    let setting = key.split('.').next().unwrap_or_default();
+    SETTINGS.get(setting.to_ascii_lowercase()).is_some()
+}
+
+/// Returns a warning about the `DELA_*` variables that are ignored, if there are any. It has their
+/// names only: a value may be a secret.
+pub(crate) fn unknown_variables() -> Option<String> {
+    let variables = Env::prefixed("DELA_").ignore(&OTHER_VARIABLES);
+    let unknown = variables.iter().filter(|(key, _)| !is_setting(key.as_str()));
+    let mut names: Vec<String> =
+        unknown.map(|(key, _)| format!("DELA_{}", key.as_str().to_ascii_uppercase())).collect();
+    names.sort();
+    (!names.is_empty()).then(|| {
+        format!("ignoring environment variables that name no setting: {}", names.join(", "))
+    })
 }
 
 /// Variables that are the client's or the tests', not the node's.

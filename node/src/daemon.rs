@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use crate::config::{self, Config, Flags, LogFormat};
 use crate::driver::Ending;
 use crate::folder;
+use crate::health::DataFolder;
 use crate::identity::Identity;
 use crate::node::{self, Beginning, Node, StartError};
 use crate::storage;
@@ -26,6 +27,7 @@ mod backup;
 mod keys;
 mod papers;
 mod recovery;
+mod terminal;
 
 use backup::{BackupArgs, RestoreArgs};
 use keys::KeysCommand;
@@ -131,7 +133,7 @@ struct FoundArgs {
     /// Files with the cards of the other founders; none to begin alone
     #[arg(value_name = "FILE")]
     cards: Vec<PathBuf>,
-    /// Let only members read; otherwise anybody may
+    /// Let only members' nodes fetch records and files; each node's HTTP side still serves anybody
     #[arg(long)]
     members_only: bool,
     /// Seats it takes to admit a member; more than half if not said
@@ -178,6 +180,10 @@ pub fn main_until(
     if !only_prints && is_of_another_user(&config.data) {
         let error = format!("{} belongs to another user than root", config.data.display());
         return fail(EXIT_USAGE, &error, &["run this as that user: `sudo -u dela delad …`"]);
+    }
+    // A running node logs it instead.
+    if let Some(warning) = config::unknown_variables().filter(|_| arguments.command.is_some()) {
+        drop(writeln!(io::stderr(), "warning: {warning}"));
     }
     match arguments.command {
         Some(Command::Man { folder }) => print(papers::manual(Arguments::command(), &folder)),
@@ -293,6 +299,9 @@ fn run(
     if let Err(error) = telemetry::start_logging(&config.log, format) {
         return fail(EXIT_USAGE, &error, &["the setting is `log`, the flag --log"]);
     }
+    if let Some(warning) = config::unknown_variables() {
+        tracing::warn!("{warning}");
+    }
     std::panic::set_hook(Box::new(report_bug));
     allow_files();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
@@ -342,6 +351,8 @@ async fn run_and_move(
     supervisor.say("opening the store");
     storage::compact_grown(program, &config.data.join(folder::STORE));
     let mut node = Node::start(program, config.clone(), beginning)?;
+    let data = DataFolder::new(&config.data);
+    data.note_reload(true);
     let mut former = None;
     loop {
         node.greet(config.log_format);
@@ -359,7 +370,9 @@ async fn run_and_move(
                 () = node.ended() => break false,
                 never = &mut following => match never {},
                 () = reloads.asked() => {
-                    if let Some(new) = settings.reload(&config) {
+                    let new = settings.reload(&config);
+                    data.note_reload(new.is_some());
+                    if let Some(new) = new {
                         former = Some(core::mem::replace(&mut config, new));
                         break true;
                     }
@@ -385,6 +398,7 @@ async fn run_and_move(
             node = again(program, &config, beginning, &supervisor) => match (node, former.take()) {
                 (Err(error), Some(before)) => {
                     tracing::error!(%error, "the node goes on with the settings from before");
+                    data.note_reload(false);
                     config = before;
                     again(program, &config, beginning, &supervisor).await?
                 }

@@ -33,6 +33,8 @@ pub const TOLD: &str = "told";
 pub const TRACE: &str = "trace";
 /// When the folder was last backed up.
 pub const BACKED_UP: &str = "backed-up";
+/// Present while the node runs with old settings because a reload failed.
+pub const RELOAD_FAILED: &str = "reload-failed";
 /// What is known of links.
 pub const LINKS: &str = "links";
 /// Letters from the public.

@@ -5,6 +5,7 @@
 
 use core::time::Duration;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use dela_catalogue::language::Language;
@@ -44,6 +45,15 @@ impl DataFolder {
     pub fn backed_up_at(&self) -> Option<Timestamp> {
         let text = fs::read_to_string(self.0.join(folder::BACKED_UP)).ok()?;
         Timestamp::parse_rfc3339(text.trim())
+    }
+
+    /// Records whether the settings were loaded, so that a failed reload shows in the report.
+    pub(crate) fn note_reload(&self, has_succeeded: bool) {
+        let path = self.0.join(folder::RELOAD_FAILED);
+        let noted = if has_succeeded { fs::remove_file(path) } else { fs::write(path, "") };
+        if let Some(error) = noted.err().filter(|error| error.kind() != ErrorKind::NotFound) {
+            tracing::warn!(%error, "cannot record the outcome of loading the settings");
+        }
     }
 
     /// Returns free and all bytes of its disk, where the system tells.
@@ -143,7 +153,19 @@ impl Examined<'_> {
                 ),
             ),
         };
-        (state, text, self.status.reason.clone())
+        let reason = self.status.reason.clone();
+        if !self.folder.0.join(folder::RELOAD_FAILED).exists() {
+            return (state, text, reason);
+        }
+        let failed = say.of(
+            "Den senaste omläsningen av inställningarna misslyckades, så de gamla gäller.",
+            "The last reload of the settings failed, so the previous ones still apply.",
+        );
+        let hint = say.of(
+            "Loggen eller `delad config --check` visar felet. Rätta det och läs om igen.",
+            "The log or `delad config --check` shows the error. Correct it and reload again.",
+        );
+        (state.max(HealthState::Warning), format!("{text} {failed}"), reason.or(Some(hint)))
     }
 
     fn clock(&self, say: Say) -> Found {
@@ -208,7 +230,8 @@ impl Examined<'_> {
         let swedish = [
             "En andra nod kör med samma identitet, och vad någon av dem publicerar når kanske \
              ingen.",
-            "Stoppa den som är en kopia: två noder behöver var sin datamapp.",
+            "Stoppa kopian men spara dess datamapp: det som publicerats där finns kanske ingen \
+             annanstans och måste publiceras igen på originalet.",
         ];
         if let Some(found) = self.trouble(say, TroubleKind::Identity, swedish) {
             return found;

@@ -7,7 +7,10 @@ mod bench;
 mod browser;
 #[cfg(unix)]
 mod docs;
+mod downloads;
 mod governing;
+#[cfg(unix)]
+mod operating;
 mod proxied;
 mod questions;
 mod recovering;
