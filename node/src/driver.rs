@@ -27,8 +27,9 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::clock::now;
 use crate::command::{Command, CommandRefused, PublishRefused, Published};
+#[doc(hidden)]
+pub use crate::deprecated::driver::*;
 use crate::disk::{Disk, Room};
 use crate::live::Live;
 use crate::network::{Network, NetworkEvent};

@@ -1,6 +1,7 @@
 //! The web, for readers of catalogues: [`dela_catalogue::fetch`] over HTTP.
 
-use dela_catalogue::fetch::FetchError;
+#[doc(hidden)]
+pub use crate::deprecated::fetch::*;
 
 mod address;
 mod networks;

@@ -11,6 +11,8 @@ use dela_protocol::description::Description;
 
 use crate::search::fuzz::search_document;
 
+#[doc(hidden)]
+pub use crate::deprecated::fuzz::*;
 pub use crate::http::fuzz::{http_headers, http_query};
 pub use crate::network::fuzz::{addresses, frame};
 pub use crate::search::fuzz::search;

@@ -21,6 +21,8 @@ use dela_protocol::api::HistoryPoint;
 use dela_protocol::id::AgencyId;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::deprecated::history::*;
 use crate::durable;
 
 /// The most days that are kept, of all agencies together: a hundred agencies

@@ -25,10 +25,11 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::watch;
 
 use crate::belonging::Belonging;
+#[doc(hidden)]
+pub use crate::deprecated::index::*;
 use crate::hidden::Hidden;
 use crate::history::History;
 use crate::links::Links;
-use crate::live::Live;
 use crate::search::indexer::Notifier;
 use crate::search::{Search, SearchError};
 use crate::storage::{Reader, StoreError};

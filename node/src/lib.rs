@@ -15,6 +15,7 @@ pub mod copies;
 pub mod council;
 pub mod counting;
 pub mod daemon;
+mod deprecated;
 pub mod disk;
 pub mod domain;
 pub mod driver;
@@ -55,6 +56,8 @@ pub mod uploads;
 pub mod webhook;
 
 pub use config::Config;
+#[doc(hidden)]
+pub use deprecated::root::*;
 pub use node::{Node, StartError};
 
 /// The version of this software, with the commit that it was built of.

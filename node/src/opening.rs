@@ -12,7 +12,8 @@ use dela_protocol::replica::{Output, PublishError, Replica};
 use dela_protocol::time::Timestamp;
 
 use crate::belonging::moving::Carry;
-use crate::live::Arrival;
+#[doc(hidden)]
+pub use crate::deprecated::opening::*;
 use crate::storage::{Reader, SledStore, StoreError};
 
 /// What is to be published at a start.

@@ -22,7 +22,8 @@ use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::record::{RecordKind, Statement};
 use tokio::sync::{Mutex, mpsc};
 
-use crate::command::{Command, PublishRefused};
+#[doc(hidden)]
+pub use crate::deprecated::publish::*;
 use crate::files::Files;
 use crate::index::{DatasetName, Index, IndexError};
 use crate::reader::{ReadError, Readers};

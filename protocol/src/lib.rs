@@ -34,6 +34,7 @@ pub(crate) mod codec;
 pub(crate) mod cose;
 pub mod counts;
 pub mod dcat;
+mod deprecated;
 pub mod description;
 pub mod edition;
 pub mod federation;

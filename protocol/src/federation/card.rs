@@ -16,6 +16,9 @@ use crate::key::{KeyError, PublicKey, SecretKey};
 use crate::limits::{CARD_BYTES_MAX, CARD_TEXT_BYTES_MAX, STATEMENTS_MAX};
 use crate::time::Timestamp;
 
+#[doc(hidden)]
+pub use crate::deprecated::card::*;
+
 /// Why a card was refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CardError {

@@ -81,6 +81,24 @@ impl Existing {
         &self.read.draft
     }
 
+    /// Returns the properties that prevent editing in the form. There are none any more.
+    #[doc(hidden)]
+    #[deprecated(note = "the form edits every dataset; `kept` lists what it leaves unchanged")]
+    pub fn misfits(&self) -> impl Iterator<Item = &'static str> {
+        std::iter::empty()
+    }
+
+    /// Returns how many triples the form does not show.
+    #[doc(hidden)]
+    #[deprecated(note = "use `kept`")]
+    pub fn hidden(&self) -> usize {
+        let is_hidden = |(subject, predicate, object): &(&Node, &str, &Object)| {
+            let triple = ((*subject).clone(), (*predicate).to_owned(), (*object).clone());
+            !self.written.contains(self.spelled(&triple))
+        };
+        self.description.triples().filter(is_hidden).count()
+    }
+
     /// Returns whether it says who publishes it.
     pub fn has_publisher(&self) -> bool {
         let entity = Node::Iri(self.description.iri().to_owned());
