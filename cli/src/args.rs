@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Parser, ValueEnum};
 
-use crate::client::{Client, NodeAddress, TokenSource};
+use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog};
 use crate::commands::Command;
 
 /// Search, publish and follow open data, shared among agencies without a middle
@@ -57,6 +57,9 @@ pub(crate) struct Global {
     /// Colour the output
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: Color,
+    /// Shared by the clients that decode responses and the output that shows them.
+    #[arg(skip)]
+    pub(crate) unknown: UnknownValueLog,
 }
 
 /// When to colour.
@@ -112,7 +115,7 @@ impl TokenArgs {
 impl Global {
     /// Returns a client to read with.
     pub(crate) fn client(&self) -> Client {
-        Client::new(self.node.clone())
+        Client::new(self.node.clone()).with_unknown_value_log(self.unknown.clone())
     }
 
     /// Returns a client to write with.

@@ -5,6 +5,7 @@
 //! followed to another server: the token goes to the node and nowhere else.
 
 mod address;
+mod decode;
 mod error;
 mod events;
 mod federation;
@@ -14,6 +15,7 @@ mod rows;
 mod sources;
 mod token;
 mod tokens;
+mod unknown;
 mod uploads;
 
 use std::io::{self, Read};
@@ -25,15 +27,18 @@ use dela_protocol::api::{
     NewDataset, NodeList, PeerList, Problem, Proof, PublishReport, QualityReport, SearchPage,
     Status, TokenFile,
 };
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use ureq::http::{Method, Request, Response, StatusCode, header};
 use ureq::{Agent, AsSendBody, Body, RequestExt as _, SendBody};
 
 pub use address::NodeAddress;
+pub use decode::UnknownValue;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub use token::{TokenError, TokenSource};
+pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
 
 use crate::format::{InputFormat, OutputFormat, Profile};
@@ -72,15 +77,25 @@ pub struct Client {
     node: NodeAddress,
     agent: Agent,
     token: TokenSource,
+    unknown: Option<UnknownValueLog>,
 }
 
 /// What a node answered: the value, and its own JSON.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer<T> {
-    /// What this version reads in it.
+    /// The decoded response. An enum value that this version does not know is replaced by a
+    /// placeholder: check [`Answer::unknown_values`] before relying on one.
     pub value: T,
     /// The answer as the node wrote it, with what later versions have added.
     pub json: String,
+}
+
+impl<T: DeserializeOwned> Answer<T> {
+    /// Returns the enum values in `json` that this version does not know, and for which `value`
+    /// holds a placeholder.
+    pub fn unknown_values(&self) -> Vec<UnknownValue> {
+        decode::decode::<T>(&self.json).map(|(_, unknown)| unknown).unwrap_or_default()
+    }
 }
 
 /// What to look for, as `GET /api/v1/datasets` takes it.
@@ -227,7 +242,13 @@ impl Client {
         if node.is_loopback() {
             config = config.proxy(None);
         }
-        Self { node, agent: config.build().into(), token: TokenSource::default() }
+        Self { node, agent: config.build().into(), token: TokenSource::default(), unknown: None }
+    }
+
+    /// Records the unknown enum values of all responses in `log`.
+    pub(crate) fn with_unknown_value_log(mut self, log: UnknownValueLog) -> Self {
+        self.unknown = Some(log);
+        self
     }
 
     /// Takes the token for writing from there instead of looking for it.
@@ -511,7 +532,7 @@ impl Client {
         self.get(&["token-file"], &[])
     }
 
-    fn get<T: DeserializeOwned>(
+    fn get<T: DeserializeOwned + Serialize>(
         &self,
         path: &[&str],
         query: &[(&str, &str)],
@@ -520,7 +541,7 @@ impl Client {
         self.get_at(&path, query)
     }
 
-    fn get_at<T: DeserializeOwned>(
+    fn get_at<T: DeserializeOwned + Serialize>(
         &self,
         path: &[&str],
         query: &[(&str, &str)],
@@ -530,7 +551,7 @@ impl Client {
         self.read(response, None)
     }
 
-    fn post<'a, T: DeserializeOwned>(
+    fn post<'a, T: DeserializeOwned + Serialize>(
         &self,
         path: &[&str],
         mut query: Vec<(&'a str, &'a str)>,
@@ -607,7 +628,7 @@ impl Client {
         ClientError::BrokenOff { node: self.node.to_string(), reason: plain(error) }
     }
 
-    fn read<T: DeserializeOwned>(
+    fn read<T: DeserializeOwned + Serialize>(
         &self,
         mut response: Response<Body>,
         token: Option<&token::Token>,
@@ -617,12 +638,20 @@ impl Client {
         }
         let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
         let json = body.read_to_string().map_err(|error| self.broken_off(&error))?;
-        match serde_json::from_str(&json) {
+        match self.decode(&json) {
             Ok(value) => Ok(Answer { value, json }),
             Err(error) => {
                 Err(ClientError::Unknown { node: self.node.to_string(), reason: error.to_string() })
             }
         }
+    }
+
+    fn decode<T: DeserializeOwned + Serialize>(&self, json: &str) -> serde_json::Result<T> {
+        let (value, unknown) = decode::decode(json)?;
+        if let Some(log) = &self.unknown {
+            log.record(&value, unknown);
+        }
+        Ok(value)
     }
 
     /// Passes a response with that media type; any other is a refusal.
@@ -637,7 +666,8 @@ impl Client {
         let media_type = media_type(response);
         if media_type == "application/problem+json" {
             let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
-            if let Ok(problem) = body.read_json::<Problem>() {
+            if let Ok(Ok(problem)) = body.read_to_string().map(|json| self.decode::<Problem>(&json))
+            {
                 let token_from = token.map(|token| token.origin.clone());
                 return ClientError::Refused { problem: Box::new(problem), token_from };
             }

@@ -30,7 +30,7 @@ mod source;
 pub use client::{
     Answer, Begun, CheckOptions, Client, ClientError, Events, ImportOptions, NodeAddress,
     PublishOptions, PutOptions, Rdf, RowColumn, RowFormat, RowPage, RowStream, SearchQuery,
-    ServerEvent, TokenError, TokenSource, Upload,
+    ServerEvent, TokenError, TokenSource, UnknownValue, Upload,
 };
 pub use format::{InputFormat, OutputFormat, Profile};
 
@@ -49,6 +49,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Invocation::Say(answer) => return answer,
     };
     let done = commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
+    output.warn_of_unknown_values();
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

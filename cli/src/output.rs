@@ -4,6 +4,7 @@
 //! nothing is told by colour alone; a closed pipe ends the program as success.
 
 mod json;
+pub(crate) mod pages;
 mod table;
 mod terminal;
 mod text;
@@ -17,8 +18,10 @@ use std::time::Duration;
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 use indicatif::{ProgressBar, ProgressStyle};
+use serde::Serialize;
 
 use crate::args::{Color, Global};
+use crate::client::UnknownValueLog;
 
 pub(crate) use table::{Column, Table};
 pub(crate) use terminal::Terminal;
@@ -43,6 +46,7 @@ pub(crate) struct Output {
     stdout_is_terminal: bool,
     columns: Option<usize>,
     languages: [&'static str; 2],
+    unknown: UnknownValueLog,
 }
 
 impl Output {
@@ -63,6 +67,7 @@ impl Output {
             stdout_is_terminal,
             columns: columns.filter(|_| stdout_is_terminal),
             languages: languages(),
+            unknown: global.unknown.clone(),
         }
     }
 
@@ -89,6 +94,33 @@ impl Output {
     /// Returns in which languages texts are shown, the best first.
     pub(crate) const fn languages(&self) -> &[&'static str] {
         &self.languages
+    }
+
+    /// Returns the node's own value, marked as unknown, if the enum `field` of `object` holds a
+    /// placeholder. Code that shows an enum of a response must call this or [`Self::label`].
+    pub(crate) fn unknown(&self, object: &impl Serialize, field: &str) -> Option<String> {
+        self.unknown.find(object, field).map(|value| format!("\"{}\" (unknown)", clean(&value)))
+    }
+
+    /// Returns the text to show for the enum `field` of `object`: `known`, unless the node sent
+    /// a value that this version does not know.
+    pub(crate) fn label(&self, object: &impl Serialize, field: &str, known: &str) -> String {
+        self.unknown(object, field).unwrap_or_else(|| known.to_owned())
+    }
+
+    /// Warns once about the unknown enum values in the responses so far. JSON output has them
+    /// as they came, and needs no warning.
+    pub(crate) fn warn_of_unknown_values(&mut self) {
+        let unknown = self.unknown.take();
+        let Some((field, value)) = unknown.first().filter(|_| !self.json) else { return };
+        let more = match unknown.len() - 1 {
+            0 => String::new(),
+            more => format!(" and {more} more"),
+        };
+        self.warning(&format!(
+            "the node sent a value that this version of dela does not know: {field} \"{value}\"{more}"
+        ));
+        self.suggest("upgrade dela, or use `--json` to see the response as it is");
     }
 
     /// Writes JSON as the node wrote it; laid out where a person reads it.

@@ -193,6 +193,7 @@ pub(crate) fn findings(
             Severity::Error => "error",
             Severity::Warning => "warning",
         };
+        let severity = output.label(finding, "severity", severity);
         let place = match finding.line {
             Some(line) => format!("{name}:{line}"),
             None => name.to_owned(),

@@ -11,4 +11,5 @@ mod output;
 mod reference;
 mod stories;
 mod token;
+mod unknown;
 mod uploads;

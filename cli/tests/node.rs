@@ -52,7 +52,7 @@ pub(crate) struct Received {
 pub(crate) struct Canned {
     status: u16,
     media_type: &'static str,
-    body: Vec<u8>,
+    pub(crate) body: Vec<u8>,
     /// How many bytes it promises and then does not send.
     missing: usize,
     /// Further headers, each with its line end.

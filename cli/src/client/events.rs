@@ -7,6 +7,8 @@ use std::io::{BufRead as _, BufReader, Read};
 
 use dela_protocol::api::Event;
 
+use super::decode::{UnknownValue, decode};
+
 /// The longest line of a stream: an event is some 500 bytes, and its title is
 /// bounded by the 512 KiB a record may have.
 const LINE_BYTES_MAX: u64 = 1024 * 1024;
@@ -20,7 +22,8 @@ pub struct ServerEvent {
     pub json: String,
 }
 
-/// Events as they come; ends when the node ends the stream.
+/// Events as they come; ends when the node ends the stream. The iterator skips events of a
+/// kind that this version does not know.
 pub struct Events {
     lines: BufReader<Box<dyn Read + Send>>,
     last: Option<u64>,
@@ -57,12 +60,11 @@ impl Events {
         line.pop_if(|end| *end == b'\r');
         Ok(Some(String::from_utf8_lossy(&line).into_owned()))
     }
-}
 
-impl Iterator for Events {
-    type Item = std::io::Result<ServerEvent>;
-
-    fn next(&mut self) -> Option<Self::Item> {
+    /// Returns the next event, also of an unknown kind, with its unknown enum values.
+    pub(crate) fn next_of_any_kind(
+        &mut self,
+    ) -> Option<std::io::Result<(ServerEvent, Vec<UnknownValue>)>> {
         let mut data = String::new();
         loop {
             let line = match self.line() {
@@ -80,16 +82,29 @@ impl Iterator for Events {
                     }
                     data.push_str(value);
                 }
-                // The end of an event. One of a kind that this version does
-                // not know is passed over, as a later node may send it.
+                // The end of a message. One that is not an event is skipped, as a later
+                // node may send it.
                 "" if line.is_empty() && !data.is_empty() => {
-                    if let Ok(event) = serde_json::from_str::<Event>(&data) {
+                    if let Ok((event, unknown)) = decode::<Event>(&data) {
                         self.last = Some(event.number);
-                        return Some(Ok(ServerEvent { event, json: data }));
+                        return Some(Ok((ServerEvent { event, json: data }, unknown)));
                     }
                     data.clear();
                 }
                 _ => {}
+            }
+        }
+    }
+}
+
+impl Iterator for Events {
+    type Item = std::io::Result<ServerEvent>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            match self.next_of_any_kind()? {
+                Ok((_, unknown)) if unknown.iter().any(|value| value.pointer == "/event") => {}
+                next => return Some(next.map(|(event, _)| event)),
             }
         }
     }

@@ -1,10 +1,13 @@
 //! The federation and its council, as a client asks for them.
 
+use std::collections::BTreeMap;
+
 use dela_protocol::api::{
     ActList, CardText, CouncilReport, DomainCheck, DomainProof, HiddenEntry, HiddenList,
     InvitationText, Join, KeyChange, Moving, NewFederation, NewHidden, NewKey, NewMotion,
     NewResignation, NewVote, NodePolicy, Resignation, Voted, WhoseDomain,
 };
+use serde_json::value::{RawValue, to_raw_value};
 use ureq::http::Method;
 
 use super::{Answer, Client, ClientError};
@@ -41,9 +44,19 @@ impl Client {
         self.get(&["federation", "policy"], &[])
     }
 
-    /// `PUT /api/v1/federation/policy`: replaces that.
+    /// `PUT /api/v1/federation/policy`: replaces the fields of the policy that this version
+    /// knows. Fields that a later node has added keep their current values.
     pub fn set_policy(&self, policy: &NodePolicy) -> Result<Answer<NodePolicy>, ClientError> {
-        self.with_the_token(Method::PUT, &["federation", "policy"], &[], Some(policy))
+        let path = ["federation", "policy"];
+        let NodePolicy { blocked, allowed } = policy;
+        let mut fields = self.get::<BTreeMap<String, Box<RawValue>>>(&path, &[])?.value;
+        let to_json = |ids| to_raw_value(ids).expect("agency ids are strings in JSON");
+        fields.insert("blocked".to_owned(), to_json(blocked));
+        match allowed {
+            Some(allowed) => fields.insert("allowed".to_owned(), to_json(allowed)),
+            None => fields.remove("allowed"),
+        };
+        self.with_the_token(Method::PUT, &path, &[], Some(&fields))
     }
 
     /// `GET /api/v1/hidden`: the entries that the node does not show.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use ureq::http::{HeaderMap, Request, StatusCode, header};
 
@@ -29,7 +29,7 @@ impl RowFormat {
 }
 
 /// A page of rows.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct RowPage {
     /// How many rows answer the question in all.
     pub total: u64,
@@ -40,7 +40,7 @@ pub struct RowPage {
 }
 
 /// A column of rows.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct RowColumn {
     /// Its name.
     pub name: String,

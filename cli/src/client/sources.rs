@@ -77,7 +77,7 @@ impl Client {
         self.with_the_token(Method::POST, &["check"], &query, None::<&()>)
     }
 
-    pub(super) fn with_the_token<T: DeserializeOwned>(
+    pub(super) fn with_the_token<T: DeserializeOwned + Serialize>(
         &self,
         method: Method,
         path: &[&str],

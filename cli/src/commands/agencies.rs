@@ -1,5 +1,7 @@
 //! `dela agencies`.
 
+use std::io;
+
 use clap::Args;
 use dela_protocol::api::{AgencyState, AgencySummary};
 
@@ -7,7 +9,7 @@ use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Column, Output, Table, count, moment, number};
+use crate::output::{Column, Output, Table, count, moment, number, pages};
 
 /// List who takes part, or tell about one agency
 #[derive(Debug, Args)]
@@ -34,15 +36,17 @@ impl AgenciesArgs {
 
 fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
     let first = client.agencies(None)?;
-    let mut json = first.json;
+    let mut json = vec![first.json];
     let mut list = first.value;
     while let Some(next) = list.next.take() {
-        let more = client.agencies(Some(&next))?.value;
+        let more = client.agencies(Some(&next))?;
+        json.push(more.json);
+        let more = more.value;
         list.next = more.next.filter(|_| !more.agencies.is_empty());
         list.agencies.extend(more.agencies);
-        json = serde_json::to_string(&list).expect("a list came from JSON");
     }
     if output.is_json() {
+        let json = pages::join(&json, "agencies", None).map_err(io::Error::from)?;
         return Ok(output.json(&json)?);
     }
     if list.agencies.is_empty() {
@@ -63,7 +67,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
             agency.id.short(),
             format!("{}{own}", agency.name),
             number(agency.datasets),
-            state(agency.state).to_owned(),
+            output.label(agency, "state", state(agency.state)),
             agency.confirmed_at.map(moment).unwrap_or_default(),
         ]);
     }
@@ -94,19 +98,17 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("id", &agency.id.to_string())?;
     output.field("homepage", agency.homepage.as_deref().unwrap_or_default())?;
     output.field("publishes at", if agency.own { "this node" } else { "" })?;
-    output.field(
-        "state",
-        match agency.state {
-            AgencyState::Complete => "complete here, by its own signed digest",
-            AgencyState::CatchingUp => "catching up: more is announced than is here yet",
-            AgencyState::Stale => "stale: not confirmed when it was promised",
-            AgencyState::Withheld => "withheld: more is announced than anybody delivers",
-            AgencyState::Conflicting => {
-                "conflicting: it has signed two heads that contradict each other, and all nodes \
+    let state = match agency.state {
+        AgencyState::Complete => "complete here, by its own signed digest",
+        AgencyState::CatchingUp => "catching up: more is announced than is here yet",
+        AgencyState::Stale => "stale: not confirmed when it was promised",
+        AgencyState::Withheld => "withheld: more is announced than anybody delivers",
+        AgencyState::Conflicting => {
+            "conflicting: it has signed two heads that contradict each other, and all nodes \
                  chose the same one"
-            }
-        },
-    )?;
+        }
+    };
+    output.field("state", &output.label(agency, "state", state))?;
     output.field("datasets", &number(agency.datasets))?;
     let bytes = count(agency.bytes, "byte", "bytes");
     output.field("records", &format!("{}, together {bytes}", number(agency.records)))?;

@@ -57,13 +57,14 @@ impl CheckArgs {
             None => output.language(),
         };
         let options = CheckOptions { profile: self.profile, language };
-        let (name, report) = if let Some(address) = source::address(&self.file) {
+        let (name, report, json) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
             let spinner = output.spinner(&format!("The node reads {address}"));
             let answer = client.check_at(address, options);
             spinner.finish_and_clear();
-            (address.to_owned(), answer?.value)
+            let answer = answer?;
+            (address.to_owned(), answer.value, answer.json)
         } else {
             let data = self.format.is_none().then(|| DataFile::read(&self.file)).flatten();
             if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
@@ -78,10 +79,11 @@ impl CheckArgs {
             }
             let (mut report, source) = checked?;
             table::add_privacy_warnings(&source, &mut report, language);
-            (source.name, report)
+            let json = serde_json::to_string(&report).map_err(io::Error::from)?;
+            (source.name, report, json)
         };
         if output.is_json() {
-            output.json(&serde_json::to_string(&report).map_err(io::Error::from)?)?;
+            output.json(&json)?;
         } else {
             source::findings(output, &name, &report.findings, usize::MAX)?;
             output.line(&format!(

@@ -35,7 +35,9 @@ impl DoctorArgs {
                 };
                 let label =
                     if part.part == HealthPart::Reach { "reachability" } else { part.part.name() };
-                output.field(label, &format!("{mark} {}", part.message))?;
+                let label = output.label(part, "part", label);
+                let mark = output.label(part, "state", &mark.to_string());
+                output.field(&label, &format!("{mark} {}", part.message))?;
             }
             for part in report.parts.iter().filter(|part| part.state >= HealthState::Warning) {
                 output.suggest(part.hint.as_deref().unwrap_or_default());

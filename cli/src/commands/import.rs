@@ -174,6 +174,7 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
             ChangeKind::Changed => "change",
             ChangeKind::Withdrawn => "withdraw",
         };
+        let what = output.label(change, "change", what);
         let title = if change.title.is_empty() { &change.iri } else { &change.title };
         output.line(&format!("  {what:<9} {}  {}", change.id.short(), clean(title)))?;
     }

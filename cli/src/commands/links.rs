@@ -90,7 +90,7 @@ fn show(list: &LinkList, gone: bool, output: &mut Output) -> Result<(), Error> {
     for link in &list.links {
         let since = link.failing_since.or(link.shared_at);
         table.row([
-            state(link.state).to_owned(),
+            output.label(link, "state", state(link.state)),
             since.map_or_else(String::new, moment),
             link.dataset.short(),
             clean(&link.address).into_owned(),

@@ -269,8 +269,8 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
     for note in &notes {
         table.row([
             note.id.short(),
-            note.note.kind.name().to_owned(),
-            note.state.map_or("", RequestState::name).to_owned(),
+            output.label(&note.note, "kind", note.note.kind.name()),
+            output.label(note, "state", note.state.map_or("", RequestState::name)),
             number(note.answer_count),
             title(&note.note.title, output.languages(), &note.note.iri),
             note.agency_name.clone(),
@@ -296,7 +296,8 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     output.field("benefit", &benefit.unwrap_or_default())?;
     output.field("cost", note.cost.as_deref().unwrap_or_default())?;
     output.field("code", note.code_repository.as_deref().unwrap_or_default())?;
-    output.field("state", summary.state.map_or("", RequestState::name))?;
+    let state = summary.state.map_or("", RequestState::name);
+    output.field("state", &output.label(summary, "state", state))?;
     for (heading, notes) in [("Answers", answers), ("Waiting for the same", joined)] {
         if !notes.is_empty() {
             output.line("")?;
@@ -304,7 +305,8 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
         }
         for one in notes {
             body(one, output)?;
-            output.field("state", one.note.state.map_or("", RequestState::name))?;
+            let state = one.note.state.map_or("", RequestState::name);
+            output.field("state", &output.label(&one.note, "state", state))?;
             for dataset in &one.answered_with {
                 output.field("dataset", dataset.id.as_deref().unwrap_or(&dataset.iri))?;
             }
@@ -369,6 +371,7 @@ fn send(
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
+    let unknown_change = output.unknown(&answer.value, "change");
     let NoteReport { id, note, change, similar, datasets, warnings } = answer.value;
     for warning in &warnings {
         output.warning(&clean(&format!("{}; {}", warning.message, warning.remedy)));
@@ -376,12 +379,14 @@ fn send(
     if dry_run {
         output.say("nothing was signed");
     } else {
-        let name = title(&note.title, output.languages(), note.kind.name());
-        output.done(&match change {
+        let kind = output.label(&note, "kind", note.kind.name());
+        let name = title(&note.title, output.languages(), &kind);
+        let unknown = unknown_change.map(|change| format!("\"{}\": {change}", clean(&name)));
+        output.done(&unknown.unwrap_or_else(|| match change {
             Some(ChangeKind::Changed) => format!("Changed \"{}\"", clean(&name)),
             Some(_) => format!("Signed \"{}\"", clean(&name)),
             None => format!("\"{}\" was signed already", clean(&name)),
-        })?;
+        }))?;
         output.field("id", &id.to_string())?;
     }
     if !similar.is_empty() || !datasets.is_empty() {

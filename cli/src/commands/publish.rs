@@ -148,12 +148,13 @@ const FINDINGS_SHOWN_MAX: usize = 3;
 /// Shows what publishing or withdrawing did.
 pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Error> {
     let title = clean(if report.title.is_empty() { &report.iri } else { &report.title });
-    output.done(&match report.change {
+    let unknown = output.unknown(report, "change").map(|change| format!("\"{title}\": {change}"));
+    output.done(&unknown.unwrap_or_else(|| match report.change {
         Some(ChangeKind::Created) => format!("Published \"{title}\""),
         Some(ChangeKind::Changed) => format!("Changed \"{title}\""),
         Some(ChangeKind::Withdrawn) => format!("Withdrew \"{title}\""),
         None => format!("\"{title}\" was so already; nothing has changed"),
-    })?;
+    }))?;
     output.field("id", &report.id.to_string())?;
     output.field("iri", &report.iri)?;
     if !report.warnings.is_empty() {

@@ -133,7 +133,11 @@ fn of_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Error
             IndicatorOutcome::Missed => "missed",
             IndicatorOutcome::Unchecked => "not checked",
         };
-        table.row([one.label.clone(), outcome.to_owned(), one.points.to_string()]);
+        table.row([
+            one.label.clone(),
+            output.label(one, "outcome", outcome),
+            one.points.to_string(),
+        ]);
     }
     output.table(&table)?;
     let missed = quality.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Missed);

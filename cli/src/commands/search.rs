@@ -7,7 +7,7 @@ use crate::args::Global;
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Column, Output, Table, number, title};
+use crate::output::{Column, Output, Table, number, pages, title};
 
 /// The most hits a node gives on one page.
 const PAGE_HITS_MAX: usize = 100;
@@ -283,6 +283,7 @@ fn fetch(
     if page.datasets.len() >= wanted || page.next.is_none() {
         return Ok((page, first.json));
     }
+    let mut json = vec![first.json];
     let total = u64::try_from(wanted).unwrap_or(u64::MAX).min(page.total);
     let bar = output.progress(total, "Fetching", false);
     while let Some(next) = page.next.take() {
@@ -293,14 +294,17 @@ fn fetch(
         }
         query.limit = Some(missing.min(PAGE_HITS_MAX));
         query.after = Some(next);
-        let more = client.search(&query)?.value;
+        let more = client.search(&query)?;
+        json.push(more.json);
+        let more = more.value;
         // A node that goes on giving empty pages is not followed for ever.
         page.next = more.next.filter(|_| !more.datasets.is_empty());
         page.datasets.extend(more.datasets);
         bar.set_position(u64::try_from(page.datasets.len()).unwrap_or(u64::MAX));
     }
     bar.finish_and_clear();
-    let json = serde_json::to_string(&page).expect("a page came from JSON");
+    let json =
+        pages::join(&json, "datasets", page.next.as_deref()).map_err(std::io::Error::from)?;
     Ok((page, json))
 }
 

@@ -74,7 +74,7 @@ fn show(view: &DatasetView, output: &mut Output) -> Result<(), Error> {
         DatasetKind::Catalogue => "catalogue",
         DatasetKind::Note => "note",
     };
-    output.field("kind", kind)?;
+    output.field("kind", &output.label(summary, "kind", kind))?;
     output.field("id", &summary.id.to_string())?;
     output.field("iri", &summary.iri)?;
     if !summary.modified.is_empty() {
@@ -113,7 +113,8 @@ fn show(view: &DatasetView, output: &mut Output) -> Result<(), Error> {
 
 /// Shows what belongs to it, each with the id that opens it.
 fn show_related(related: &[Related], languages: &[&str], output: &mut Output) -> Result<(), Error> {
-    for Related { relation, id, title: titles, .. } in related {
+    for one in related {
+        let Related { relation, id, title: titles, .. } = one;
         let name = match relation {
             Relation::Series => "in series",
             Relation::Member => "has in it",
@@ -121,7 +122,8 @@ fn show_related(related: &[Related], languages: &[&str], output: &mut Output) ->
             Relation::Served => "serves",
         };
         let id = id.short();
-        output.field(name, &format!("{id}  {}", title(titles, languages, "")))?;
+        let name = output.label(one, "relation", name);
+        output.field(&name, &format!("{id}  {}", title(titles, languages, "")))?;
     }
     Ok(())
 }

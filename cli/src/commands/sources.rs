@@ -343,6 +343,8 @@ fn report(
     let report = &answer.value;
     if output.is_json() {
         output.json(&answer.json)?;
+    } else if let Some(outcome) = output.unknown(&report.run, "outcome") {
+        output.line(&format!("the run of {} ended as {outcome}", report.source.id))?;
     } else if report.run.outcome != Outcome::Failed {
         show::run(report, dry_run, output)?;
     }

@@ -39,6 +39,7 @@ impl StatusArgs {
 
     fn show(status: &Status, client: &Client, output: &mut Output) -> Result<(), Error> {
         let (state, advice) = described(status.state);
+        let state = output.label(&status, "state", state);
         output.heading(&format!(
             "{} at {} is {state}",
             clean(&status.agency_name),

@@ -110,7 +110,7 @@ impl ListArgs {
             let until = if one.has_ended { format!("{until} (ended)") } else { until.to_owned() };
             table.row([
                 clean(&one.name).into_owned(),
-                one.role.to_string(),
+                output.label(one, "role", &one.role.to_string()),
                 moment(one.made_at),
                 clean(&until).into_owned(),
             ]);

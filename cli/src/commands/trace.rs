@@ -5,7 +5,7 @@ use dela_protocol::api::Deed;
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
-use crate::output::{Column, Output, Table, clean, moment};
+use crate::output::{Column, Output, Table, clean, moment, pages};
 
 /// Tell who did what at the node, the last first
 ///
@@ -26,12 +26,14 @@ pub(crate) struct TraceArgs {
 impl TraceArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let mut deeds: Vec<Deed> = Vec::new();
+        let mut deeds = Vec::new();
         let mut after = None;
         while deeds.len() < self.limit {
-            let answer = client.trace(after)?.value;
+            let answer = client.trace(after)?;
+            let json = pages::elements(&answer.json, "deeds").map_err(std::io::Error::from)?;
+            let answer = answer.value;
             let is_wanted = |deed: &Deed| self.by.as_ref().is_none_or(|by| deed.who == *by);
-            deeds.extend(answer.deeds.into_iter().filter(is_wanted));
+            deeds.extend(answer.deeds.into_iter().zip(json).filter(|(deed, _)| is_wanted(deed)));
             after = answer.next;
             if after.is_none() {
                 break;
@@ -39,8 +41,8 @@ impl TraceArgs {
         }
         deeds.truncate(self.limit);
         if output.is_json() {
-            for deed in &deeds {
-                output.json_line(&serde_json::to_string(deed).unwrap_or_default())?;
+            for (_, json) in &deeds {
+                output.json_line(json.get())?;
             }
             return Ok(());
         }
@@ -55,7 +57,7 @@ impl TraceArgs {
             Column::Cut("TO WHAT"),
             Column::Right("ANSWER"),
         ]);
-        for deed in &deeds {
+        for (deed, _) in &deeds {
             let trial = if deed.dry_run { " (trial)" } else { "" };
             table.row([
                 moment(deed.at),

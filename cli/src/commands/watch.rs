@@ -37,9 +37,11 @@ impl WatchArgs {
         let mut events = client.events(last)?;
         output.say(&format!("Following {}; stop with Ctrl-C", client.node()));
         loop {
-            for event in &mut events {
-                let Ok(event) = event else { break };
+            while let Some(Ok((event, unknown))) = events.next_of_any_kind() {
+                global.unknown.record(&event.event, unknown);
                 show(&event, output)?;
+                // The stream has no end, so the log must not grow. The line has the value.
+                drop(global.unknown.take());
                 left -= 1;
                 if left == 0 {
                     return Ok(());
@@ -73,6 +75,7 @@ fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
         EventKind::Published => "published",
         EventKind::Withdrawn => "withdrawn",
     };
+    let what = output.label(event, "event", what);
     let title = if event.title.is_empty() { &event.iri } else { &event.title };
     Ok(output.line(&format!(
         "{}  {:>6}  {what}  {}  {}  ({})",

@@ -32,13 +32,15 @@ impl DomainArgs {
             return Ok(output.json(&answer.json)?);
         }
         let check = answer.value;
+        let (web, dns) =
+            (output.unknown(&check.web, "outcome"), output.unknown(&check.dns, "outcome"));
         if check.holds() {
             output.done(&format!("{} says that the agency is its own", check.domain))?;
-        } else {
+        } else if web.is_none() && dns.is_none() {
             output.line(&format!("{} does not say that the agency is its own", check.domain))?;
         }
-        output.field("web", said(&check.web))?;
-        output.field("dns", said(&check.dns))?;
+        output.field("web", web.as_deref().unwrap_or(said(&check.web)))?;
+        output.field("dns", dns.as_deref().unwrap_or(said(&check.dns)))?;
         Ok(output.field("asked", &check.at.to_string())?)
     }
 }

@@ -1,7 +1,7 @@
 //! The council, for people to read.
 
 use dela_protocol::api::{
-    ApplicationView, CharterView, CouncilReport, DomainCheck, MemberView, MotionKind,
+    ApplicationView, CharterView, CouncilReport, DomainCheck, EndedView, MemberView, MotionKind,
     MotionProgress, MotionView, Resignation, StandingView, VoteView,
 };
 use dela_protocol::time::Timestamp;
@@ -25,7 +25,9 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     output.heading(&name)?;
     terms(charter, output)?;
     output.field("federation", &report.federation.id.to_string())?;
-    output.field("this node", own(report))?;
+    let own_member = report.members.iter().find(|one| one.agency == report.own.agency);
+    let unknown = output.unknown(&own_member, "standing").map(|is| format!("its agency is {is}"));
+    output.field("this node", unknown.as_deref().unwrap_or(own(report)))?;
     if let Some(reason) = &report.own.refused {
         output.warning(&format!("the council has refused its application: {reason}"));
     }
@@ -49,12 +51,14 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
 /// agency.
 fn waiting(report: &CouncilReport, output: &mut Output) {
     let many = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
-    let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open).count();
+    let is_known = |one: &&MotionView| output.unknown(one, "progress").is_none();
+    let known: Vec<&MotionView> = report.motions.iter().filter(is_known).collect();
+    let open = known.iter().filter(|one| one.progress == MotionProgress::Open).count();
     if open == 0 {
         return;
     }
     output.say(&format!("{} for votes", count(many(open), "motion waits", "motions wait")));
-    let own = report.motions.iter().filter(|one| one.awaits(&report.own.agency)).count();
+    let own = known.iter().filter(|one| one.awaits(&report.own.agency)).count();
     if own > 0 {
         let own = count(many(own), "motion waits", "motions wait");
         output.say(&format!("{own} for the vote of this node's agency"));
@@ -129,10 +133,10 @@ fn members(
         table.row([
             member.agency.short(),
             clean(&member.name).into_owned(),
-            standing(member),
+            output.label(member, "standing", &standing(member, output)),
             if sits { "seat" } else { "" }.to_owned(),
             sound(&member.organisation_number, member.organisation_number_is_sound),
-            domain(&member.domain, member.domain_check.as_ref()),
+            domain(&member.domain, member.domain_check.as_ref(), output),
             number(member.records_max),
         ]);
     }
@@ -156,7 +160,7 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
             one.agency.short(),
             clean(&one.name).into_owned(),
             sound(&one.organisation_number, one.organisation_number_is_sound),
-            domain(&one.domain, one.domain_check.as_ref()),
+            domain(&one.domain, one.domain_check.as_ref(), output),
             moment(one.since),
             one.refused.as_deref().map(refused).unwrap_or_default(),
         ]);
@@ -172,12 +176,16 @@ fn refused(reason: &str) -> String {
 }
 
 /// A domain, with what it said when this node asked it.
-fn domain(text: &str, check: Option<&DomainCheck>) -> String {
+fn domain(text: &str, check: Option<&DomainCheck>, output: &Output) -> String {
     let text = clean(text).into_owned();
     match check {
         None => text,
         Some(check) if check.holds() => format!("{text} (confirmed {})", day(check.at)),
-        Some(check) => format!("{text} (not confirmed {})", day(check.at)),
+        Some(check) => {
+            let unknown = output.unknown(&check.web, "outcome");
+            let unknown = unknown.or_else(|| output.unknown(&check.dns, "outcome"));
+            format!("{text} ({} {})", unknown.as_deref().unwrap_or("not confirmed"), day(check.at))
+        }
     }
 }
 
@@ -186,7 +194,7 @@ fn day(at: Timestamp) -> String {
     at.to_string().chars().take(10).collect()
 }
 
-fn standing(member: &MemberView) -> String {
+fn standing(member: &MemberView, output: &Output) -> String {
     match (member.standing, member.disposition) {
         (StandingView::Member, _) => "member".to_owned(),
         (StandingView::Suspended, _) => "suspended".to_owned(),
@@ -194,7 +202,9 @@ fn standing(member: &MemberView) -> String {
             Some(at) => format!("left {}", day(at)),
             None => "left".to_owned(),
         },
-        (StandingView::Revoked, Some(disposition)) => format!("revoked, {disposition}"),
+        (StandingView::Revoked, Some(disposition)) => {
+            format!("revoked, {}", output.label(member, "disposition", &disposition.to_string()))
+        }
         (StandingView::Revoked, None) => "revoked".to_owned(),
     }
 }
@@ -226,8 +236,8 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
     for one in shown {
         table.row([
             one.id.short(),
-            what(one),
-            progress(one).to_owned(),
+            what(one, output),
+            progress(one, output),
             votes(one),
             number(u64::try_from(one.votes_against.len()).unwrap_or(u64::MAX)),
             awaited(one),
@@ -280,7 +290,7 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
 
 /// Shows one motion and who voted how.
 pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error> {
-    output.heading(&format!("{}: {}", what(one), progress(one)))?;
+    output.heading(&format!("{}: {}", what(one, output), progress(one, output)))?;
     output.field("motion", &one.id.to_string())?;
     output.field("votes", &votes(one))?;
     output.field("waits for", &awaited(one))?;
@@ -290,8 +300,8 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
     if let Some(successor) = one.successor {
         output.field("successor", &successor.short())?;
     }
-    for ended in &one.ends {
-        output.field("would end", &format!("{} {}", ended.kind, clean(&ended.name)))?;
+    for decision in &one.ends {
+        output.field("would end", &ended(decision, output))?;
     }
     for (label, seats) in [
         ("for", &one.votes_for),
@@ -351,15 +361,26 @@ pub(super) fn awaited(one: &MotionView) -> String {
     names.join(", ")
 }
 
+/// Names a decision that an amendment would end.
+pub(super) fn ended(ended: &EndedView, output: &Output) -> String {
+    format!("{} {}", output.label(ended, "kind", &ended.kind.to_string()), clean(&ended.name))
+}
+
 /// Says what is moved.
-pub(super) fn what(one: &MotionView) -> String {
+pub(super) fn what(one: &MotionView, output: &Output) -> String {
     let name = clean(&one.name);
+    if let Some(kind) = output.unknown(one, "kind") {
+        return format!("{kind} {name}");
+    }
     match one.kind {
         MotionKind::Admit => format!("admit {name}"),
         MotionKind::Refuse => format!("refuse {name}"),
         MotionKind::Suspend => format!("suspend {name}"),
         MotionKind::Revoke => match one.disposition {
-            Some(disposition) => format!("revoke {name}, {disposition} its records"),
+            Some(disposition) => {
+                let disposition = output.label(one, "disposition", &disposition.to_string());
+                format!("revoke {name}, {disposition} its records")
+            }
             None => format!("revoke {name}"),
         },
         MotionKind::Quota => {
@@ -372,12 +393,13 @@ pub(super) fn what(one: &MotionView) -> String {
     }
 }
 
-fn progress(one: &MotionView) -> &'static str {
-    match one.progress {
+fn progress(one: &MotionView, output: &Output) -> String {
+    let known = match one.progress {
         MotionProgress::Open => "waits for votes",
         MotionProgress::Passed => "passed",
         MotionProgress::Refused => "refused",
-    }
+    };
+    output.label(one, "progress", known)
 }
 
 fn votes(one: &MotionView) -> String {

@@ -54,15 +54,21 @@ impl SureArgs {
         let datasets = foresight.and_then(|known| known.datasets).map(|datasets| {
             format!("datasets of {} at this node: {}", clean(&motion.name), number(datasets))
         });
-        let decided = if motion.progress == MotionProgress::Passed {
+        let decided = if let Some(progress) = output.unknown(motion, "progress") {
+            format!("it would be {progress}")
+        } else if motion.progress == MotionProgress::Passed {
             "it passes at once: nobody else has to vote".to_owned()
         } else {
             format!("it waits for more votes: {}", show::awaited(motion))
         };
         let ends = motion.ends.iter();
-        let ends = ends.map(|ended| format!("it would end: {} {}", ended.kind, clean(&ended.name)));
-        let told: Vec<String> =
-            [show::what(motion)].into_iter().chain(datasets).chain(ends).chain([decided]).collect();
+        let ends = ends.map(|ended| format!("it would end: {}", show::ended(ended, output)));
+        let told: Vec<String> = [show::what(motion, output)]
+            .into_iter()
+            .chain(datasets)
+            .chain(ends)
+            .chain([decided])
+            .collect();
         let told: Vec<&str> = told.iter().map(String::as_str).collect();
         self.ask(&told, foresight.and_then(|known| known.loses.as_deref()), output)
     }

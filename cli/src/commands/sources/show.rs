@@ -24,7 +24,7 @@ pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
     for source in sources {
         table.row([
             source.id.clone(),
-            state(source),
+            state(source, output),
             number(source.records),
             source.succeeded_at.map_or_else(|| "never".to_owned(), moment),
             next(source),
@@ -40,7 +40,7 @@ pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
 
 /// Shows one source.
 pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
-    output.heading(&format!("{} is {}", source.id, state(source)))?;
+    output.heading(&format!("{} is {}", source.id, state(source, output)))?;
     output.field("address", &source.address)?;
     let kind = match source.kind {
         SourceKind::Auto => "whatever it answers",
@@ -49,7 +49,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         SourceKind::Ckan => "CKAN site",
         SourceKind::DcatApFeed => "DCAT-AP Feed",
     };
-    output.field("kind", kind)?;
+    output.field("kind", &output.label(source, "kind", kind))?;
     output.field("keeps", &count(source.records, "record", "records"))?;
     output.field("asked", &format!("every {}", minutes(source.every_minutes)))?;
     output.field("grace", &hours(source.grace_hours))?;
@@ -73,7 +73,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         for run in source.runs.iter().take(RUNS_SHOWN_MAX) {
             table.row([
                 moment(run.started_at),
-                outcome(run).to_owned(),
+                output.label(run, "outcome", outcome(run)),
                 number(run.created),
                 number(run.changed),
                 number(run.withdrawn),
@@ -154,6 +154,8 @@ fn warn(source: &Source, output: &mut Output) {
             Suspicion::Shrunk => "lacks much of what it had",
             Suspicion::Replaced => "has other datasets than before",
         };
+        let unknown = output.unknown(&source.waiting, "suspicion");
+        let what = unknown.map_or_else(|| what.to_owned(), |value| format!("is suspect: {value}"));
         output.warning(&format!("{} {what}, which may be a mistake there", source.id));
         output.suggest(&format!(
             "if it is meant, `dela sources accept {}`; if not, mend the source, and nothing is lost",
@@ -184,7 +186,7 @@ fn waiting(waiting: &Waiting) -> String {
     format!("{records} vanished at {}; {until}{held}", moment(waiting.since))
 }
 
-fn state(source: &Source) -> String {
+fn state(source: &Source, output: &Output) -> String {
     let state = match source.state {
         SourceState::New => "new",
         SourceState::InStep => "in step",
@@ -194,9 +196,10 @@ fn state(source: &Source) -> String {
         SourceState::Refused => "refused",
         SourceState::Paused => "paused",
     };
+    let state = output.label(source, "state", state);
     match source.running_since {
         Some(_) => format!("{state}, being asked"),
-        None => state.to_owned(),
+        None => state,
     }
 }
 
