@@ -3,7 +3,8 @@
 //!
 //! The folders are of a made-up agency with two datasets and one that was withdrawn; in the one
 //! called `files` it also shares a file, keeps in step with a source and reads its links.
-//! Their keys are worth nothing.
+//! Their keys are worth nothing. Both have store format 1, which c4f586b also wrote.
+//! `fixtures/7a183b7/README.md` describes the folder with store format 2.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,7 +19,7 @@ use dela_testnet::sample;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// Unpacks the folder of an agency that has published.
-fn unpack(folder: &Path, to: &Path) {
+pub(crate) fn unpack(folder: &Path, to: &Path) {
     let unpacked = Command::new("tar").arg("-xzf").arg(folder).arg("-C").arg(to).status();
     assert!(unpacked.is_ok_and(|status| status.success()), "{}", folder.display());
 }
@@ -96,5 +97,58 @@ fn the_data_folder_of_every_version_opens_and_goes_on() {
         cluster.wait_for_agreement(3).unwrap();
         assert_eq!(fs::read(data.join("inception.cose")).unwrap(), inception);
         assert!(!has_set_aside(&data));
+
+        // The migration is logged once, not at every start.
+        cluster.members[0].stop().unwrap();
+        cluster.start_all().unwrap();
+        cluster.wait_for(0, "the node to answer", |_| true).unwrap();
+        let log = fs::read_to_string(cluster.members[0].log()).unwrap();
+        assert_eq!(log.matches("migrating the store from format 1").count(), 1, "{log}");
     }
+}
+
+#[test]
+fn the_data_folder_of_7a183b7_opens_whole() {
+    const PLAYGROUNDS: &str = "70fa419aa1eb543bb7a7ff6d048babeb";
+    const BEACHES: &str = "64b62a00825f0603b153336ddaf3143e";
+    const PUMPS: &str = "6009e330c170cbee14fbfa935c941e79";
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/7a183b7");
+    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+    unpack(&fixture.join("data.tar.gz"), &cluster.members[0].data);
+    cluster.start_all().unwrap();
+    let status = cluster.wait_for_agreement(3).unwrap().remove(0);
+    let agency = "91ff39dd4f6f9f263909c9f719e94e0fbdc18a4a6ba555e255cadd8c9c83febd";
+    assert_eq!((status.agency.to_string().as_str(), status.position.unwrap().epoch), (agency, 0));
+    let member = &cluster.members[0];
+
+    for (id, title) in
+        [(PLAYGROUNDS, "Lekplatser"), (BEACHES, "Badplatser"), (PUMPS, "Pumpstationer")]
+    {
+        let query = SearchQuery { words: title.to_owned(), ..SearchQuery::default() };
+        let found = member.client.search(&query).unwrap().value.datasets.remove(0);
+        assert_eq!((found.id.to_string().as_str(), found.verified), (id, true), "{title}");
+    }
+    let first = "216670fc32ac971cc3a6a979c32a83e6425ba473624e1f0703a50ae8252bbb47";
+    for (path, input) in [
+        (format!("{PLAYGROUNDS}/file/lekplatser.csv"), "second/lekplatser.csv"),
+        (format!("{PLAYGROUNDS}/file/lekplatser.csv?edition={first}"), "first/lekplatser.csv"),
+        (format!("{BEACHES}/file/badregler.txt"), "badregler.txt"),
+    ] {
+        let mut response = ureq::get(format!("{}/dataset/{path}", member.http)).call().unwrap();
+        let uploaded = fs::read(fixture.join("input").join(input)).unwrap();
+        assert_eq!(response.body_mut().read_to_vec().unwrap(), uploaded, "{path}");
+    }
+    assert_eq!(member.client.rows(PLAYGROUNDS, &[]).unwrap().value.total, 3);
+    let note = member.client.note("36cec4f8cf141a2e7120864ab919e513").unwrap().value.summary.note;
+    assert_eq!(note.text[0].text, "Parkförvaltningen räknade dem på en dag.");
+
+    let text = |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
+    let dataset = NewDataset {
+        title: text("Pulkabackar"),
+        description: text("Var det går att åka pulka."),
+        ..NewDataset::default()
+    };
+    member.client.publish(&dataset, PublishOptions::default()).unwrap();
+    assert!(!has_set_aside(&member.data));
+    assert!(!fs::read_to_string(member.log()).unwrap().contains("migrating"));
 }

@@ -214,7 +214,15 @@ impl Folder {
             }
             // Its records are read as they lie, and its entities are taken over when the tables
             // are opened. This comes first: an older delad must not meet what is written then.
-            Ok(1) => self.write(VERSION, &format!("{FORMAT}\n")).map(|()| true),
+            Ok(1) => {
+                self.write(VERSION, &format!("{FORMAT}\n"))?;
+                tracing::warn!(
+                    store = %self.dir.display(),
+                    "migrating the store from format 1 to format {FORMAT}; to run an earlier \
+                     version again, restore the data folder from before the upgrade"
+                );
+                Ok(true)
+            }
             Ok(found) => Ok(found == FORMAT),
             Err(_) => Ok(false),
         }
