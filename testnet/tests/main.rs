@@ -5,6 +5,7 @@ mod asking;
 mod bench;
 #[cfg(unix)]
 mod browser;
+mod compatibility;
 #[cfg(unix)]
 mod docs;
 mod downloads;

@@ -1,0 +1,69 @@
+"""Prints every verb, flag and listed value of a release's dela and delad, one per line.
+
+    python3 scripts/snapshot_command_line.py FOLDER > testnet/tests/fixtures/COMMIT/command-line.txt
+
+FOLDER holds the release's binaries. `--flag=?` stands for a flag that takes any value.
+"""
+
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+# Accepted, but left out of the help.
+HIDDEN = [
+    "dela man",
+    "dela reference",
+    "dela search --kind=catalog",
+    "dela search --kind=data_service",
+    "dela search --kind=dataset_series",
+]
+ARGUMENT = re.compile(r"^ {2,6}(?:(-\w)(?:, |\b))?(--[\w-]+)?(\[?[ =]?\[?<|\[[A-Z])?")
+
+
+def usages(folder: Path, verb: list[str]) -> Iterator[str]:
+    command = [str(folder / verb[0]), *verb[1:], "-h"]
+    text = subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    prefix = " ".join(verb)
+    yield prefix
+    for section in text.split("\n\n"):
+        heading, _, body = section.partition("\n")
+        if not heading.endswith(":") or heading.startswith("Example"):
+            continue
+        for entry in re.split(r"\n(?= {2}\S| {6}--)", body):
+            if heading == "Commands:":
+                if (name := entry.split()[0]) != "help":
+                    yield from usages(folder, [*verb, name])
+                continue
+            found = ARGUMENT.match(entry)
+            listed = re.search(r"\[possible values: (.*?)\]", " ".join(entry.split()))
+            values = listed[1].split(", ") if listed else []
+            flags = [flag for flag in found.groups()[:2] if flag] if found else []
+            if not flags:
+                yield from (f"{prefix} {value}" for value in values)
+            for flag in flags:
+                if flag in ("-h", "--help"):
+                    continue
+                if not (found and found[3]) or "[" in found[3]:
+                    yield f"{prefix} {flag}"
+                if found and found[3]:
+                    yield from (f"{prefix} {flag}={value}" for value in values or ["?"])
+
+
+def is_inherited(line: str, lines: list[str]) -> bool:
+    """Global flags are listed for the program and for one verb, not for every verb."""
+    program, *rest = line.split()
+    is_global = len(rest) > 1 and rest[-1].startswith("-") and f"{program} {rest[-1]}" in lines
+    return is_global and rest[0] not in ("status", "config")
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    lines = [line for name in ("dela", "delad") for line in usages(Path(sys.argv[1]), [name])]
+    print("\n".join(sorted(line for line in {*lines, *HIDDEN} if not is_inherited(line, lines))))
+
+
+if __name__ == "__main__":
+    main()

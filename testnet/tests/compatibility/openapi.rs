@@ -1,0 +1,184 @@
+//! The released HTTP API is still described, and has not grown where that breaks old clients.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use dela_testnet::cluster::Cluster;
+use dela_testnet::sample;
+use serde_json::{Value, json};
+
+use super::{PROGRAM, assert_unbroken, snapshot};
+
+/// Keywords that hold prose, limits or permissions, all of which may change.
+const FREE_TO_CHANGE: [&str; 12] = [
+    "description",
+    "summary",
+    "title",
+    "example",
+    "examples",
+    "tags",
+    "security",
+    "deprecated",
+    "minimum",
+    "maximum",
+    "maxItems",
+    "maxLength",
+];
+
+/// A leaf of a description: the keys that lead to it, and its value.
+type Fact = (String, String);
+
+fn collect(value: &Value, path: &str, facts: &mut BTreeSet<Fact>) {
+    match value {
+        Value::Object(fields) => {
+            // Under `properties` the keys are field names, and one may be called `title`.
+            let are_names = path.ends_with(" properties");
+            for (key, inner) in fields {
+                if are_names || !FREE_TO_CHANGE.contains(&key.as_str()) {
+                    let path = format!("{path} {key}");
+                    facts.insert((path.clone(), String::new()));
+                    collect(inner, &path, facts);
+                }
+            }
+        }
+        // Order does not matter: parameters are told apart by name, alternatives by their tag.
+        Value::Array(elements) => {
+            for inner in elements {
+                let name = inner.get("name").or(inner.pointer("/properties/kind/enum/0"));
+                match name.and_then(Value::as_str) {
+                    Some(name) => collect(inner, &format!("{path} {name}"), facts),
+                    None => collect(inner, path, facts),
+                }
+            }
+        }
+        leaf => drop(facts.insert((path.to_owned(), leaf.to_string()))),
+    }
+}
+
+fn facts(description: &Value) -> BTreeSet<Fact> {
+    let mut facts = BTreeSet::new();
+    collect(&description["paths"], "paths", &mut facts);
+    collect(&description["components"]["schemas"], "schemas", &mut facts);
+    collect(&description["components"]["responses"], "shared responses", &mut facts);
+    facts
+}
+
+/// Returns the path prefixes of the schemas that are reachable from facts under `keyword`.
+fn reachable(facts: &BTreeSet<Fact>, keyword: &str) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    loop {
+        let before = found.len();
+        for (path, value) in facts {
+            if let Some(name) = value.strip_prefix("\"#/components/schemas/")
+                && is_within(path, keyword, &found)
+            {
+                found.insert(format!("schemas {} ", name.trim_end_matches('"')));
+            }
+        }
+        if found.len() == before {
+            return found;
+        }
+    }
+}
+
+fn is_within(path: &str, keyword: &str, schemas: &BTreeSet<String>) -> bool {
+    (!path.starts_with("schemas ") && path.contains(keyword))
+        || schemas.iter().any(|schema| path.starts_with(schema))
+}
+
+/// Returns each difference that would break a program written against `released`.
+fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
+    let (old, new) = (facts(released), facts(current));
+    let (responses, requests) = (reachable(&old, " responses "), reachable(&old, " requestBody "));
+    let in_response = |path: &str| is_within(path, " responses ", &responses);
+    let existed = |path: &str| old.contains(&(path.to_owned(), String::new()));
+    let mut changes = Vec::new();
+    for (path, value) in old.difference(&new) {
+        // A request may come to require less.
+        if in_response(path)
+            || !path.ends_with(" required")
+            || path.ends_with(" properties required")
+        {
+            changes.push(format!("removed: {path} {value}"));
+        }
+    }
+    for (path, value) in new.difference(&old) {
+        let (parent, key) = path.rsplit_once(' ').unwrap_or_default();
+        let owner = parent.strip_suffix(" properties").unwrap_or_default();
+        let is_closed =
+            old.contains(&(format!("{owner} additionalProperties"), "false".to_owned()));
+        let operation = path.split_once(" parameters ").map(|(operation, _)| operation);
+        if key == "enum" && existed(path) && in_response(path) {
+            changes.push(format!("new value in a response enum: {path} {value}"));
+        } else if is_closed && in_response(path) {
+            changes.push(format!("new field in a response that allows none: {path}"));
+        } else if key == "required" && value == "true" && operation.is_some_and(existed) {
+            changes.push(format!("newly required parameter: {parent}"));
+        } else if key == "required"
+            && value.starts_with('"')
+            && existed(parent)
+            && is_within(path, " requestBody ", &requests)
+        {
+            changes.push(format!("newly required field in a request: {parent} {value}"));
+        }
+    }
+    changes
+}
+
+fn released(name: &str) -> Value {
+    serde_json::from_str(&snapshot(name)).expect("the snapshot is JSON")
+}
+
+#[test]
+fn the_api_has_no_breaking_change() {
+    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+    cluster.start_all().unwrap();
+    cluster.wait_for(0, "the node to answer", |_| true).unwrap();
+    for (version, name) in [("v1", "openapi.json"), ("3", "ckan-openapi.json")] {
+        let url = format!("{}/api/{version}/openapi.json", cluster.members[0].http);
+        let current: Value = ureq::get(url).call().unwrap().body_mut().read_json().unwrap();
+        assert_unbroken(&breaking_changes(&released(name), &current));
+    }
+}
+
+#[test]
+fn breaking_changes_are_noticed_and_additions_are_not() {
+    let released = released("openapi.json");
+    let first_change = |pointer: &str, edit: &dyn Fn(&mut Value)| {
+        let mut current = released.clone();
+        edit(current.pointer_mut(pointer).unwrap());
+        breaking_changes(&released, &current).into_iter().next().unwrap_or_default()
+    };
+    let search = "/paths/~1api~1v1~1datasets/get/parameters";
+    for pointer in [
+        "/paths/~1api~1v1~1status",
+        "/paths/~1api~1v1~1datasets/post",
+        &format!("{search}/0"),
+        "/components/schemas/DatasetSummary/properties/title",
+        "/components/schemas/Status/required/0",
+        "/components/schemas/Sort/enum/0",
+    ] {
+        let change = first_change(pointer, &|value| *value = json!({}));
+        assert!(change.starts_with("removed"), "{pointer}: {change}");
+    }
+    for (schema, expected) in
+        [("NodePolicy", "new field"), ("HiddenList", "new field"), ("Status", "")]
+    {
+        let pointer = format!("/components/schemas/{schema}/properties");
+        let change = first_change(&pointer, &|fields| fields["later"] = json!({"type": "string"}));
+        assert_eq!(change.split(" in ").next(), Some(expected), "{schema}: {change}");
+    }
+    for (pointer, added, expected) in [
+        ("/components/schemas/NodeState/enum", json!("later"), "new value"),
+        ("/components/schemas/HealthPart/enum", json!("later"), "new value"),
+        ("/components/schemas/NewDataset/required", json!("iri"), "newly required field"),
+        (search, json!({"name": "later", "required": true}), "newly required parameter"),
+        (search, json!({"name": "later", "required": false}), ""),
+        ("/components/schemas/Sort/enum", json!("later"), ""),
+    ] {
+        let change =
+            first_change(pointer, &|list| list.as_array_mut().unwrap().push(added.clone()));
+        assert!(change.starts_with(expected), "{pointer}: {change}");
+        assert_eq!(change.is_empty(), expected.is_empty(), "{pointer}: {change}");
+    }
+}

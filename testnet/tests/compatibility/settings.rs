@@ -1,0 +1,50 @@
+//! The released settings still take effect, from a file and from the environment.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use super::{PROGRAM, assert_unbroken, snapshot};
+
+/// Returns what `delad config` prints with this settings file and environment variable.
+fn effective(home: &Path, file: &str, variable: Option<(String, String)>) -> String {
+    let path = home.join("settings.toml");
+    fs::write(&path, file).expect("the folder is writable");
+    let mut command = Command::new(PROGRAM);
+    command.args(["node", "--", "config", "--config"]).arg(path);
+    let output = command.env_clear().env("HOME", home).envs(variable).output();
+    String::from_utf8_lossy(&output.expect("the program starts").stdout).into_owned()
+}
+
+#[test]
+fn every_released_setting_takes_effect() {
+    let home = tempfile::tempdir().unwrap();
+    let defaults = effective(home.path(), "", None);
+    let data = defaults.lines().find_map(|line| line.strip_prefix("data = ")).unwrap();
+    let data = Path::new(data.trim_matches('"'));
+    assert!(data.starts_with(home.path()), "{}", data.display());
+    fs::create_dir_all(data.join("texter")).unwrap();
+    fs::write(data.join("texter/about.sv.txt"), "Om Provbys data.").unwrap();
+    fs::write(data.join("logo.svg"), r#"<svg xmlns="http://www.w3.org/2000/svg"/>"#).unwrap();
+
+    let mut broken = Vec::new();
+    for line in snapshot("settings.toml").lines().filter(|line| !line.starts_with('#')) {
+        let (key, value) = line.split_once(" = ").unwrap();
+        let (name, text) = match key.split_once('.') {
+            Some((table, key)) => (table, format!("{{{key}={value}}}")),
+            None => (key, value.trim_matches('"').to_owned()),
+        };
+        let variable = (format!("DELA_{}", name.to_uppercase()), text);
+        for (origin, printed) in [
+            ("a file", effective(home.path(), line, None)),
+            ("the environment", effective(home.path(), "", Some(variable))),
+        ] {
+            // The value is looked for under any key, because the old key may be an alias.
+            let count = |printed: &str| printed.matches(&format!(" = {value}\n")).count();
+            if count(&printed) <= count(&defaults) {
+                broken.push(format!("{key} has no effect in {origin}"));
+            }
+        }
+    }
+    assert_unbroken(&broken);
+}
