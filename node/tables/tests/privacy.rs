@@ -157,8 +157,10 @@ fn ledgers_and_measurements_pass() {
         let minutes =
             (0..rows).map(|n| format!("{:02}{:02}{:02}", 1 + n / 1440, n / 60 % 24, n % 60));
         let minutes: Vec<String> = minutes.collect();
+        let organisations = map(&random(seed, 6, rows), |digits| luhn(&format!("556{digits}")));
         for (name, values) in [
-            ("Leverantör", map(&random(seed, 6, rows), |digits| luhn(&format!("556{digits}")))),
+            ("Leverantör", organisations.clone()),
+            ("Referens", [organisations.clone(), random(seed, 10, rows / 10)].concat()),
             ("Nummer", random(seed, 10, rows)),
             ("Id", random(seed, 12, rows)),
             ("Kod", random(seed, 9, rows)),

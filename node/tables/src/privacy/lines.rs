@@ -2,8 +2,6 @@
 //!
 //! Invariant: every byte is searched, however the rows and quotation marks are formed.
 
-use std::collections::BTreeMap;
-
 use super::label::Label;
 use super::tally::{Field, Tally};
 use crate::limits::{COLUMNS_MAX, HEAD_ROWS};
@@ -13,11 +11,17 @@ use crate::read::delimited;
 pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
     let delimiter = delimited::delimiter(text).unwrap_or(b'\n');
     let bytes = text.as_bytes();
-    let mut headings: BTreeMap<usize, &str> = BTreeMap::new();
+    let mut headings: Vec<Option<&str>> = Vec::new();
     let (mut start, mut row, mut index) = (0, 0, 0);
-    let (mut is_quoted, mut has_digit) = (false, false);
-    for (at, byte) in bytes.iter().copied().chain([b'\n']).enumerate() {
-        has_digit |= byte.is_ascii_digit();
+    let mut is_quoted = false;
+    let mut next = 0;
+    while let Some(rest) = bytes.get(next..) {
+        let length = rest
+            .iter()
+            .position(|byte| matches!(*byte, b'\n' | b'\r' | b'"') || *byte == delimiter);
+        let at = next + length.unwrap_or(rest.len());
+        let byte = bytes.get(at).copied().unwrap_or(b'\n');
+        next = at + 1;
         is_quoted ^= byte == b'"';
         let is_line_end = byte == b'\n' || byte == b'\r';
         if !is_line_end && (byte != delimiter || is_quoted) {
@@ -28,13 +32,17 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
         if is_line_end && at < bytes.len() && ends_inside_number(cell) {
             continue;
         }
-        if has_digit {
-            let name = headings.get(&index).copied().unwrap_or_default();
-            tally.add(cell, Field { name, index, is_technical: false }, start);
-        } else if row < HEAD_ROWS && index < COLUMNS_MAX && is_heading(cell) {
-            headings.entry(index).or_insert(cell);
+        let name = headings.get(index).copied().flatten();
+        tally.add(
+            cell,
+            Field { name: name.unwrap_or_default(), index, is_technical: false },
+            start,
+        );
+        if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_none() && is_heading(cell) {
+            headings.resize(headings.len().max(index + 1), None);
+            headings.get_mut(index).into_iter().for_each(|heading| *heading = Some(cell));
         }
-        (start, has_digit) = (at + 1, false);
+        start = next;
         if is_line_end {
             (row, index, is_quoted) = (row + 1, 0, false);
         } else {
@@ -45,7 +53,9 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
 
 /// Returns whether a cell is a short label, and not a sentence that mentions one.
 fn is_heading(cell: &str) -> bool {
-    cell.len() <= 24 && Label::of_name(cell).is_some()
+    cell.len() <= 24
+        && !cell.bytes().any(|byte| byte.is_ascii_digit())
+        && Label::of_name(cell).is_some()
 }
 
 fn ends_inside_number(cell: &str) -> bool {

@@ -105,9 +105,9 @@ impl<'a> Tally<'a> {
 
     /// Adds the numbers in a text.
     pub(crate) fn add(&mut self, text: &str, field: Field<'_>, position: usize) {
-        /// The shortest spelling.
-        const BYTES_MIN: usize = 7;
-        if text.len() < BYTES_MIN {
+        // Seven or eight digits need a label, for which dates and amounts have no room.
+        let digits_min = if text.len() <= 10 && field.name.is_empty() { 9 } else { 7 };
+        if text.len() < digits_min || text.bytes().filter(u8::is_ascii_digit).count() < digits_min {
             return;
         }
         for candidate in candidates(text) {
@@ -275,8 +275,10 @@ impl Group {
     fn has_sole_traders(&self) -> bool {
         let are_references =
             self.checked_others * 4 > self.valid && self.checked_others * 50 > self.organisations;
-        (self.has_plain && self.organisations * 2 >= self.total && !are_references)
-            || (self.has_organisation_label && self.near_misses <= self.valid * 3)
+        let are_organisations =
+            self.has_plain && self.organisations * 2 >= self.total && !are_references;
+        // Random numbers in the same column bring nine near misses for each valid number.
+        (are_organisations || self.has_organisation_label) && self.near_misses <= self.valid * 3
     }
 
     /// Returns whether the group is too small for random numbers to explain its valid ones.

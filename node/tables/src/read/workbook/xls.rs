@@ -105,7 +105,10 @@ impl<'a> Disk<'a> {
         for entry in folder.chunks_exact(128) {
             let length = place::<2>(entry, 64)?.saturating_sub(2).min(64);
             let name = utf16(entry.get(..length)?);
-            disk.streams.push((name, place::<4>(entry, 116)?, place::<4>(entry, 120)?));
+            // Some programs leave a length in folders and unused entries.
+            let is_empty = entry.get(66) == Some(&1) || name.is_empty();
+            let length = if is_empty { 0 } else { place::<4>(entry, 120)? };
+            disk.streams.push((name, place::<4>(entry, 116)?, length));
         }
         let (_, first, _) = disk.streams.first()?;
         disk.small = disk.chain(*first);
