@@ -672,6 +672,7 @@ fn events() -> String {
         number,
         at: at(),
         event,
+        kind: (event == EventKind::Published).then_some(DatasetKind::Note),
         created: number == 41,
         agency: agency(1).id,
         agency_name: agency(1).name,

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use dela_protocol::api::EventKind;
+use dela_protocol::api::{DatasetKind, EventKind};
 
 use crate::args::Global;
 use crate::client::{Client, ClientError, Events, ServerEvent};
@@ -77,8 +77,16 @@ fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
     };
     let what = output.label(event, "event", what);
     let title = if event.title.is_empty() { &event.iri } else { &event.title };
+    // The kind comes last, so that scripts find the other columns in the same place on each line.
+    let kind = match event.kind {
+        Some(DatasetKind::DataService) => "  [data service]",
+        Some(DatasetKind::DatasetSeries) => "  [dataset series]",
+        Some(DatasetKind::Catalogue) => "  [catalogue]",
+        Some(DatasetKind::Note) => "  [note]",
+        Some(DatasetKind::Dataset) | None => "",
+    };
     Ok(output.line(&format!(
-        "{}  {:>6}  {what}  {}  {}  ({})",
+        "{}  {:>6}  {what}  {}  {}  ({}){kind}",
         moment(event.at),
         event.number,
         event.id.short(),

@@ -117,6 +117,7 @@ impl Index {
             number: change.number,
             at: change.at,
             event,
+            kind: record.and_then(|record| dataset_kind(record.kind())),
             created: created && event == EventKind::Published,
             agency: change.agency,
             agency_name: self.profile(&change.agency)?.name,

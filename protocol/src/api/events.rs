@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::DatasetKind;
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
 
@@ -16,6 +17,10 @@ pub struct Event {
     pub at: Timestamp,
     /// What happened.
     pub event: EventKind,
+    /// The kind of record. Absent for a withdrawal, which does not state the kind of the
+    /// record that it replaces.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub kind: Option<DatasetKind>,
     /// Whether it is new here: the log of changes, as far as it reaches back, has
     /// nothing earlier about it.
     #[serde(default)]
