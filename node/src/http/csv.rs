@@ -1,16 +1,12 @@
 //! Tables as comma-separated values (RFC 4180), in UTF-8.
 //!
 //! Invariants: every row has as many cells as the first, which names the
-//! columns; and no cell is a formula. Spreadsheets run what begins with an equals
-//! sign and its like, and names are written by strangers: such a cell begins with
-//! an apostrophe instead, which spreadsheets do not show.
+//! columns; and no cell runs as a formula in a spreadsheet ([`spreadsheet_field`]).
+
+use dela_tables::spreadsheet_field;
 
 /// What tables are called in `Content-Type`.
 pub(super) const MEDIA_TYPE: &str = "text/csv; charset=utf-8; header=present";
-
-/// What makes a spreadsheet take a cell for a formula, and what it passes over
-/// before that.
-const FORMULA_BEGINS: [char; 8] = ['=', '+', '-', '@', '\t', '\r', '\n', '\u{ff1d}'];
 
 /// A table that is being written.
 #[derive(Debug)]
@@ -39,20 +35,7 @@ impl Table {
     /// Adds a cell with text of whatever origin.
     pub(super) fn text(&mut self, text: &str) {
         self.separate();
-        let is_formula = text.trim_start_matches(' ').starts_with(FORMULA_BEGINS);
-        let needs_quotes = text.contains([',', '"', '\r', '\n']);
-        if needs_quotes {
-            self.text.push('"');
-        }
-        if is_formula {
-            self.text.push('\'');
-        }
-        if needs_quotes {
-            self.text.push_str(&text.replace('"', "\"\""));
-            self.text.push('"');
-        } else {
-            self.text.push_str(text);
-        }
+        self.text.push_str(&spreadsheet_field(text, ','));
     }
 
     /// Adds a cell with a number.
@@ -149,7 +132,7 @@ mod tests {
             "=1+1",
             "=HYPERLINK(\"https://evil.example/\",\"x\")",
             "+46",
-            "-1",
+            "-1+1",
             "@SUM(A1)",
             "\t=1",
             "\r=1",
@@ -160,6 +143,7 @@ mod tests {
         }
         // What only has such a sign inside stays as it is.
         assert_eq!(cell("SE-2021"), "SE-2021");
+        assert_eq!(cell("-1"), "-1");
     }
 
     #[test]

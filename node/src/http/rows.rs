@@ -8,13 +8,15 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LINK};
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use dela_protocol::id::FileId;
-use dela_tables::{Csv, Page, Query, Table, write_csv, write_json, write_json_lines};
+use dela_tables::{
+    Csv, Page, Query, Table, write_csv, write_json, write_json_lines, write_spreadsheet_csv,
+};
 use serde_json::json;
 
 use super::address::PublicAddress;
 use super::error::{Kind, Problems, Refusal};
 use super::files::{self, Shared};
-use super::parameters::{Segment, blocking, blocking_large};
+use super::parameters::{Segment, blocking, blocking_large, word};
 use super::used::{Slip, Use};
 use super::version::Asked;
 use super::{App, datasets};
@@ -60,13 +62,40 @@ enum Form {
     Json,
     JsonLines,
     Csv(Csv),
+    /// CSV in which formulas are escaped.
+    Spreadsheet(Csv),
 }
+
+impl Form {
+    /// Takes the parameters that choose the form out of a question.
+    fn take_from(question: &mut Question) -> Result<Self, Refusal> {
+        let form = match question.take("_format") {
+            Some(name) => word("_format", &name, &FORMS)?,
+            None => Self::Json,
+        };
+        let escapes_formulas = match question.take(ESCAPE_FORMULAS) {
+            Some(value) => word(ESCAPE_FORMULAS, &value, &[("true", true), ("false", false)])?,
+            None => false,
+        };
+        Ok(match form {
+            Self::Csv(csv) if escapes_formulas => Self::Spreadsheet(csv),
+            other => other,
+        })
+    }
+
+    const fn is_csv(self) -> bool {
+        matches!(self, Self::Csv(_) | Self::Spreadsheet(_))
+    }
+}
+
+/// The parameter that requests CSV that is safe to open in a spreadsheet.
+pub(super) const ESCAPE_FORMULAS: &str = "_escape_formulas";
 
 const FORMS: [(&str, Form); 4] = [
     ("json", Form::Json),
     ("jsonl", Form::JsonLines),
     ("csv", Form::Csv(Csv::Comma)),
-    ("csv-semicolon", Form::Csv(Csv::Semicolon)),
+    ("csv-semicolon", Form::Spreadsheet(Csv::Semicolon)),
 ];
 
 /// What is asked of a dataset's tables, by the parameters of an address.
@@ -93,7 +122,7 @@ impl Question {
             match &*name {
                 "_file" => question.file = Some(value.into_owned()).filter(|name| !name.is_empty()),
                 // As forms send what nobody filled in.
-                "_table" | "_format" if value.is_empty() => {}
+                "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
                 "_table" => {
                     question.table = value.parse().map_err(|_| {
                         let hint = "_table=0 is the first table of the file, or leave it out";
@@ -196,6 +225,7 @@ pub(super) async fn find(
         ("_limit" = Option<u64>, Query, description = "How many rows, at most 1,000; as CSV all, unless you say so"),
         ("_after" = Option<u64>, Query, description = "How many rows to pass over"),
         ("_format" = Option<String>, Query, description = "json, jsonl, csv, or csv-semicolon with decimal commas"),
+        ("_escape_formulas" = Option<bool>, Query, description = "With csv, put an apostrophe before text that a spreadsheet would run as a formula; csv-semicolon always does"),
     ),
     responses(
         (status = 200, content((Object = "application/json"), (String = "text/csv"), (String = "application/x-ndjson"))),
@@ -209,16 +239,13 @@ pub(super) async fn rows(
     asked: Asked,
 ) -> Result<Response, Refusal> {
     let mut question = Question::read(&asked.query)?;
-    let form = match question.take("_format") {
-        Some(name) => super::parameters::word("_format", &name, &FORMS)?,
-        None => Form::Json,
-    };
+    let form = Form::take_from(&mut question)?;
     let is_limited = question.rest.iter().any(|(name, _)| name == "_limit");
     let mut query = question.query()?;
     let (shared, table) = find(&app, datasets::name(&id)?, &question).await?;
     let columns =
         if query.columns.is_empty() { table.columns().len() } else { query.columns.len() };
-    let is_csv = matches!(form, Form::Csv(_));
+    let is_csv = form.is_csv();
     query.limit = match is_csv {
         true if !is_limited => CSV_ROWS_MAX,
         true => query.limit.min(CSV_ROWS_MAX),
@@ -265,6 +292,7 @@ fn answer(
     let mut body = Answer::default();
     let written = match form {
         Form::Csv(csv) => write_csv(page, csv, &mut body),
+        Form::Spreadsheet(csv) => write_spreadsheet_csv(page, csv, &mut body),
         Form::JsonLines => write_json_lines(page, &mut body),
         Form::Json => {
             let columns: Vec<_> = page
@@ -283,12 +311,12 @@ fn answer(
     let media_type = match form {
         Form::Json => "application/json",
         Form::JsonLines => "application/x-ndjson",
-        Form::Csv(_) => super::csv::MEDIA_TYPE,
+        Form::Csv(_) | Form::Spreadsheet(_) => super::csv::MEDIA_TYPE,
     };
     let mut response = ([(CONTENT_TYPE, media_type)], body.0).into_response();
     let headers = response.headers_mut();
     headers.insert(TOTAL, page.total.into());
-    if matches!(form, Form::Csv(_)) {
+    if form.is_csv() {
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let saved = files::saved_as(&format!("{stem}.csv"));
         headers

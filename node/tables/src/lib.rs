@@ -60,6 +60,7 @@ mod about;
 mod column;
 mod date;
 mod findings;
+mod formula;
 mod grid;
 mod kind;
 pub mod limits;
@@ -83,6 +84,7 @@ mod write;
 pub use about::{About, about};
 pub use column::Column;
 pub use findings::{Finding, findings};
+pub use formula::spreadsheet_field;
 pub use kind::Kind;
 pub use packed::Damaged;
 pub use place::{Places, Position};
@@ -94,4 +96,7 @@ pub use sentence::{Refusal, Sentence};
 pub use step::Step;
 pub use summary::{How, Series, Summary, Wish};
 pub use table::{Hidden, Table};
-pub use write::{Csv, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value};
+pub use write::{
+    Csv, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,
+    write_spreadsheet_csv,
+};

@@ -3,13 +3,14 @@
 //! Invariant: every value is written to the letter, but numbers, which have the decimal
 //! mark of the form they are written in and nothing between thousands.
 //!
-//! Nothing is put in front of values that a spreadsheet may take for formulas: they are
-//! the agency's, as in its file, and programs would read what was added.
+//! CSV for spreadsheets is the exception: text that would run as a formula gets an apostrophe
+//! in front. CSV for programs does not, because a program would read it as part of the value.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
 
 use crate::column::Column;
+use crate::formula::spreadsheet_field;
 use crate::kind::Kind;
 use crate::number;
 use crate::query::Page;
@@ -20,7 +21,7 @@ pub enum Csv {
     /// `,` between cells and a decimal point: RFC 4180, for programs.
     Comma,
     /// `;` between cells and a decimal comma, with a mark that it is UTF-8: what Excel opens
-    /// rightly in Sweden.
+    /// rightly in Sweden. Formulas are always escaped.
     Semicolon,
     /// Tabs between cells and a decimal point.
     Tab,
@@ -34,27 +35,24 @@ fn plain(column: &Column, value: &str) -> Option<String> {
 }
 
 impl Csv {
-    const fn delimiter(self) -> &'static str {
+    const fn delimiter(self) -> char {
         match self {
-            Self::Comma => ",",
-            Self::Semicolon => ";",
-            Self::Tab => "\t",
+            Self::Comma => ',',
+            Self::Semicolon => ';',
+            Self::Tab => '\t',
         }
     }
 }
 
 /// Writes rows as CSV, below the names of their columns.
 pub fn write_csv(page: &Page<'_>, form: Csv, out: &mut impl Write) -> io::Result<()> {
-    if form == Csv::Semicolon {
-        out.write_all("\u{feff}".as_bytes())?;
-    }
-    let delimiter = form.delimiter();
-    for (index, column) in page.columns().enumerate() {
-        out.write_all(if index > 0 { delimiter } else { "" }.as_bytes())?;
-        write_cell(column.key(), delimiter, out)?;
-    }
-    out.write_all(b"\r\n")?;
-    write_csv_rows(page, form, false, out)
+    Dialect::of(form).write_table(page, out)
+}
+
+/// Writes rows as [`write_csv`] does, and escapes cells and column names that a spreadsheet
+/// would run as a formula.
+pub fn write_spreadsheet_csv(page: &Page<'_>, form: Csv, out: &mut impl Write) -> io::Result<()> {
+    Dialect { form, escapes_formulas: true }.write_table(page, out)
 }
 
 /// Writes rows as CSV with nothing above them; if they are numbered, each begins with its
@@ -65,40 +63,93 @@ pub fn write_csv_rows(
     are_numbered: bool,
     out: &mut impl Write,
 ) -> io::Result<()> {
-    let delimiter = form.delimiter();
-    let columns: Vec<&Column> = page.columns().collect();
-    for (row, place) in page.rows().zip(page.places()) {
-        if are_numbered {
-            write!(out, "{}", u64::from(*place) + 1)?;
-        }
-        for (index, (value, column)) in row.zip(&columns).enumerate() {
-            out.write_all(if index > 0 || are_numbered { delimiter } else { "" }.as_bytes())?;
-            let value = match plain(column, value) {
-                Some(number) if form == Csv::Semicolon => number.replace('.', ",").into(),
-                Some(number) => Cow::Owned(number),
-                None => Cow::Borrowed(value),
-            };
-            // A line with nothing on it would be no row.
-            let is_alone = columns.len() == 1 && !are_numbered && value.is_empty();
-            write_cell(
-                if is_alone { "\"\"" } else { &value },
-                if is_alone { "" } else { delimiter },
-                out,
-            )?;
-        }
-        out.write_all(b"\r\n")?;
-    }
-    Ok(())
+    Dialect::of(form).write_rows(page, are_numbered, out)
 }
 
-fn write_cell(text: &str, delimiter: &str, out: &mut impl Write) -> io::Result<()> {
-    let needs_quotes =
-        !delimiter.is_empty() && (text.contains(['"', '\n', '\r']) || text.contains(delimiter));
-    if needs_quotes {
-        write!(out, "\"{}\"", text.replace('"', "\"\""))
-    } else {
-        out.write_all(text.as_bytes())
+/// The options of one CSV output.
+#[derive(Debug, Clone, Copy)]
+struct Dialect {
+    form: Csv,
+    escapes_formulas: bool,
+}
+
+impl Dialect {
+    fn of(form: Csv) -> Self {
+        Self { form, escapes_formulas: form == Csv::Semicolon }
     }
+
+    fn write_table(self, page: &Page<'_>, out: &mut impl Write) -> io::Result<()> {
+        if self.form == Csv::Semicolon {
+            out.write_all("\u{feff}".as_bytes())?;
+        }
+        for (index, column) in page.columns().enumerate() {
+            if index > 0 {
+                self.write_delimiter(out)?;
+            }
+            out.write_all(self.text_field(column.key()).as_bytes())?;
+        }
+        out.write_all(b"\r\n")?;
+        self.write_rows(page, false, out)
+    }
+
+    fn write_rows(
+        self,
+        page: &Page<'_>,
+        are_numbered: bool,
+        out: &mut impl Write,
+    ) -> io::Result<()> {
+        let columns: Vec<&Column> = page.columns().collect();
+        for (row, place) in page.rows().zip(page.places()) {
+            if are_numbered {
+                write!(out, "{}", u64::from(*place) + 1)?;
+            }
+            for (index, (value, column)) in row.zip(&columns).enumerate() {
+                if index > 0 || are_numbered {
+                    self.write_delimiter(out)?;
+                }
+                let field = match plain(column, value) {
+                    Some(number) if self.form == Csv::Semicolon => number.replace('.', ",").into(),
+                    Some(number) => Cow::Owned(number),
+                    // A line with nothing on it would be no row.
+                    None if columns.len() == 1 && !are_numbered && value.is_empty() => {
+                        "\"\"".into()
+                    }
+                    None if is_percentage(column, value) => self.exact_field(value),
+                    None => self.text_field(value),
+                };
+                out.write_all(field.as_bytes())?;
+            }
+            out.write_all(b"\r\n")?;
+        }
+        Ok(())
+    }
+
+    fn write_delimiter(self, out: &mut impl Write) -> io::Result<()> {
+        out.write_all(self.form.delimiter().encode_utf8(&mut [0; 4]).as_bytes())
+    }
+
+    fn text_field(self, text: &str) -> Cow<'_, str> {
+        if self.escapes_formulas {
+            spreadsheet_field(text, self.form.delimiter())
+        } else {
+            self.exact_field(text)
+        }
+    }
+
+    fn exact_field(self, text: &str) -> Cow<'_, str> {
+        if text.contains(['"', '\n', '\r', self.form.delimiter()]) {
+            format!("\"{}\"", text.replace('"', "\"\"")).into()
+        } else {
+            text.into()
+        }
+    }
+}
+
+/// Returns whether a value is a percentage in a column of numbers, such as `+2,5 %`.
+fn is_percentage(column: &Column, value: &str) -> bool {
+    column.kind() == Kind::Number
+        && value.ends_with('%')
+        && number::plain(value, column.writing.decimal_comma).is_some()
 }
 
 /// Writes rows as a JSON list of objects.

@@ -177,3 +177,17 @@ fn three_hundred_thousand_rows_are_asked_at_once() {
     }
     assert!(slowest.as_millis() < 1_000, "{slowest:?}");
 }
+
+#[test]
+fn spreadsheet_fields_are_never_formulas() {
+    for text in
+        ["=1+1", "+46 70", "@SUM(1)", "-1+1", "- ingen", "-A1", "\t1", " \u{a0}=1", "＝1", "－1"]
+    {
+        assert_eq!(dela_tables::spreadsheet_field(text, ';'), format!("'{text}"));
+    }
+    for text in ["", "-1", "-1.5", "-1,5", "-1 200,5", "-2,5 %", "-1.5e-3", "a=b", "SE-1", "'=1"] {
+        assert_eq!(dela_tables::spreadsheet_field(text, ';'), text);
+    }
+    assert_eq!(dela_tables::spreadsheet_field("\r=\"a\"", ';'), "\"'\r=\"\"a\"\"\"");
+    assert_eq!(dela_tables::spreadsheet_field("a;=1", ','), "\"a;=1\"");
+}

@@ -289,3 +289,33 @@ async fn no_numbers_are_too_large_or_too_small_to_be_shown() {
         }
     }
 }
+
+#[tokio::test]
+async fn csv_for_spreadsheets_escapes_formulas_and_csv_for_programs_is_exact() {
+    let node = node();
+    let id = shared(&node, &[]).await;
+    let file = "Namn;=2+2;Saldo\nA;=1+1;-1,5\nB;-2,5;3\nC;@SUM(1);-4\nD;- ingen;5\n";
+    let path = format!("/api/v1/datasets/{id}/files?name=a.csv");
+    assert_eq!(write(&node, "POST", &path, "text/csv", file).await.status, StatusCode::OK);
+    let exact = "Namn,=2+2,Saldo\r\nA,=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,@SUM(1),-4\r\nD,- ingen,5\r\n";
+    let comma =
+        "Namn,'=2+2,Saldo\r\nA,'=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,'@SUM(1),-4\r\nD,'- ingen,5\r\n";
+    let semicolon =
+        "\u{feff}Namn;'=2+2;Saldo\r\nA;'=1+1;-1,5\r\nB;-2,5;3\r\nC;'@SUM(1);-4\r\nD;'- ingen;5\r\n";
+    for (query, expected) in [
+        ("_format=csv", exact),
+        ("_format=csv&_escape_formulas=false", exact),
+        ("_format=csv&_escape_formulas=true", comma),
+        ("_format=csv-semicolon", semicolon),
+    ] {
+        let answer = get(&node, &format!("/api/v1/datasets/{id}/rows?{query}")).await;
+        assert_eq!(answer.text(), expected, "{query}");
+    }
+    let page = get(&node, &format!("/dataset/{id}/table")).await.text();
+    let links = page.split("href=\"").filter_map(|rest| rest.split('"').next());
+    let mut downloads = Vec::new();
+    for link in links.filter(|link| link.contains("_format=csv")) {
+        downloads.push(get(&node, &link.replace("&amp;", "&")).await.text());
+    }
+    assert_eq!(downloads, [comma, semicolon]);
+}

@@ -12,7 +12,7 @@ use super::language::{Language, Spoken as _};
 use super::layout::{Frame, sentence};
 use super::words::files as say;
 use super::{link, picture};
-use crate::http::rows::Question;
+use crate::http::rows::{ESCAPE_FORMULAS, Question};
 
 /// How many rows a page has: what somebody scrolls through.
 const ROWS: usize = 50;
@@ -178,7 +178,7 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
             section {
                 h2 { (frame.text(say::TAKE)) }
                 p.buttons {
-                    a.button.second href=(sheet.api("csv")) { (frame.text(say::CSV)) }
+                    a.button.second href=(format!("{}&{ESCAPE_FORMULAS}=true", sheet.api("csv"))) { (frame.text(say::CSV)) }
                     a.button.second href=(sheet.api("csv-semicolon")) { (frame.text(say::FOR_EXCEL)) }
                     a.button.second href=(sheet.api("json")) { "JSON" }
                 }
