@@ -317,9 +317,9 @@ impl Search {
     /// Returns how many entries fulfil all filters.
     pub fn count(&self, filters: &Filters) -> Result<u64, SearchError> {
         let inner = &self.inner;
-        let clauses = filters
-            .terms()
-            .map(|(term, values)| (Occur::Must, words::one_of(inner.fields.term(term), values)));
+        let clauses = filters.terms().map(|(term, values)| {
+            (Occur::Must, words::one_of(inner.fields.filtered_by(term), values))
+        });
         let found = BooleanQuery::new(clauses.collect());
         let count = inner.check_damage(inner.reader.searcher().search(&found, &Count))?;
         Ok(u64::try_from(count).unwrap_or(u64::MAX))
@@ -352,16 +352,20 @@ impl Search {
             let hits = inner.check_damage(searcher.search(&hits, &page))?;
             return Ok(hits_of(hits, limit, (fingerprint, required), Vec::new()));
         }
-        let terms = Term::FACETS.map(|term| (term, query.filters.of(term)));
+        // Facets know only keys, so the query applies the filters that name a published spelling.
+        let spelled = inner.check_damage(spelled(&query.filters, &searcher, &inner.fields))?;
+        let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
+        let terms = Term::FACETS.map(|term| (term, by_key.of(term)));
         let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
         let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
         let both = (page, facets);
         let (hits, counts) = if is_narrowed || !has_words {
             // The facets apply their own filters, each but one.
-            let others = Term::FACETS.into_iter().fold(query.filters.clone(), Filters::without);
+            let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
+            let others = others.fold(query.filters.clone(), Filters::without);
             let counted = filtered(&*found, &others, &inner.fields);
             let hits = inner.check_damage(searcher.search(&hits, &both.0))?;
-            let counts = if has_words {
+            let counts = if has_words || !spelled.is_empty() {
                 searcher.search(&counted, &both.1)
             } else {
                 inner.browsed.count(&query.filters, &counted, &both.1, &searcher)
@@ -392,11 +396,28 @@ fn hits_of(
     Hits { total, with_all_words: total, ids, facets, next, corrected: None }
 }
 
+/// Returns the terms whose filter names a published spelling that is in the index.
+fn spelled(
+    filters: &Filters,
+    searcher: &tantivy::Searcher,
+    fields: &Fields,
+) -> tantivy::Result<Vec<Term>> {
+    let mut terms = Vec::new();
+    for (term, value) in filters.pairs() {
+        if let Some(field) = fields.spelling(term)
+            && searcher.doc_freq(&tantivy::Term::from_field_text(field, value))? > 0
+        {
+            terms.push(term);
+        }
+    }
+    Ok(terms)
+}
+
 /// Returns the query with its filters.
 fn filtered(found: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQuery {
     let mut clauses = vec![(Occur::Must, found.box_clone())];
     for (term, values) in filters.terms() {
-        clauses.push((Occur::Must, words::one_of(fields.term(term), values)));
+        clauses.push((Occur::Must, words::one_of(fields.filtered_by(term), values)));
     }
     BooleanQuery::new(clauses)
 }

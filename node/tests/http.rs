@@ -23,6 +23,7 @@ mod face;
 mod feed;
 mod feeds;
 mod files;
+mod filters;
 mod fixture;
 mod governing;
 mod harvest;

@@ -24,6 +24,7 @@ mod permission;
 mod places;
 mod publisher;
 mod services;
+mod spellings;
 
 pub(crate) use address::unescaped;
 pub use address::{web_address, written};
@@ -40,6 +41,7 @@ pub use permission::Permission;
 pub use places::{PLACES, place, place_iri};
 pub use publisher::publisher_beside;
 pub use services::{Service, TableAddresses, service, table_of_version_2};
+pub use spellings::{format_spellings, licence_spellings, unknown_format, unknown_licence};
 
 /// The key of all that nobody here has heard of: what agencies make up would fill
 /// every list.

@@ -72,8 +72,14 @@ impl Condition {
             Self::Phrase { text, in_title } => words::phrase(text, *in_title, fields)?,
             Self::Beginning { text, in_title } => words::beginning(text, *in_title, fields)?,
             Self::Id(id) => is(IndexTerm::from_field_bytes(fields.id, id.as_bytes())),
-            Self::Is(term, value) => is(IndexTerm::from_field_text(fields.term(*term), value)),
-            Self::Begins(term, value) => words::beginning_with(fields.term(*term), value),
+            Self::Is(term, value) => {
+                words::one_of(fields.filtered_by(*term), core::slice::from_ref(value))
+            }
+            Self::Begins(term, value) => {
+                let each =
+                    fields.filtered_by(*term).map(|field| words::beginning_with(field, value));
+                Box::new(BooleanQuery::union(each.collect()))
+            }
             Self::Has(term) => Box::new(ExistsQuery::new(term.name().to_owned(), false)),
             Self::Signed(from, to) => {
                 let bound = |bound: &Bound<Timestamp>| {

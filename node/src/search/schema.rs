@@ -70,6 +70,10 @@ pub(super) struct Fields {
     /// When the record was signed, in milliseconds.
     pub(super) signed: Field,
     terms: Terms,
+    /// Licences and formats as published. Filters match them; facets do not count them.
+    licence_spelling: Field,
+    licence_id_spelling: Field,
+    format_spelling: Field,
 }
 
 /// The fields of the terms.
@@ -98,6 +102,21 @@ struct Terms {
 }
 
 impl Fields {
+    /// Returns the field with the published spellings of a term's values, if it has one.
+    pub(super) const fn spelling(&self, term: Term) -> Option<Field> {
+        match term {
+            Term::Licence => Some(self.licence_spelling),
+            Term::LicenceId => Some(self.licence_id_spelling),
+            Term::Format => Some(self.format_spelling),
+            _ => None,
+        }
+    }
+
+    /// Returns the fields in which a filter on a term looks for its values.
+    pub(super) fn filtered_by(&self, term: Term) -> impl Iterator<Item = Field> + use<> {
+        core::iter::once(self.term(term)).chain(self.spelling(term))
+    }
+
     /// Returns the field of a term.
     pub(super) const fn term(&self, term: Term) -> Field {
         match term {
@@ -168,6 +187,9 @@ pub(super) fn schema() -> (Schema, Fields) {
         form_marks: builder.add_u64_field("form_marks", FAST),
         points: builder.add_u64_field("points", FAST),
         signed: builder.add_u64_field("signed", FAST),
+        licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
+        licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
+        format_spelling: builder.add_text_field("format_spelling", whole("raw")),
         terms: Terms::new(|term| {
             let options = match term {
                 // Nothing is counted or ordered by these, and they have most of the values.
@@ -314,6 +336,7 @@ impl Filler {
             terms.clear();
         }
         self.count(&mut filled, document);
+        self.add_spellings(&mut filled, resource);
         self.package(&mut filled, document);
         filled
     }
@@ -387,6 +410,24 @@ impl Filler {
         for met in &document.marks.distributions {
             filled.add_u64(form_marks, *met);
         }
+    }
+
+    /// Adds licences and formats as they were published.
+    fn add_spellings(&self, filled: &mut TantivyDocument, resource: &Resource) {
+        let forms = || resource.distribution.iter();
+        let licences = || resource.license.iter().chain(forms().flat_map(|form| &form.license));
+        let formats = forms().flat_map(|form| form.format.iter().chain(&form.media_type));
+        let mut add = |field, published: BTreeSet<&String>, spell: fn(&str) -> BTreeSet<String>| {
+            let spellings = published.into_iter().flat_map(|raw| spell(raw));
+            for spelling in spellings.filter(|spelling| spelling.len() <= FILTER_BYTES_MAX) {
+                filled.add_text(field, spelling);
+            }
+        };
+        // A CKAN package has one licence: the first.
+        let first = licences().filter(|raw| !raw.trim().is_empty()).take(1);
+        add(self.fields.licence_id_spelling, first.collect(), vocabulary::licence_spellings);
+        add(self.fields.licence_spelling, licences().collect(), vocabulary::licence_spellings);
+        add(self.fields.format_spelling, formats.collect(), vocabulary::format_spellings);
     }
 
     /// Adds what CKAN's clients search and sort by.

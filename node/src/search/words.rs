@@ -253,10 +253,11 @@ pub(super) fn beginning_with(field: Field, beginning: &str) -> Clause {
 }
 
 /// Returns the query for documents with one of these values.
-pub(super) fn one_of(field: Field, values: &[String]) -> Clause {
-    let values = values.iter().map(|value| -> Clause {
-        Box::new(TermQuery::new(Term::from_field_text(field, value), IndexRecordOption::Basic))
-    });
+pub(super) fn one_of(fields: impl Iterator<Item = Field>, values: &[String]) -> Clause {
+    let terms = fields
+        .flat_map(|field| values.iter().map(move |value| Term::from_field_text(field, value)));
+    let values =
+        terms.map(|term| -> Clause { Box::new(TermQuery::new(term, IndexRecordOption::Basic)) });
     // Whoever filters does not mean to change the order.
     Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::union(values.collect())), 0.0))
 }

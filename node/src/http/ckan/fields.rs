@@ -229,8 +229,14 @@ impl<'a> Fields<'a> {
             Field::Group => vocabulary::theme(text)
                 .map_or(NOTHING, |theme| Condition::Is(Term::Theme, theme.code.to_owned())),
             Field::Tag => ckan::tag(text).map_or(NOTHING, |tag| Condition::Is(Term::Tag, tag)),
-            Field::Format => Condition::Is(Term::Format, vocabulary::format(text).key),
-            Field::Licence => Condition::Is(Term::LicenceId, ckan::licence_id_of(text)),
+            Field::Format => {
+                let unknown = vocabulary::unknown_format(text);
+                Condition::Is(Term::Format, unknown.unwrap_or_else(|| vocabulary::format(text).key))
+            }
+            Field::Licence => {
+                let unknown = vocabulary::unknown_licence(text);
+                Condition::Is(Term::LicenceId, unknown.unwrap_or_else(|| ckan::licence_id_of(text)))
+            }
             Field::Constant(constant) if constant == text => Condition::Everything,
             Field::Constant(_) | Field::Title | Field::Text | Field::Modified => NOTHING,
         }
