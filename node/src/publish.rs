@@ -192,7 +192,9 @@ pub struct ImportRequest {
 
 impl ImportRequest {
     fn place(&self) -> Place {
-        Place::File { form: self.format, base: self.base.clone(), is_whole: self.allow_shrink }
+        // An add-only import withdraws nothing, so one page of several does no harm.
+        let is_whole = self.allow_shrink || self.adds_only;
+        Place::File { form: self.format, base: self.base.clone(), is_whole }
     }
 }
 

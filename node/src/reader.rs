@@ -295,14 +295,19 @@ impl Talk {
         let web = Arc::clone(&self.web);
         let answer = on_thread(move || {
             let Wanted { address, accept, bytes_max, known } = &wanted;
-            web.get(&Request { address, accept, bytes_max: *bytes_max, known: known.as_ref() })
+            web.get_with_links(&Request {
+                address,
+                accept,
+                bytes_max: *bytes_max,
+                known: known.as_ref(),
+            })
         });
         let answer = answer.await.ok_or_else(unexpected)?;
         let (answered, body) = match answer {
-            Ok(Answer::NotModified) => (Answered::NotModified, None),
-            Ok(Answer::Found(mut document)) => {
+            Ok((Answer::NotModified, _)) => (Answered::NotModified, None),
+            Ok((Answer::Found(mut document), links)) => {
                 let body = core::mem::take(&mut document.body);
-                (Answered::Found(document), Some(body))
+                (Answered::Found(document, links), Some(body))
             }
             Err(error) => (Answered::Failed(error), None),
         };

@@ -153,6 +153,13 @@ impl FetchError {
 pub trait Fetch {
     /// Returns the document at an address.
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError>;
+
+    /// Returns the document and the values of the response's `Link` headers (RFC 8288), which
+    /// may be the only sign that it is one page of several. An implementation over HTTP must
+    /// override this.
+    fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
+        Ok((self.get(request)?, Vec::new()))
+    }
 }
 
 /// A web without anything in it: a file is read alone, whatever it refers to.

@@ -29,6 +29,7 @@ mod harvest;
 mod identity;
 mod reader;
 mod split;
+mod url;
 
 pub use form::Form;
 pub use harvest::{Harvest, HarvestError, HarvestOptions, Harvested, harvest};
@@ -92,6 +93,17 @@ pub enum ImportError {
         /// Where the next page is.
         next: String,
     },
+    /// It is one page of a catalogue, without a link to the next.
+    #[error("this is one page of several: {}", match total {
+        Some(total) => format!("it has {items} of the catalogue's {total} entries"),
+        None => "it refers to other pages".to_owned(),
+    })]
+    Incomplete {
+        /// How many entries it has.
+        items: u64,
+        /// How many entries the catalogue has, if the page states it.
+        total: Option<u64>,
+    },
     /// It is one page of a feed, and the others are elsewhere.
     #[error("this is one page of a feed: the next is {next}")]
     OnePageOfFeed {
@@ -142,10 +154,9 @@ impl ImportError {
     pub fn hint(&self) -> &str {
         match self {
             Self::Parse(error) => &error.hint,
-            Self::OnePage { .. } => {
-                "give the address of the first page instead of a file, and all pages are read; if \
-                 what is on this one is to be the whole catalogue, add --allow-shrink \
-                 (?allow_shrink=true)"
+            Self::OnePage { .. } | Self::Incomplete { .. } => {
+                "import the URL of the first page instead of a file, which reads all pages; to make \
+                 this page the whole catalogue, add --allow-shrink (?allow_shrink=true)"
             }
             Self::OnePageOfFeed { .. } => {
                 "give the address of the feed instead of a file, and all pages are read"

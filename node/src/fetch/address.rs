@@ -31,7 +31,7 @@ impl Address {
         if text.len() > BYTES_MAX {
             return Err(refuse("it is longer than 8,192 bytes"));
         }
-        let text = text.split('#').next().unwrap_or_default();
+        let text = with_escaped_query(text.split('#').next().unwrap_or_default());
         let uri: Uri = text.parse().map_err(|_| refuse("it is no address of the web"))?;
         match uri.scheme_str() {
             Some("http" | "https") => {}
@@ -55,7 +55,7 @@ impl Address {
             }
             _ => {}
         }
-        Ok(Self { text: text.to_owned(), uri })
+        Ok(Self { text, uri })
     }
 
     /// Reads where an answer at this address leads.
@@ -95,6 +95,14 @@ impl Address {
     }
 }
 
+/// Percent-encodes the characters that browsers encode in a query, so that a filter such as
+/// `fq=tags:"open data"` can be typed as it is.
+fn with_escaped_query(text: &str) -> String {
+    let Some((before, query)) = text.split_once('?') else { return text.to_owned() };
+    let query = query.replace(' ', "%20").replace('"', "%22");
+    format!("{before}?{}", query.replace('<', "%3C").replace('>', "%3E"))
+}
+
 /// Returns the host of an address, in the one form in which hosts are compared.
 pub(super) fn host(uri: &Uri) -> String {
     uri.host().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase()
@@ -123,6 +131,7 @@ mod tests {
     fn addresses_of_the_web_pass_without_their_fragment() {
         for (given, read) in [
             ("https://data.example/dcat#top", "https://data.example/dcat"),
+            ("https://data.example/?fq=a:\"b c\"", "https://data.example/?fq=a:%22b%20c%22"),
             ("http://data.example:8080/a?b=c", "http://data.example:8080/a?b=c"),
             ("https://[2001:db8::1]:8443/", "https://[2001:db8::1]:8443/"),
         ] {

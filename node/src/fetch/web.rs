@@ -121,7 +121,7 @@ impl Web {
         question: Option<&str>,
         to: &mut File,
     ) -> Result<Answer, FetchError> {
-        self.follow(request, question, to)
+        Ok(self.follow(request, question, to)?.0)
     }
 
     /// Hands over a message in JSON, and follows nowhere: it is for this address alone.
@@ -143,19 +143,20 @@ impl Web {
         if status.is_success() { Ok(()) } else { Err(refusal(&address, status, answer.headers())) }
     }
 
-    /// Asks, also where the first address leads, and writes the body to `to`.
+    /// Asks, also where the first address leads, and writes the body to `to`. Returns the answer
+    /// and its `Link` headers.
     fn follow(
         &self,
         request: &Request<'_>,
         question: Option<&str>,
         to: &mut dyn Write,
-    ) -> Result<Answer, FetchError> {
+    ) -> Result<(Answer, Vec<String>), FetchError> {
         let deadline = self.deadline.min(Instant::now() + self.limits.document);
         let first = Address::read(request.address)?;
         let mut address = first.clone();
         for _ in 0..=REDIRECTS_MAX {
             match self.ask(&address, request, question, deadline, to)? {
-                Step::Answered(answer) => return Ok(answer),
+                Step::Answered(answer, links) => return Ok((answer, links)),
                 Step::Elsewhere(next) => address = next,
             }
         }
@@ -207,7 +208,7 @@ impl Web {
         match status {
             StatusCode::OK => {}
             StatusCode::NOT_MODIFIED if request.known.is_some() => {
-                return Ok(Step::Answered(Answer::NotModified));
+                return Ok(Step::Answered(Answer::NotModified, Vec::new()));
             }
             _ if is_redirect(status) => {
                 let location = text(response.headers(), header::LOCATION).unwrap_or_default();
@@ -225,6 +226,9 @@ impl Web {
             },
             body: Vec::new(),
         };
+        let links = headers.get_all(header::LINK).iter();
+        let links =
+            links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect();
         // What ureq has unpacked, it no longer mentions.
         if let Some(coding) = text(headers, header::CONTENT_ENCODING)
             && !coding.eq_ignore_ascii_case("identity")
@@ -234,7 +238,7 @@ impl Web {
             return Err(unreachable(address, reason));
         }
         self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
-        Ok(Step::Answered(Answer::Found(document)))
+        Ok(Step::Answered(Answer::Found(document), links))
     }
 
     /// Reads a body to its end, which must come in time.
@@ -288,17 +292,23 @@ impl Web {
 
 impl Fetch for Web {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+        Ok(self.get_with_links(request)?.0)
+    }
+
+    fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
         Ok(match self.follow(request, None, &mut body)? {
-            Answer::Found(document) => Answer::Found(Document { body, ..document }),
-            Answer::NotModified => Answer::NotModified,
+            (Answer::Found(document), links) => {
+                (Answer::Found(Document { body, ..document }), links)
+            }
+            not_modified @ (Answer::NotModified, _) => not_modified,
         })
     }
 }
 
 /// What one question led to.
 enum Step {
-    Answered(Answer),
+    Answered(Answer, Vec<String>),
     Elsewhere(Address),
 }
 

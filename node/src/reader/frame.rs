@@ -21,8 +21,8 @@ pub(super) struct Wanted {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Answered {
     NotModified,
-    /// Its body follows.
-    Found(Document),
+    /// The document and its `Link` headers. Its body follows.
+    Found(Document, Vec<String>),
     Failed(FetchError),
 }
 

@@ -87,7 +87,10 @@ impl Pipes {
         }
     }
 
-    fn ask(&mut self, request: &Request<'_>) -> io::Result<Result<Answer, FetchError>> {
+    fn ask(
+        &mut self,
+        request: &Request<'_>,
+    ) -> io::Result<Result<(Answer, Vec<String>), FetchError>> {
         let wanted = Wanted {
             address: request.address.to_owned(),
             accept: request.accept.to_owned(),
@@ -97,10 +100,10 @@ impl Pipes {
         self.send(Kind::Want, &serde_json::to_vec(&wanted)?)?;
         self.to.flush()?;
         Ok(match serde_json::from_slice(&self.hear(Kind::Answer)?)? {
-            Answered::NotModified => Ok(Answer::NotModified),
+            Answered::NotModified => Ok((Answer::NotModified, Vec::new())),
             Answered::Failed(error) => Err(error),
-            Answered::Found(document) => {
-                Ok(Answer::Found(Document { body: self.hear(Kind::Body)?, ..document }))
+            Answered::Found(document, links) => {
+                Ok((Answer::Found(Document { body: self.hear(Kind::Body)?, ..document }), links))
             }
         })
     }
@@ -111,6 +114,10 @@ struct Asking(RefCell<Pipes>);
 
 impl Fetch for Asking {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+        Ok(self.get_with_links(request)?.0)
+    }
+
+    fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let answered = self.0.borrow_mut().ask(request);
         answered.unwrap_or_else(|error| {
             Err(FetchError::Unreachable {

@@ -549,3 +549,18 @@ async fn an_answer_that_is_known_is_judged_when_its_source_becomes_strict() {
     assert_eq!(report.source.state, SourceState::Refused);
     assert_eq!(datasets(&node).await, 1);
 }
+
+#[tokio::test]
+async fn a_next_page_in_the_link_header_is_read() {
+    let (node, site) = (empty_node(), Site::start());
+    let body = catalogue(0..2);
+    let first = format!(
+        "HTTP/1.1 200 OK\r\nLink: </about>; rel=help\r\nLink: </andra sidan>; rel=\"next\"\r\n\
+         Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
+        body.len()
+    );
+    site.raw("/dcat", first.into_bytes(), false);
+    site.serve("/andra%20sidan", TURTLE, catalogue(2..5));
+    let id = add(&node, &site.address("/dcat")).await;
+    assert_eq!(counts(&run(&node, &id).await), (5, 0, 0, 0));
+}

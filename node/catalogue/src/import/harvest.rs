@@ -22,8 +22,10 @@ use super::{ImportOptions, Imported, divide};
 mod ckan;
 mod error;
 mod feed;
+mod link_header;
 mod merge;
 mod pages;
+mod unlinked;
 
 pub use error::HarvestError;
 
@@ -115,41 +117,40 @@ fn whole(
     known: Option<&Validators>,
 ) -> Result<Option<Whole>, HarvestError> {
     let many = |page| Whole { page, validators: Validators::default(), body: Vec::new() };
-    let api = ckan::site_of_api(address);
-    let site = if options.kind == SourceKind::Ckan { ckan::site_of_page(address) } else { None };
-    if let Some(site) = api.filter(|_| options.kind == SourceKind::Auto).or(site) {
-        let Some(site) = ckan::find(session, &site)? else {
-            return Err(HarvestError::Answer {
-                address: address.to_owned(),
-                what: "is no CKAN site: nothing answers at /api/3/action/status_show".to_owned(),
-                hint: "give the address of the site's front page",
-            });
-        };
-        return Ok(Some(many(ckan::read(session, &site)?)));
+    let is_auto = options.kind == SourceKind::Auto;
+    if options.kind == SourceKind::Ckan || (is_auto && ckan::is_api(address)) {
+        let page = ckan::harvest(session, address, address)?;
+        return page.map(|page| Some(many(page))).ok_or_else(|| HarvestError::Answer {
+            address: address.to_owned(),
+            what: "is no CKAN site: nothing answers at /api/3/action/status_show".to_owned(),
+            hint: "give the address of the site's front page",
+        });
+    }
+    ckan::refuse_ignored_filter(session, address)?;
+    // With content negotiation, CKAN answers its front page with DCAT and ignores the facets.
+    if is_auto
+        && ckan::has_facet(address)
+        && let Some(page) = ckan::harvest(session, address, address)?
+    {
+        return Ok(Some(many(page)));
     }
     let accept = if options.kind == SourceKind::DcatApFeed { feed::ACCEPT } else { ACCEPT };
-    let Some(mut document) = session.get(address, accept, known)? else { return Ok(None) };
-    if rdf::is_web_page(&document.body) {
-        let site =
-            ckan::site_of_page(&document.address).filter(|_| options.kind == SourceKind::Auto);
-        if let Some(site) = site
-            && let Some(site) = ckan::find(session, &site)?
-        {
-            return Ok(Some(many(ckan::read(session, &site)?)));
-        }
+    let Some(mut response) = session.get(address, accept, known)? else { return Ok(None) };
+    let document = &mut response.document;
+    if is_auto
+        && (rdf::is_web_page(&document.body) || ckan::is_api(&document.address))
+        && let Some(page) = ckan::harvest(session, address, &document.address)?
+    {
+        return Ok(Some(many(page)));
     }
-    if is_feed(session, &mut document, options)? {
-        return Ok(Some(many(feed::follow(session, document)?)));
+    if is_feed(session, document, options)? {
+        return Ok(Some(many(feed::follow(session, response.document)?)));
     }
-    let page = document_page(&document, options)?;
-    if page.paging.next.is_some() || page.paging.total.is_some() {
-        let (page, alone) = pages::follow(session, address, document, page)?;
-        return Ok(Some(match alone {
-            Some(first) => Whole { page, validators: first.validators, body: first.body },
-            None => many(page),
-        }));
-    }
-    Ok(Some(Whole { page, validators: document.validators, body: document.body }))
+    let (page, alone) = pages::follow(session, address, options, response)?;
+    Ok(Some(match alone {
+        Some(first) => Whole { page, validators: first.validators, body: first.body },
+        None => many(page),
+    }))
 }
 
 /// Whether a document is a feed. One that came without named graphs is asked for
@@ -204,6 +205,23 @@ fn form(document: &Document) -> Option<Form> {
     }
 }
 
+/// A document and its `Link` headers.
+struct Response {
+    document: Document,
+    links: Vec<String>,
+}
+
+impl Response {
+    /// Adds the paging information of the URL and the headers to the document's page.
+    fn with_links(&self, mut page: Page) -> Page {
+        page.paging.add_current(&self.document.address);
+        for header in &self.links {
+            link_header::add_links(header, &mut page.paging);
+        }
+        page
+    }
+}
+
 /// The questions of one harvest.
 struct Session<'a> {
     fetch: &'a dyn Fetch,
@@ -224,16 +242,17 @@ impl<'a> Session<'a> {
         address: &str,
         accept: &str,
         known: Option<&Validators>,
-    ) -> Result<Option<Document>, HarvestError> {
+    ) -> Result<Option<Response>, HarvestError> {
         if self.documents >= DOCUMENTS_MAX || self.bytes > BYTES_MAX {
             return Err(HarvestError::TooManyDocuments { address: address.to_owned() });
         }
         self.documents += 1;
         let request = Request { address, accept, bytes_max: FILE_BYTES_MAX, known };
-        match self.fetch.get(&request)? {
+        let (answer, links) = self.fetch.get_with_links(&request)?;
+        match answer {
             Answer::Found(document) => {
                 self.bytes = self.bytes.saturating_add(super::count(document.body.len()));
-                Ok(Some(document))
+                Ok(Some(Response { document, links }))
             }
             Answer::NotModified if known.is_some() => Ok(None),
             Answer::NotModified => Err(unasked(address)),
@@ -242,6 +261,11 @@ impl<'a> Session<'a> {
 
     /// Asks for a document that nothing is known of.
     fn document(&mut self, address: &str, accept: &str) -> Result<Document, HarvestError> {
+        Ok(self.response(address, accept)?.document)
+    }
+
+    /// Fetches a document unconditionally, with its `Link` headers.
+    fn response(&mut self, address: &str, accept: &str) -> Result<Response, HarvestError> {
         self.get(address, accept, None)?.ok_or_else(|| unasked(address))
     }
 }

@@ -9,6 +9,7 @@
 use dela_protocol::api::NotCarried;
 
 use super::form::Form;
+use super::split::Entities;
 use super::{ImportError, ImportOptions};
 use crate::rdf::{self, FALLBACK_BASE, Format, Graph, NamedGraphs, Noticed, ParseError, Remark};
 
@@ -16,8 +17,11 @@ pub(super) mod ckan;
 mod dcat_us;
 pub(super) mod feed;
 mod fields;
-pub(super) mod hydra;
+mod hydra;
 pub(super) mod json;
+pub(super) mod paging;
+
+use paging::Paging;
 
 /// A document, read.
 #[derive(Debug)]
@@ -27,7 +31,14 @@ pub(super) struct Page {
     /// What was in it and is not in the graph.
     pub(super) left_out: NotCarried,
     /// How it says it belongs to others.
-    pub(super) paging: hydra::Paging,
+    pub(super) paging: Paging,
+}
+
+impl Page {
+    /// Returns how many of the catalogue's items are on this page.
+    pub(super) fn items(&self) -> u64 {
+        self.paging.items.unwrap_or_else(|| Entities::find(&self.graph).members())
+    }
 }
 
 /// Reads a document.
@@ -89,14 +100,20 @@ pub(super) fn is_feed(page: &NamedGraphs) -> bool {
 /// Reads a document that is the whole catalogue, or is taken for it.
 pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
     let mut page = page(bytes, options)?;
-    match page.paging.next.take() {
-        Some(next) if options.is_whole => {
-            page.graph.warn(Remark::new(Noticed::OnePage { next }, ""));
-            Ok(page)
+    let (error, noticed) = if let Some(next) = page.paging.next.take() {
+        (ImportError::OnePage { next: next.clone() }, Noticed::OnePage { next })
+    } else {
+        let (items, total) = (page.items(), page.paging.total);
+        if !total.map_or_else(|| page.paging.has_other_pages(), |total| items < total) {
+            return Ok(page);
         }
-        Some(next) => Err(ImportError::OnePage { next }),
-        None => Ok(page),
+        (ImportError::Incomplete { items, total }, Noticed::Incomplete { items, total })
+    };
+    if !options.is_whole {
+        return Err(error);
     }
+    page.graph.warn_first(Remark::new(noticed, ""));
+    Ok(page)
 }
 
 #[cfg(test)]

@@ -69,6 +69,12 @@ impl Graph {
         }
     }
 
+    /// Adds a warning that must be shown however many others there are.
+    pub(crate) fn warn_first(&mut self, remark: Remark) {
+        self.warnings.insert(0, remark);
+        self.warnings.truncate(super::FINDINGS_MAX);
+    }
+
     /// Leaves out the triples that `keep` says no to.
     pub(crate) fn retain(&mut self, keep: impl FnMut(&[TermId; 3]) -> bool) {
         self.triples.retain(keep);

@@ -118,7 +118,7 @@ pub(super) fn resolve(reference: &str, base: &Iri<String>) -> String {
 }
 
 /// Escapes the characters that no IRI may contain.
-fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     let literal_host = text.contains("//[");
     let mut fragment = false;
     let mut escaped = String::with_capacity(text.len());

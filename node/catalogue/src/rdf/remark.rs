@@ -62,6 +62,24 @@ pub enum Noticed {
         /// Where the next page is.
         next: String,
     },
+    /// A page without a link to the next was read alone, as requested.
+    Incomplete {
+        /// How many entries it has.
+        items: u64,
+        /// How many entries the catalogue has, if the page states it.
+        total: Option<u64>,
+    },
+    /// CKAN packages or resources that are not public were left out.
+    NotPublic {
+        /// How many packages are private.
+        private: u64,
+        /// How many packages are drafts, or in another state before publication.
+        drafts: u64,
+        /// How many packages are deleted.
+        deleted: u64,
+        /// How many resources of public packages are private, drafts or deleted.
+        resources: u64,
+    },
     /// An entry of a JSON catalogue has the IRI of one before it.
     SameIri,
     /// A field of JSON has a list or an object, where a text is expected.
@@ -104,6 +122,8 @@ impl Remark {
                 *text = shorten(core::mem::take(text));
             }
             Noticed::NamedGraphs { .. }
+            | Noticed::Incomplete { .. }
+            | Noticed::NotPublic { .. }
             | Noticed::IriRelative
             | Noticed::StrayText
             | Noticed::HalfCharacter
@@ -137,7 +157,8 @@ impl Remark {
             Noticed::HalfCharacter => "json-escape",
             Noticed::SameIri => "json-same-iri",
             Noticed::FeedInPart { .. } => "feed-in-part",
-            Noticed::OnePage { .. } => "one-page",
+            Noticed::OnePage { .. } | Noticed::Incomplete { .. } => "one-page",
+            Noticed::NotPublic { .. } => "ckan-not-public",
             Noticed::LanguageTag { .. } => "language-tag",
             Noticed::KeptAsJson | Noticed::NumberAsText | Noticed::BoolAsText => "json-value",
             Noticed::Null => "json-null",

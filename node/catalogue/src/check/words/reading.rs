@@ -35,6 +35,8 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         Noticed::HalfCharacter => HALF_CHARACTER,
         Noticed::FeedInPart { .. } => FEED_IN_PART,
         Noticed::OnePage { .. } => ONE_PAGE,
+        Noticed::Incomplete { .. } => INCOMPLETE,
+        Noticed::NotPublic { .. } => NOT_PUBLIC,
         Noticed::SameIri => SAME_IRI,
         Noticed::LanguageTag { .. } => LANGUAGE_TAG,
         Noticed::KeptAsJson => KEPT_AS_JSON,
@@ -63,6 +65,14 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         Noticed::FeedInPart { sign: place } | Noticed::OnePage { next: place } => {
             format!("{message}: {place}")
         }
+        Noticed::Incomplete { total: None, .. } => message,
+        Noticed::Incomplete { items, total: Some(total) } => format!("{message}: {items}/{total}"),
+        Noticed::NotPublic { private, drafts, deleted, resources } => {
+            format!(
+                "{message}: {}",
+                not_public([*private, *drafts, *deleted, *resources], language)
+            )
+        }
         Noticed::IriScheme { scheme } => format!("{scheme}: {message}"),
         Noticed::LanguageTag { tag } => format!("`{tag}` {message}"),
         Noticed::KeptAsJson
@@ -81,6 +91,30 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         }
     };
     said
+}
+
+/// Lists the counts of [`Noticed::NotPublic`] that are not zero.
+fn not_public(counts: [u64; 4], language: Language) -> String {
+    let names = [
+        [
+            words("privat datamängd", "private dataset"),
+            words("privata datamängder", "private datasets"),
+        ],
+        [words("utkast", "draft dataset"), words("utkast", "draft datasets")],
+        [
+            words("raderad datamängd", "deleted dataset"),
+            words("raderade datamängder", "deleted datasets"),
+        ],
+        [
+            words("resurs som inte är offentlig", "private, draft or deleted resource"),
+            words("resurser som inte är offentliga", "private, draft or deleted resources"),
+        ],
+    ];
+    let counted = counts.into_iter().zip(names).filter(|(count, _)| *count > 0);
+    let parts = counted.map(|(count, [one, many])| {
+        format!("{count} {}", if count == 1 { one } else { many }.text(language))
+    });
+    parts.collect::<Vec<_>>().join("; ")
 }
 
 /// Names the property that an entity was named from.
@@ -210,6 +244,27 @@ const ONE_PAGE: Saying = Saying {
     remedy: words(
         "ange adressen till den första sidan, så läses alla",
         "give the address of the first page, and all are read",
+    ),
+};
+const INCOMPLETE: Saying = Saying {
+    message: words(
+        "filen är en sida av flera, och bara den lästes",
+        "the file is one page of several, and only this one was read",
+    ),
+    ..ONE_PAGE
+};
+const NOT_PUBLIC: Saying = Saying {
+    message: words(
+        "utelämnat, eftersom CKAN inte visar det öppet",
+        "left out as not public in CKAN",
+    ),
+    why: words(
+        "allt som importeras signeras och kopieras till andra noder, där alla kan läsa det",
+        "everything imported is signed and copied to other nodes, where anyone can read it",
+    ),
+    remedy: words(
+        "gör det offentligt i CKAN och importera igen, om det ska publiceras",
+        "if it should be published, make it public in CKAN and import again",
     ),
 };
 const SAME_IRI: Saying = Saying {
@@ -347,6 +402,8 @@ mod tests {
             Noticed::HalfCharacter,
             Noticed::FeedInPart { sign: "https://a.example/x".to_owned() },
             Noticed::OnePage { next: "https://a.example/?page=2".to_owned() },
+            Noticed::Incomplete { items: 2, total: Some(3) },
+            Noticed::NotPublic { private: 2, drafts: 1, deleted: 0, resources: 3 },
             Noticed::SameIri,
             Noticed::LanguageTag { tag: "svenska!".to_owned() },
             Noticed::KeptAsJson,

@@ -7,16 +7,19 @@
 
 use std::collections::BTreeSet;
 
-use oxiri::Iri;
-
 use crate::fetch::FetchError;
 use crate::import::ImportError;
 use crate::import::reader::Page;
 use crate::import::reader::ckan::Reader;
 use crate::import::reader::json::{self, Kind, Path, Value};
-use crate::rdf::{FINDINGS_MAX, ParseError, Remark};
+use crate::import::url::Url;
+use crate::rdf::{FINDINGS_MAX, ParseError, Remark, shorten};
 
 use super::{ATTEMPTS_MAX, HarvestError, Session};
+
+mod scope;
+
+use scope::{FACETS, Filter, Scope, Subject};
 
 const ACCEPT: &str = "application/json";
 
@@ -27,32 +30,115 @@ const ROWS: [usize; 2] = [1_000, 50];
 /// What stands between the address of a site and the names of its actions.
 const API: &str = "/api/3/action/";
 
-/// Returns the address of the site if this is an address of its API.
-pub(super) fn site_of_api(address: &str) -> Option<String> {
-    let path = ["/api/3", "/api/action"].iter().find_map(|api| address.find(api))?;
-    address.get(..path).map(str::to_owned)
+/// Returns whether this is a URL of CKAN's API.
+pub(super) fn is_api(address: &str) -> bool {
+    Scope::of(address).is_some_and(|scope| scope.is_api)
 }
 
-/// Returns the address of the site that a page may belong to.
-pub(super) fn site_of_page(address: &str) -> Option<String> {
-    if let Some(site) = site_of_api(address) {
-        return Some(site);
+/// Returns whether a URL filters by one of the facets of CKAN's search page.
+pub(super) fn has_facet(address: &str) -> bool {
+    Url::new(address).parameters().any(|(name, _)| FACETS.contains(&&*name))
+}
+
+/// Reads the packages that a URL selects; `None` if there is no CKAN site. `redirected` is the
+/// URL after redirects.
+pub(super) fn harvest(
+    session: &mut Session<'_>,
+    address: &str,
+    redirected: &str,
+) -> Result<Option<Page>, HarvestError> {
+    let Some((mut scope, original)) = Scope::of(redirected).zip(Scope::of(address)) else {
+        return Ok(None);
+    };
+    if address != redirected {
+        scope.inherit(original);
     }
-    let iri = Iri::parse(address).ok()?;
-    let path = iri.path().trim_end_matches('/');
-    let path = path.strip_suffix("/dataset").unwrap_or(path);
-    Some(format!("{}://{}{path}", iri.scheme(), iri.authority()?))
+    let mut sites = scope.sites();
+    let Some(site) = sites.find_map(|site| find(session, site).transpose()).transpose()? else {
+        return Ok(None);
+    };
+    let unsupported = |filter: &str| {
+        refusal(address, filter, "cannot be passed on to CKAN's package search", HINT_SUPPORTED)
+    };
+    let mut filter = scope.filter().map_err(|parameter| unsupported(&parameter))?;
+    let mut package = None;
+    match &scope.subject {
+        Subject::Site => {}
+        Subject::Organization(id) => {
+            filter.require("organization", &name_of(session, &site, "organization_show", id)?);
+        }
+        Subject::Group(id) => filter.require("groups", &name_of(session, &site, "group_show", id)?),
+        Subject::Package(id) if filter.is_empty() => package = Some(id.as_str()),
+        Subject::Package(_) => return Err(unsupported(&filter.shown())),
+        Subject::Other(path) => return Err(unsupported(path)),
+    }
+    read(session, &site, package, &filter).map(Some)
+}
+
+/// Refuses the URL of a CKAN site's DCAT export if it has a filter that the export ignores.
+pub(super) fn refuse_ignored_filter(
+    session: &mut Session<'_>,
+    address: &str,
+) -> Result<(), HarvestError> {
+    let url = Url::new(address);
+    let Some((site, file)) = url.base.rsplit_once('/') else { return Ok(()) };
+    let is_json = matches!(file, "data.json" | "dcat.json");
+    if !is_json && !file.starts_with("catalog.") {
+        return Ok(());
+    }
+    let ignored = url.parameters().find(|(name, value)| {
+        !value.is_empty()
+            && (FACETS.contains(&&**name) || (is_json && matches!(&**name, "q" | "fq")))
+    });
+    match ignored {
+        Some((name, value)) if find(session, site)?.is_some() => {
+            let filter = format!("{name}={value}");
+            Err(refusal(address, &filter, "is ignored by CKAN's DCAT export", HINT_SUPPORTED))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns the name of an organisation or a group. The search index does not have their ids.
+fn name_of(
+    session: &mut Session<'_>,
+    site: &Site,
+    show: &str,
+    id: &str,
+) -> Result<String, HarvestError> {
+    let is_uuid = id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+        && id.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit());
+    if !is_uuid {
+        return Ok(id.to_owned());
+    }
+    let group = action(session, &site.address, show, &id_query(id))?;
+    let name = group.text_of("name").ok_or_else(|| strange(&site.address, show, "has no name"))?;
+    Ok(name.to_owned())
+}
+
+fn id_query(id: &str) -> String {
+    format!("?id={}", form_urlencoded::byte_serialize(id.as_bytes()).collect::<String>())
+}
+
+const HINT_SUPPORTED: &str = "use the URL of the organisation's page, or of a search such as \
+                              /api/3/action/package_search?fq=organization:NAME";
+const HINT_EXPORT: &str = "export the agency's datasets from CKAN and import the file";
+
+/// Refuses a URL because of its filter.
+fn refusal(address: &str, filter: &str, problem: &str, hint: &'static str) -> HarvestError {
+    let what = format!("has the filter `{}`, which {problem}", shorten(filter.to_owned()));
+    HarvestError::Answer { address: address.to_owned(), what, hint }
 }
 
 /// What a site says of itself.
-pub(super) struct Site {
+struct Site {
     address: String,
     title: Option<String>,
     about: Option<String>,
 }
 
 /// Asks whether there is a CKAN site.
-pub(super) fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, HarvestError> {
+fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, HarvestError> {
     let status = match action(session, address, "status_show", "") {
         Ok(status) => status,
         Err(
@@ -66,19 +152,22 @@ pub(super) fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Si
     Ok(Some(Site { address: address.trim_end_matches('/').to_owned(), title, about }))
 }
 
-/// Reads all packages of a site.
-pub(super) fn read(session: &mut Session<'_>, site: &Site) -> Result<Page, HarvestError> {
+/// Reads one package, or else all that match a filter.
+fn read(
+    session: &mut Session<'_>,
+    site: &Site,
+    package: Option<&str>,
+    filter: &Filter,
+) -> Result<Page, HarvestError> {
     let address = &site.address;
     let import = |error| import(address, error);
     for _ in 0..ATTEMPTS_MAX {
         session.remarks.clear();
         let mut reader = Reader::new(Some(address)).map_err(import)?;
         reader.site(site.title.as_deref(), site.about.as_deref()).map_err(import)?;
-        let done = match search(session, address, &mut reader) {
-            Err(HarvestError::Fetch(FetchError::Status { status: 400 | 404 | 409, .. })) => {
-                list(session, address, &mut reader).map(|()| true)
-            }
-            other => other,
+        let done = match package {
+            Some(id) => show(session, address, id, 0, &mut reader).map(|()| true),
+            None => search_or_list(session, address, filter, &mut reader),
         };
         if done? {
             for remark in session.remarks.drain(..) {
@@ -91,10 +180,37 @@ pub(super) fn read(session: &mut Session<'_>, site: &Site) -> Result<Page, Harve
     Err(HarvestError::Changing { address: address.clone() })
 }
 
+/// Reads all packages that match a filter; false if they changed meanwhile.
+fn search_or_list(
+    session: &mut Session<'_>,
+    site: &str,
+    filter: &Filter,
+    reader: &mut Reader,
+) -> Result<bool, HarvestError> {
+    match search(session, site, filter, reader) {
+        Err(HarvestError::Fetch(FetchError::Status {
+            status: status @ (400 | 404 | 409), ..
+        })) => {
+            if filter.is_empty() {
+                return list(session, site, reader).map(|()| true);
+            }
+            let problem = format!("the site's search rejects (status {status})");
+            Err(refusal(
+                site,
+                &filter.shown(),
+                &problem,
+                "try the filter on the site's search page",
+            ))
+        }
+        other => other,
+    }
+}
+
 /// Reads all packages by searching; false if they changed meanwhile.
 fn search(
     session: &mut Session<'_>,
     site: &str,
+    filter: &Filter,
     reader: &mut Reader,
 ) -> Result<bool, HarvestError> {
     let mut seen = BTreeSet::new();
@@ -102,7 +218,7 @@ fn search(
     let mut rows = ROWS.into_iter();
     let mut row = rows.next().unwrap_or(1);
     loop {
-        let query = format!("?q=*:*&rows={row}&start={}&sort=id+asc", seen.len());
+        let query = format!("?{}&rows={row}&start={}&sort=id+asc", filter.query(), seen.len());
         let result = match action(session, site, "package_search", &query) {
             Err(HarvestError::Fetch(error @ FetchError::TooLong { .. })) => {
                 row = rows.next().ok_or(error)?;
@@ -118,6 +234,7 @@ fn search(
             return Ok(false);
         }
         let packages = result.get("results").map(Value::items).unwrap_or_default();
+        check_filter(site, filter, count, packages)?;
         let before = seen.len();
         for (at, package) in packages.iter().enumerate() {
             let Some(id) = package.text_of("id") else {
@@ -150,6 +267,30 @@ fn search(
     }
 }
 
+/// Refuses results that show a mistyped filter, or a site that ignores it.
+fn check_filter(
+    site: &str,
+    filter: &Filter,
+    count: u64,
+    packages: &[Value],
+) -> Result<(), HarvestError> {
+    if count == 0 && !filter.is_empty() {
+        let hint = "check its spelling on the site's search page";
+        return Err(refusal(site, &filter.shown(), "matches no dataset", hint));
+    }
+    let Some(wanted) = &filter.organization else { return Ok(()) };
+    let is_other = |package: &Value| {
+        let Some(organization) = package.get("organization") else { return false };
+        let is_wanted = |field| Some(organization.text_of(field)?.eq_ignore_ascii_case(wanted));
+        is_wanted("name") == Some(false) && is_wanted("id") != Some(true)
+    };
+    if packages.iter().any(is_other) {
+        let problem = "the site ignores: it returned another organisation's dataset";
+        return Err(refusal(site, &filter.shown(), problem, HINT_EXPORT));
+    }
+    Ok(())
+}
+
 /// Reads all packages one by one, where there is no search.
 fn list(session: &mut Session<'_>, site: &str, reader: &mut Reader) -> Result<(), HarvestError> {
     let names = action(session, site, "package_list", "")?;
@@ -157,13 +298,25 @@ fn list(session: &mut Session<'_>, site: &str, reader: &mut Reader) -> Result<()
         let Some(name) = name.text() else {
             return Err(strange(site, "package_list", "has something else than names"));
         };
-        let mut query = String::from("?id=");
-        query.extend(form_urlencoded::byte_serialize(name.as_bytes()));
-        let package = action(session, site, "package_show", &query)?;
-        let path = Path::Root.item(at);
-        reader.package(&package, &path).map_err(|error| import(site, error))?;
+        show(session, site, name, at, reader)?;
     }
     Ok(())
+}
+
+/// Reads one package, the `at`th of the harvest.
+fn show(
+    session: &mut Session<'_>,
+    site: &str,
+    id: &str,
+    at: usize,
+    reader: &mut Reader,
+) -> Result<(), HarvestError> {
+    let result = action(session, site, "package_show", &id_query(id))?;
+    // DKAN wraps the package in a list.
+    let mut packages = result.items().iter();
+    packages
+        .try_for_each(|package| reader.package(package, &Path::Root.item(at)))
+        .map_err(|error| import(site, error))
 }
 
 /// Asks for an action, and returns its result.
@@ -207,3 +360,6 @@ fn strange(site: &str, action: &str, what: &str) -> HarvestError {
 fn import(address: &str, error: ParseError) -> HarvestError {
     HarvestError::Import { address: address.to_owned(), error: ImportError::Parse(error) }
 }
+
+#[cfg(test)]
+mod tests;

@@ -30,7 +30,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
         let format = format(&document);
         let page = reader::named(&document.body, format, &document.address).map_err(import)?;
         for link in feed.add(&page, number).map_err(import)? {
-            let Some(next) = rebased(&link, &document.address, &asked) else { continue };
+            let next = rebased(&link, &document.address, &asked)?;
             if seen.insert(bare(&next)) {
                 to_do.push_back(next);
             }

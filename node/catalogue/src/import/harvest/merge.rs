@@ -13,7 +13,7 @@ use dela_protocol::description::Object;
 
 use crate::import::Form;
 use crate::import::reader::Page;
-use crate::import::reader::hydra::Paging;
+use crate::import::reader::paging::Paging;
 use crate::rdf::{Builder, Graph, ParseError, Remark, TermId};
 
 /// How deep blank nodes in blank nodes are compared; real ones are three deep.
@@ -23,13 +23,20 @@ const DEPTH_MAX: u32 = 8;
 pub(super) struct Merger {
     builder: Builder,
     left_out: NotCarried,
+    /// The sum of the pages' own item counts, if they have them.
+    items: Option<u64>,
     /// What pages before have said with blank nodes.
     said: BTreeSet<[u8; 32]>,
 }
 
 impl Merger {
     pub(super) fn new() -> Self {
-        Self { builder: Builder::default(), left_out: NotCarried::default(), said: BTreeSet::new() }
+        Self {
+            builder: Builder::default(),
+            left_out: NotCarried::default(),
+            items: None,
+            said: BTreeSet::new(),
+        }
     }
 
     /// Adds a page.
@@ -60,6 +67,7 @@ impl Merger {
             // Lines are those of a page that nobody has at hand.
             self.builder.report(Remark { line: None, ..remark.clone() });
         }
+        self.items = page.paging.items.map(|items| items.saturating_add(self.items.unwrap_or(0)));
         self.left_out.triples = self.left_out.triples.saturating_add(page.left_out.triples);
         self.left_out.subjects.extend(page.left_out.subjects.iter().cloned());
         self.left_out.subjects.sort_unstable();
@@ -70,7 +78,12 @@ impl Merger {
     /// Returns all pages as one.
     pub(super) fn finish(self, form: Form) -> Page {
         let graph = self.builder.finish();
-        Page { form, graph, left_out: self.left_out, paging: Paging::default() }
+        Page {
+            form,
+            graph,
+            left_out: self.left_out,
+            paging: Paging { items: self.items, ..Paging::default() },
+        }
     }
 }
 

@@ -1,39 +1,47 @@
-//! Following a catalogue from page to page (Hydra).
+//! Following a catalogue from page to page, by the links in its documents or their headers.
 //!
 //! Portals behind a proxy name their pages by the host they see themselves,
 //! which nobody outside reaches; so only the path and query of a link are
 //! followed, on the host that was asked.
 
 use std::collections::HashSet;
+use std::fmt::Write as _;
 
 use oxiri::Iri;
 
 use crate::fetch::Document;
-use crate::import::reader::Page;
-use crate::import::{ImportOptions, split};
+use crate::import::reader::{self, Page};
+use crate::import::url::Url;
+use crate::import::{Form, ImportError, ImportOptions};
+use crate::rdf::{iri, shorten};
 
 use super::merge::Merger;
-use super::{ACCEPT, ATTEMPTS_MAX, HarvestError, Session};
+use super::{ACCEPT, ATTEMPTS_MAX, HarvestError, HarvestOptions, Response, Session, unlinked};
 
-/// Reads all pages that follow a first one, and the first again when the
-/// catalogue changed meanwhile. Returns the first document if it was the only.
+/// The filters of ckanext-dcat. Its links to the next page omit them or do not encode them.
+const FILTERS: [&str; 3] = ["q", "fq", "modified_since"];
+
+/// Reads all pages, starting with a response to `address`, and starts again if the
+/// catalogue changed meanwhile. Returns the first document if it was the only one.
 pub(super) fn follow(
     session: &mut Session<'_>,
     address: &str,
-    first: Document,
-    page: Page,
+    options: &HarvestOptions,
+    first: Response,
 ) -> Result<(Page, Option<Document>), HarvestError> {
-    let mut begin = Some((first, page));
+    let mut first = Some(first);
     for _ in 0..ATTEMPTS_MAX {
-        let (document, page) = if let Some(begin) = begin.take() {
-            begin
-        } else {
-            let document = session.document(address, ACCEPT)?;
-            let page = super::document_page(&document, &super::HarvestOptions::default())?;
-            (document, page)
-        };
-        if let Some(whole) = once(session, document, page)? {
-            return Ok(whole);
+        let response = first.take().map_or_else(|| session.response(address, ACCEPT), Ok)?;
+        let page = response.with_links(super::document_page(&response.document, options)?);
+        let starts_late = page.paging.has_earlier_page();
+        if starts_late && page.paging.total.is_none() {
+            return Err(not_first(address));
+        }
+        match once(session, response.document, page) {
+            Ok(Some(whole)) => return Ok(whole),
+            Ok(None) => {}
+            Err(HarvestError::Half { .. }) if starts_late => return Err(not_first(address)),
+            Err(error) => return Err(error),
         }
     }
     Err(HarvestError::Changing { address: address.to_owned() })
@@ -46,38 +54,93 @@ fn once(
     page: Page,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
     let asked = first.address.clone();
-    let (form, total) = (page.form, page.paging.total);
-    let Some(next) = link(&page, &asked, &asked) else {
-        complete(&asked, &page, total)?;
-        return Ok(Some((page, Some(first))));
-    };
-    let import = |address: &str, error| HarvestError::Import { address: address.to_owned(), error };
+    let (form, mut total) = (page.form, page.paging.total);
+    let mut link_to = link(&page, &asked, &asked)?;
+    if link_to.is_none() {
+        return without_link(session, first, page).map(Some);
+    }
     let mut seen = Seen::default();
     seen.page(&asked, &first.body);
     let mut merger = Merger::new();
-    merger.add(&page).map_err(|error| import(&asked, error.into()))?;
-    let mut link_to = Some(next);
+    merger.add(&page).map_err(|error| unreadable(&asked, error.into()))?;
+    let mut last = page.paging.last;
     while let Some(next) = link_to.take() {
         if seen.addresses.contains(&next) {
             return circle(&asked, merger, form, total, next);
         }
-        let document = session.document(&next, ACCEPT)?;
-        let base = Some(document.address.clone());
-        let options = ImportOptions { format: Some(form), base, is_whole: false };
-        let page = crate::import::reader::page(&document.body, &options)
-            .map_err(|error| import(&document.address, error))?;
+        let response = session.response(&next, ACCEPT)?;
+        let document = &response.document;
+        let mut page = response.with_links(later_page(document, form, &asked)?);
+        total = total.or(page.paging.total);
         if page.paging.total.is_some() && page.paging.total != total {
             return Ok(None);
         }
         if !seen.page(&next, &document.body) {
             return circle(&asked, merger, form, total, next);
         }
-        merger.add(&page).map_err(|error| import(&document.address, error.into()))?;
-        link_to = link(&page, &document.address, &asked);
+        merger.add(&page).map_err(|error| unreadable(&document.address, error.into()))?;
+        link_to = link(&page, &document.address, &asked)?;
+        last = page.paging.last.take().or(last);
+        page.paging.last.clone_from(&last);
+        if link_to.is_none() && total.is_none() && page.paging.has_later_page() {
+            return Err(without_next(&next));
+        }
     }
     let page = merger.finish(form);
     complete(&asked, &page, total)?;
     Ok(Some((page, None)))
+}
+
+/// Finishes a harvest whose first document has no link to a next page.
+fn without_link(
+    session: &mut Session<'_>,
+    first: Document,
+    page: Page,
+) -> Result<(Page, Option<Document>), HarvestError> {
+    if page.paging.total.is_some() {
+        complete(&first.address, &page, page.paging.total)?;
+    } else if page.paging.has_other_pages() {
+        return Err(without_next(&first.address));
+    } else if page.paging.last.is_none()
+        && let Some(all) = unlinked::follow(session, &first.address, &page)?
+    {
+        return Ok((all, None));
+    }
+    Ok((page, Some(first)))
+}
+
+/// Reads a page after the first.
+pub(super) fn later_page(
+    document: &Document,
+    form: Form,
+    first: &str,
+) -> Result<Page, HarvestError> {
+    // Forms other than RDF derive IRIs from the base, which must not differ between pages.
+    let base = if matches!(form, Form::Rdf(_)) { &document.address } else { first };
+    let options =
+        ImportOptions { format: Some(form), base: Some(base.to_owned()), is_whole: false };
+    reader::page(&document.body, &options).map_err(|error| unreadable(&document.address, error))
+}
+
+pub(super) fn unreadable(address: &str, error: ImportError) -> HarvestError {
+    HarvestError::Import { address: address.to_owned(), error }
+}
+
+fn not_first(address: &str) -> HarvestError {
+    HarvestError::Answer {
+        address: address.to_owned(),
+        what: "is one page of several, and not the first".to_owned(),
+        hint: "use the URL of the first page, usually the same one without its page number or offset",
+    }
+}
+
+fn without_next(address: &str) -> HarvestError {
+    HarvestError::Answer {
+        address: address.to_owned(),
+        what: "is one page of several, but has no link to the next page".to_owned(),
+        hint: "use the URL of the first page or of one file with all datasets, or report the \
+               missing link to the portal's operator",
+    }
 }
 
 /// A link that leads back is the end if all is there that was promised: some
@@ -85,7 +148,7 @@ fn once(
 fn circle(
     asked: &str,
     merger: Merger,
-    form: crate::import::Form,
+    form: Form,
     total: Option<u64>,
     next: String,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
@@ -111,24 +174,56 @@ impl Seen {
     }
 }
 
-/// Returns where a page says the next one is, on the host that was asked.
-fn link(page: &Page, address: &str, asked: &str) -> Option<String> {
-    rebased(page.paging.next.as_deref()?, address, asked)
+/// Returns the URL of the next page, on the host that was asked and with the same filters.
+fn link(page: &Page, address: &str, asked: &str) -> Result<Option<String>, HarvestError> {
+    let Some(next) = &page.paging.next else { return Ok(None) };
+    let mut next = rebased(next, address, asked)?;
+    if Url::new(&next).position().is_some() {
+        for (name, value) in Url::new(asked).parameters() {
+            let is_kept =
+                Url::new(&next).parameters().any(|kept| kept.0 == name && kept.1 == value);
+            if FILTERS.contains(&&*name) && !is_kept {
+                next = Url::new(&next).with(&name, &value);
+            }
+        }
+    }
+    Ok(Some(next))
 }
 
-/// Returns a link of a page as an address on the host that was asked.
-pub(super) fn rebased(link: &str, page: &str, asked: &str) -> Option<String> {
-    let link = Iri::parse(page).ok()?.resolve(link).ok()?;
-    let asked = Iri::parse(asked).ok()?;
-    let authority = asked.authority()?;
-    let query = link.query().map(|query| format!("?{query}")).unwrap_or_default();
-    Some(format!("{}://{authority}{}{query}", asked.scheme(), link.path()))
+/// Returns a link of a page as a URL on the host that was asked. Characters that a URL cannot
+/// have are percent-encoded; a link that is still invalid is an error, never the last page.
+pub(super) fn rebased(link: &str, page: &str, asked: &str) -> Result<String, HarvestError> {
+    let resolve = || {
+        let link = Iri::parse(iri::escape(page)).ok()?.resolve(&iri::escape(link)).ok()?;
+        let (origin, _) = Url::new(asked).origin_and_segments()?;
+        let query = link.query().map(|query| format!("?{query}")).unwrap_or_default();
+        let target = ascii(&format!("{}{query}", link.path()));
+        link.authority().map(|_| format!("{origin}{target}"))
+    };
+    resolve().ok_or_else(|| HarvestError::Answer {
+        address: page.to_owned(),
+        what: format!("has a link to the next page that is not a URL: {}", shorten(link.to_owned())),
+        hint: "report the link to the portal's operator, or use the URL of one file with all datasets",
+    })
+}
+
+/// Percent-encodes the characters outside ASCII.
+fn ascii(text: &str) -> String {
+    text.bytes().fold(String::new(), |mut encoded, byte| {
+        if byte.is_ascii() {
+            encoded.push(char::from(byte));
+        } else {
+            // Writing to a String cannot fail.
+            _ = write!(encoded, "%{byte:02X}");
+        }
+        encoded
+    })
 }
 
 /// Refuses pages that together have less than they say.
 fn complete(address: &str, page: &Page, total: Option<u64>) -> Result<(), HarvestError> {
     let Some(total) = total else { return Ok(()) };
-    let came = split::Entities::find(&page.graph).members();
+    let came = page.items();
     if came < total {
         return Err(HarvestError::Half { address: address.to_owned(), came, total });
     }
@@ -136,22 +231,4 @@ fn complete(address: &str, page: &Page, total: Option<u64>) -> Result<(), Harves
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn links_are_followed_on_the_host_that_was_asked() {
-        let asked = "https://data.example.org/catalogue.ttl";
-        let cases = [
-            (
-                "http://hub-search:8080/catalogue.ttl?page=2",
-                "https://data.example.org/catalogue.ttl?page=2",
-            ),
-            ("?page=2#x", "https://data.example.org/catalogue.ttl?page=2"),
-            ("/p/3", "https://data.example.org/p/3"),
-        ];
-        for (link, address) in cases {
-            assert_eq!(rebased(link, asked, asked).as_deref(), Some(address));
-        }
-    }
-}
+mod tests;

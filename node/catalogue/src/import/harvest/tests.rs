@@ -3,12 +3,18 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use dela_protocol::dcat::Resource;
+use dela_protocol::record::RecordKind;
+
 use super::*;
+use crate::import::url::Url;
+use crate::import::{ImportError, read};
 
 /// A site in memory.
 #[derive(Default)]
 pub(super) struct Site {
     pages: BTreeMap<String, Vec<(String, Vec<u8>)>>,
+    link_headers: BTreeMap<String, Vec<String>>,
     asked: RefCell<Vec<String>>,
 }
 
@@ -30,20 +36,78 @@ impl Site {
         self.page(address, "text/turtle", &format!("{prefixes}{body}"))
     }
 
+    pub(super) fn link_header(mut self, address: &str, header: &str) -> Self {
+        self.link_headers.entry(address.to_owned()).or_default().push(header.to_owned());
+        self
+    }
+
     pub(super) fn asked(&self) -> Vec<String> {
         self.asked.borrow().clone()
     }
 
     pub(super) fn harvest(&self, address: &str) -> Result<Harvest, HarvestError> {
-        let agency = AgencyId::of_inception(b"a fictional agency");
-        match harvest(self, address, &HarvestOptions::default(), None, &agency)? {
-            Harvested::Read(read) => Ok(*read),
-            Harvested::NotModified => panic!("nothing was known"),
+        harvest_from(self, address)
+    }
+}
+
+pub(super) fn harvest_from(fetch: &dyn Fetch, address: &str) -> Result<Harvest, HarvestError> {
+    let agency = AgencyId::of_inception(b"a fictional agency");
+    match harvest(fetch, address, &HarvestOptions::default(), None, &agency)? {
+        Harvested::Read(read) => Ok(*read),
+        Harvested::NotModified => panic!("nothing was known"),
+    }
+}
+
+/// A server that computes a status and a body from the URL.
+pub(super) struct Server<F>(pub(super) F);
+
+impl<F: Fn(Url<'_>) -> Result<String, u16>> Fetch for Server<F> {
+    fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+        let address = request.address.to_owned();
+        match self.0(Url::new(request.address)) {
+            Ok(body) => Ok(Answer::Found(Document {
+                address,
+                media_type: None,
+                validators: Validators { etag: Some("\"1\"".to_owned()), last_modified: None },
+                body: body.into_bytes(),
+            })),
+            Err(status) => Err(FetchError::Status { address, status, retry_after: None }),
         }
     }
 }
 
+pub(super) fn parameter(url: Url<'_>, name: &str) -> Option<String> {
+    url.parameters().find(|(known, _)| known == name).map(|(_, value)| value.into_owned())
+}
+
+pub(super) fn number(url: Url<'_>, name: &str, default: usize) -> usize {
+    parameter(url, name).map_or(default, |value| value.parse().unwrap())
+}
+
+/// Returns the sorted titles of the datasets.
+pub(super) fn titles(imported: &Imported) -> Vec<String> {
+    let datasets = imported.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset);
+    let titles = datasets.map(|entry| Resource::of(&entry.description).title.remove(0).text);
+    let mut titles: Vec<String> = titles.collect();
+    titles.sort_unstable();
+    titles
+}
+
+pub(super) fn import_file(
+    text: &str,
+    format: Option<Form>,
+    is_whole: bool,
+) -> Result<Imported, ImportError> {
+    let options = ImportOptions { format, base: None, is_whole };
+    read(text.as_bytes(), &options, &AgencyId::of_inception(b"a fictional agency"))
+}
+
 impl Fetch for Site {
+    fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
+        let links = self.link_headers.get(request.address).cloned().unwrap_or_default();
+        Ok((self.get(request)?, links))
+    }
+
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         let address = request.address.to_owned();
         let before = self.asked.borrow().iter().filter(|asked| **asked == address).count();
@@ -65,7 +129,7 @@ pub(super) fn iris(harvest: &Harvest) -> Vec<&str> {
     harvest.imported.entries.iter().map(|entry| entry.description.iri()).collect()
 }
 
-const AT: &str = "https://data.example.org/catalogue";
+pub(super) const AT: &str = "https://data.example.org/catalogue";
 
 #[test]
 fn a_document_is_read_with_what_recognises_it() {

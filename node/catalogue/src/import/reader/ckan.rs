@@ -5,21 +5,26 @@
 //! read through its RDF give the same. What ckanext-dcat leaves out is carried
 //! as `schema:additionalProperty`, a name and a value, which is what extras are.
 //!
-//! Invariant: every field of a package is in the graph, except what CKAN derives
-//! or counts (`DERIVED`).
+//! Invariants:
+//! - Nothing of a private, draft or deleted package or resource is in the graph.
+//! - Every field of a public package is, except those that CKAN derives or counts (`DERIVED`).
 
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 
 use super::fields::{Field, How, Mapping, is_iri};
 use super::json::{Kind, Path, Value};
-use super::{Page, hydra, json};
+use super::{Page, Paging, json};
 use crate::import::form::Form;
 use crate::rdf::{Noticed, ParseError, Remark, TermId};
 
+mod listing;
 mod tables;
+mod visibility;
 
+use listing::Listing;
 use tables::{AGENT, CONTACT, DATASET, DERIVED, DISTRIBUTION, IN_NODES};
+use visibility::{Hidden, LeftOut, hidden};
 
 const ADDITIONAL_PROPERTY: &str = "http://schema.org/additionalProperty";
 const PROPERTY_VALUE: &str = "http://schema.org/PropertyValue";
@@ -39,19 +44,24 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
             reader.map.parse(|remarks| json::parse_lines(bytes, remarks)).map_err(|_| error)?
         }
     };
-    for (at, package) in documents.iter().flat_map(packages).enumerate() {
+    let mut listing = Listing::default();
+    documents.iter().try_for_each(|document| listing.add(document))?;
+    for (at, package) in listing.packages.iter().enumerate() {
         reader.package(package, &Path::Root.item(at))?;
     }
-    Ok(reader.finish())
-}
-
-/// Returns the packages of a document.
-fn packages(document: &Value) -> &[Value] {
-    let result = document.get("result").unwrap_or(document);
-    match result.get("results") {
-        Some(results) => results.items(),
-        None => result.items(),
+    let paging = listing.paging();
+    let left_out = reader.left_out.packages();
+    if left_out > 0 && paging.items == Some(left_out) && paging.total <= paging.items {
+        return Err(ParseError::new(
+            None,
+            format!(
+                "nothing to publish: every package is private, a draft or deleted ({left_out})"
+            ),
+            "make a dataset public in CKAN and export it again; `dela withdraw` withdraws one that \
+             is already published",
+        ));
     }
+    Ok(Page { paging, ..reader.finish() })
 }
 
 /// Makes DCAT of packages, one after another.
@@ -60,13 +70,19 @@ pub(in super::super) struct Reader {
     /// The address of the site, without a slash at the end.
     site: Option<String>,
     catalogue: Option<TermId>,
+    left_out: LeftOut,
 }
 
 impl Reader {
     /// Begins; `site` is where the packages are published.
     pub(in super::super) fn new(site: Option<&str>) -> Result<Self, ParseError> {
         let site = site.map(|site| site.trim_end_matches('/').to_owned());
-        Ok(Self { map: Mapping::new(site.as_deref())?, site, catalogue: None })
+        Ok(Self {
+            map: Mapping::new(site.as_deref())?,
+            site,
+            catalogue: None,
+            left_out: LeftOut::default(),
+        })
     }
 
     /// Adds what was replaced in an answer.
@@ -91,18 +107,21 @@ impl Reader {
 
     /// Returns all packages that were added.
     pub(in super::super) fn finish(self) -> Page {
-        Page {
-            form: Form::Ckan,
-            graph: self.map.builder.finish(),
-            left_out: NotCarried::default(),
-            paging: hydra::Paging::default(),
+        let mut graph = self.map.builder.finish();
+        if let Some(noticed) = self.left_out.noticed() {
+            graph.warn_first(Remark::new(noticed, ""));
         }
+        Page { form: Form::Ckan, graph, left_out: NotCarried::default(), paging: Paging::default() }
     }
 
-    /// Adds a package.
+    /// Adds a package, if it is public.
     pub(in super::super) fn package(&mut self, package: &Value, path: &Path<'_>) -> Done {
         if package.members().is_empty() {
             self.map.warn(Noticed::EmptyDataset, package, path);
+            return Ok(());
+        }
+        if let Some(reason) = hidden(package) {
+            self.left_out.add_package(reason);
             return Ok(());
         }
         let fields = Fields::of(package);
@@ -141,12 +160,16 @@ impl Reader {
         let licence = licence(&fields);
         let list = path.member("resources");
         let resources = package.get("resources").map(Value::items).unwrap_or_default();
+        let mut has_resources = false;
         for (at, resource) in resources.iter().enumerate() {
-            self.resource(dataset, iri.as_deref(), resource, licence, &list.item(at))?;
+            if hidden(resource).is_some() {
+                self.left_out.add_resource();
+            } else {
+                has_resources = true;
+                self.resource(dataset, iri.as_deref(), resource, licence, &list.item(at))?;
+            }
         }
-        if resources.is_empty()
-            && let Some(licence) = licence
-        {
+        if !has_resources && let Some(licence) = licence {
             self.map.written(dataset, term::DCTERMS_LICENSE, How::Either, licence)?;
         }
         Ok(())
@@ -311,6 +334,11 @@ fn licence<'a>(fields: &Fields<'a>) -> Option<&'a str> {
     url.or(id).or_else(|| fields.text("license_title")).or_else(|| fields.text("license_id"))
 }
 
+/// Returns whether a tag, a group or an extra has not been deleted.
+fn is_current(entry: &Value) -> bool {
+    hidden(entry) != Some(Hidden::Deleted)
+}
+
 /// Whether a value says nothing.
 fn empty(value: &Value) -> bool {
     match &value.kind {
@@ -343,6 +371,7 @@ impl<'a> Fields<'a> {
             own: own.map(|(name, value)| (name.as_str(), value)).collect(),
             extras: extras
                 .iter()
+                .filter(|extra| is_current(extra))
                 .filter_map(|extra| Some((extra.text_of("key")?, extra.get("value")?)))
                 .collect(),
         }
@@ -358,8 +387,8 @@ impl<'a> Fields<'a> {
         self.get(name)?.text()
     }
 
-    fn items(&self, name: &str) -> &'a [Value] {
-        self.get(name).map(Value::items).unwrap_or_default()
+    fn items(&self, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+        self.get(name).map(Value::items).unwrap_or_default().iter().filter(|item| is_current(item))
     }
 
     /// Whether a field is the one that stands for its property.

@@ -16,7 +16,8 @@ use dela_protocol::dcat::term;
 
 use super::fields::{Field, How, Mapping, is_iri};
 use super::json::{Kind, Path, Value};
-use super::{Page, hydra, json};
+use super::{Page, Paging, json};
+use crate::import::count;
 use crate::import::form::Form;
 use crate::rdf::{Noticed, ParseError, TermId};
 use crate::vocabulary::dcat_us::{
@@ -85,7 +86,10 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
         form: Form::DcatUs,
         graph: map.builder.finish(),
         left_out: NotCarried::default(),
-        paging: hydra::Paging::default(),
+        paging: Paging::of_json(
+            &file,
+            count(file.get("dataset").map_or(0, |list| list.items().len())),
+        ),
     })
 }
 

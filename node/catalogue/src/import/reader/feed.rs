@@ -18,7 +18,7 @@ use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 use dela_protocol::time::Timestamp;
 
-use super::{Page, hydra};
+use super::{Page, Paging};
 use crate::import::form::Form;
 use crate::import::split::Entities;
 use crate::import::{ImportError, count};
@@ -189,7 +189,7 @@ impl Feed {
                 "the feed itself: when what changed, and where its pages are".to_owned(),
             ],
         };
-        let paging = hydra::Paging::default();
+        let paging = Paging::default();
         Ok(Page { form: Form::Feed, graph: builder.finish(), left_out, paging })
     }
 }

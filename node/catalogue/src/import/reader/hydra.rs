@@ -14,6 +14,7 @@ use dela_protocol::dcat::term;
 use dela_protocol::description::Object;
 
 use super::super::count;
+use super::paging::Paging;
 use crate::rdf::namespace::HYDRA;
 use crate::rdf::{Graph, TermId};
 
@@ -37,13 +38,12 @@ const PAGING: [&str; 16] = [
     "limit",
 ];
 
-/// How a document says it belongs to others.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(in super::super) struct Paging {
-    /// Where the next page is, as written.
-    pub(in super::super) next: Option<String>,
-    /// How many items all pages together have.
-    pub(in super::super) total: Option<u64>,
+/// Stands for a link whose target is a blank node.
+const BLANK_LINK: &str = "_:blank";
+
+/// Returns the name of a Hydra term. Some portals write the namespace with `https`.
+fn local_name(iri: &str) -> Option<&str> {
+    iri.strip_prefix(HYDRA).or_else(|| iri.strip_prefix("https://www.w3.org/ns/hydra/core#"))
 }
 
 /// Takes what a page says of itself out of its graph.
@@ -59,17 +59,17 @@ pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
         return (Paging::default(), NotCarried::default());
     }
     let mut paging = Paging::default();
-    for [_, predicate, object] in graph.ids().iter().filter(|[page, ..]| pages.contains(page)) {
-        match graph.iri(*predicate).and_then(|iri| iri.strip_prefix(HYDRA)) {
-            Some("next" | "nextPage") => {
-                let text = graph.term(*object).text().map(str::trim).filter(|at| !at.is_empty());
-                paging.next = paging.next.or_else(|| text.map(str::to_owned));
-            }
-            Some("totalItems") => {
-                let total = graph.term(*object).text().and_then(|text| text.trim().parse().ok());
-                paging.total = paging.total.max(total);
-            }
-            _ => (),
+    for [page, predicate, object] in graph.ids().iter().filter(|[page, ..]| pages.contains(page)) {
+        if let Some(address) = graph.iri(*page) {
+            paging.add_current(address);
+        }
+        // A blank node is a link that cannot be followed, which is not the same as no link.
+        let text = graph.term(*object).text().unwrap_or(BLANK_LINK);
+        match graph.iri(*predicate).and_then(local_name) {
+            Some("totalItems") => paging.total = paging.total.max(text.trim().parse().ok()),
+            Some("previous" | "previousPage") if graph.iri(*page) == Some(text) => (),
+            Some(relation) => paging.add_link(relation, text),
+            None => (),
         }
     }
     let before = graph.len();
@@ -105,7 +105,7 @@ impl Words {
         let [_, predicate, object] = *triple;
         let word = if Some(predicate) == self.rdf_type { object } else { predicate };
         match graph.term(word) {
-            Object::Iri(iri) => iri.strip_prefix(HYDRA),
+            Object::Iri(iri) => local_name(iri),
             Object::Blank(_) | Object::Literal(_) => None,
         }
     }

@@ -69,6 +69,11 @@ impl Value {
         self.get(name)?.text()
     }
 
+    /// Returns a whole number, even if it is written as a string.
+    pub(in super::super) fn count(&self) -> Option<u64> {
+        self.number().or_else(|| self.text()?.parse().ok())
+    }
+
     /// Returns a whole number.
     pub(in super::super) fn number(&self) -> Option<u64> {
         match &self.kind {

@@ -43,11 +43,13 @@ pub(super) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
     let hint = match base.and_then(server).or_else(|| server(text)) {
         Some(server) => format!(
             "GeoNetwork has the same as DCAT: give the address {server}/srv/eng/rdf.search, or, \
-             from version 4 on, {server}/api/collections/main/items?f=dcat"
+             from version 4 on, {server}/api/collections/main/items?f=dcat (import the URL, \
+             because a saved response has only the first page)"
         ),
         None => "ask whoever runs it for the address of the same as DCAT-AP or GeoDCAT-AP; \
                  GeoNetwork has it at /srv/eng/rdf.search, or, from version 4 on, at \
-                 /api/collections/main/items?f=dcat"
+                 /api/collections/main/items?f=dcat (import the URL, because a saved response \
+                 has only the first page)"
             .to_owned(),
     };
     let line = line_at(text.as_bytes(), at);

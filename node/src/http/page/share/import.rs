@@ -396,8 +396,10 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
     let private =
         report.warnings.iter().filter(|found| found.rule == crate::publish::identity::RULE);
     let warning = sheet.text(super::super::words::share::IDENTITY_NUMBER);
+    let left_out = report.warnings.iter().filter(|found| found.rule == "ckan-not-public");
     html! {
         @for found in private { p.warning { (found.subject) ": " (warning) } }
+        @for found in left_out { p.warning { (found.message) } }
         @for found in kept { p.warning lang="en" { (found.message) ". " (found.remedy) } }
         @if report.not_carried.triples > 0 {
             details {

@@ -1,0 +1,69 @@
+//! Reads the links between pages from HTTP `Link` headers (RFC 8288).
+
+use crate::import::reader::paging::Paging;
+
+/// Adds the links of one header. Links that the document itself has take precedence.
+pub(super) fn add_links(header: &str, paging: &mut Paging) {
+    for link in split_outside_quotes(header, ',') {
+        let mut parts = split_outside_quotes(link, ';').into_iter();
+        // The angle brackets are required, but a link without them is still not the last page.
+        let target = parts.next().unwrap_or_default().trim().trim_matches(['<', '>']);
+        let parameters: Vec<(&str, &str)> = parts.filter_map(|part| part.split_once('=')).collect();
+        let value = |name: &str| {
+            let found = parameters.iter().find(|(key, _)| key.trim().eq_ignore_ascii_case(name));
+            found.map(|(_, value)| value.trim().trim_matches(['"', '\'']))
+        };
+        // An anchor makes it a link of another resource.
+        if value("anchor").is_none_or(str::is_empty) {
+            for relation in value("rel").unwrap_or_default().split_whitespace() {
+                paging.add_link(relation, target);
+            }
+        }
+    }
+}
+
+/// Splits at a separator, except inside `<…>` and `"…"`.
+fn split_outside_quotes(text: &str, separator: char) -> Vec<&str> {
+    let (mut closing, mut is_escaped) = (None, false);
+    let last_bracket = text.rfind('>');
+    let (mut parts, mut start) = (Vec::new(), 0);
+    for (at, character) in text.char_indices() {
+        match (closing, character) {
+            _ if is_escaped => is_escaped = false,
+            (Some('"'), '\\') => is_escaped = true,
+            (Some(expected), _) if character == expected => closing = None,
+            (None, '<') if last_bracket > Some(at) => closing = Some('>'),
+            (None, '"') => closing = Some('"'),
+            (None, _) if character == separator => {
+                parts.extend(text.get(start..at));
+                start = at + separator.len_utf8();
+            }
+            _ => (),
+        }
+    }
+    parts.extend(text.get(start..));
+    parts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_link_is_found_in_every_spelling() {
+        for (header, next) in [
+            ("</2>; rel=\"next\"", Some("/2")),
+            ("</2>;REL=Next", Some("/2")),
+            ("</9>; rel=last, </2?a=b,c;d>; rel=\"alternate next\"", Some("/2?a=b,c;d")),
+            ("</2>; title=\"a, \\\"b; rel=prev\"; rel = 'next'", Some("/2")),
+            ("/2; rel=next", Some("/2")),
+            ("</2; rel=next", Some("/2")),
+            ("</2>; rel=next; anchor=\"/other\"", None),
+            ("</next>; rel=describedby; title=\"rel=next\"", None),
+        ] {
+            let mut paging = Paging::default();
+            add_links(header, &mut paging);
+            assert_eq!(paging.next.as_deref(), next, "{header}");
+        }
+    }
+}
