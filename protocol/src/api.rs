@@ -12,6 +12,7 @@ mod counts;
 mod datasets;
 mod domain;
 mod events;
+mod extended;
 mod federation;
 mod files;
 mod health;
@@ -29,6 +30,7 @@ mod quality;
 mod sources;
 mod status;
 mod token;
+mod trash;
 
 pub use agencies::{
     AgencyKeys, AgencyList, AgencyProfile, AgencySort, AgencyState, AgencySummary, AgencyThrottled,
@@ -50,9 +52,10 @@ pub use datasets::{
 };
 pub use domain::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof, WhoseDomain};
 pub use events::{Event, EventKind, EventList};
+pub use extended::Extended;
 pub use federation::{AgencyStates, FederationReport};
-pub use files::EditionReport;
-pub use health::{HealthPart, HealthReport, HealthState, PartHealth};
+pub use files::{DatasetFiles, EditionReport, ImportFiles, SourceFiles, UploadNotices};
+pub use health::{HealthCheck, HealthChecks, HealthPart, HealthReport, HealthState, PartHealth};
 pub use hidden::{HiddenEntry, HiddenList, NewHidden};
 pub use imports::{Change, ChangeKind, ImportReport, NotCarried, PublishReport};
 pub use insight::{
@@ -75,3 +78,4 @@ pub use sources::{
 };
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
 pub use token::{Deed, MadeToken, NamedToken, NewToken, Role, TokenFile, TokenList, Trace};
+pub use trash::{TrashList, TrashedFile};

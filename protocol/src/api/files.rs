@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::check::Finding;
 use crate::edition::Edition;
-use crate::id::EntityId;
+use crate::id::{EntityId, FileId};
 
 /// `POST /api/v1/datasets/{id}/files`: what a file has become.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,4 +21,68 @@ pub struct EditionReport {
     /// Why it is not shown as a table, where it is not.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub no_table: Option<String>,
+}
+
+/// Further fields of an [`EditionReport`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct UploadNotices {
+    /// Whether the node had lost or damaged these bytes, and has stored them again.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    pub repaired: bool,
+    /// Earlier editions of the file that had privacy findings and are still public.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub editions_with_findings: Vec<FileId>,
+    /// Warnings that did not stop the file, such as a format that cannot be checked.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub warnings: Vec<Finding>,
+}
+
+/// Further fields of the report of an import or of a source's run: its effects on uploaded files.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ImportFiles {
+    /// Datasets that the input lacks and that stay published because they have uploaded files.
+    /// `withdraw_files` withdraws them too.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub kept_for_files: Vec<DatasetFiles>,
+    /// Uploaded files that move to the trash, because their dataset is withdrawn or no longer
+    /// public.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub trashed_files: Vec<DatasetFiles>,
+}
+
+/// Further fields of a [`Source`](super::Source).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SourceFiles {
+    /// Whether a dataset that vanished from the source is withdrawn even if it has uploaded files.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    pub withdraw_files: bool,
+    /// Datasets that vanished from the source and stay published because they have uploaded files.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub kept_for_files: Vec<DatasetFiles>,
+}
+
+/// A dataset and the names of its uploaded files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct DatasetFiles {
+    /// The id of the dataset.
+    pub id: EntityId,
+    /// Its title.
+    pub title: String,
+    /// The names of the files.
+    pub files: Vec<String>,
+}
+
+impl DatasetFiles {
+    /// Names the uploaded files of a dataset.
+    pub const fn new(id: EntityId, title: String, files: Vec<String>) -> Self {
+        Self { id, title, files }
+    }
 }

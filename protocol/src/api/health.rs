@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Extended;
 use crate::time::Timestamp;
 
 /// `GET /api/v1/health`: how the node is in each part that somebody has to look after.
@@ -18,6 +19,55 @@ impl HealthReport {
     /// Returns the worst there is.
     pub fn worst(&self) -> HealthState {
         self.parts.iter().map(|part| part.state).max().unwrap_or(HealthState::Good)
+    }
+}
+
+/// Further fields of a [`HealthReport`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct HealthChecks {
+    /// Further checks, by name: `files` and `trash`. Later versions may add more.
+    #[serde(default)]
+    pub checks: Vec<HealthCheck>,
+}
+
+impl From<Vec<HealthCheck>> for HealthChecks {
+    fn from(checks: Vec<HealthCheck>) -> Self {
+        Self { checks }
+    }
+}
+
+impl Extended<HealthReport, HealthChecks> {
+    /// Returns the parts and the further checks, in one form.
+    pub fn all(&self) -> impl Iterator<Item = HealthCheck> {
+        let parts = self.base.parts.iter().cloned();
+        let parts = parts.map(|it| HealthCheck::new(it.part.name(), it.state, it.message, it.hint));
+        parts.chain(self.more.checks.iter().cloned())
+    }
+}
+
+/// The result of a named check. Released clients reject new values of [`HealthPart`], so new
+/// checks are reported in this form.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct HealthCheck {
+    /// The name of the check.
+    pub part: String,
+    /// Its result.
+    pub state: HealthState,
+    /// What was found.
+    pub message: String,
+    /// What to do, if anything.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub hint: Option<String>,
+}
+
+impl HealthCheck {
+    /// Returns the result of the check named `part`.
+    pub fn new(part: &str, state: HealthState, message: String, hint: Option<String>) -> Self {
+        Self { part: part.to_owned(), state, message, hint }
     }
 }
 
