@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::time::Timestamp;
 
+mod access;
 mod address;
 pub mod ckan;
 mod concepts;
@@ -26,6 +27,7 @@ mod publisher;
 mod services;
 mod spellings;
 
+pub use access::is_restricted;
 pub(crate) use address::unescaped;
 pub use address::{web_address, written};
 pub use concepts::{

@@ -1,0 +1,142 @@
+//! Decides whether a description says that its data are not open to everybody.
+//!
+//! Catalogues state this with terms of the EU, INSPIRE, COAR or Eprints, or in plain words.
+//! A value that is not recognised does not count as a restriction, and neither does a missing
+//! one: most open datasets state nothing.
+
+use dela_protocol::dcat::term;
+use dela_protocol::description::{Description, Node, Object};
+
+use super::dcat_us::POD;
+
+/// Values that restrict access, or the first words of such values: in lower case, with a space
+/// between words.
+const RESTRICTING: [&str; 26] = [
+    "non public",
+    "nonpublic",
+    "not public",
+    "restricted",
+    "restrictedaccess",
+    "confidential",
+    "sensitive",
+    "private",
+    "internal",
+    "closed",
+    "closedaccess",
+    "embargoed",
+    "embargoedaccess",
+    "icke offentlig",
+    "ej offentlig",
+    "inte offentlig",
+    "icke publik",
+    "ej publik",
+    "begränsad",
+    "konfidentiell",
+    "känslig",
+    "sekretess",
+    "sekretessbelagd",
+    // COAR: restricted, embargoed and metadata only.
+    "c 16ec",
+    "c f1cf",
+    "c 14cb",
+];
+
+/// The start of INSPIRE's grounds for limiting public access, in the form of [`RESTRICTING`].
+const INSPIRE_LIMITATION: &str = "inspire directive article13";
+
+const RDFS_LABEL: &str = "http://www.w3.org/2000/01/rdf-schema#label";
+const SKOS_LABEL: &str = "http://www.w3.org/2004/02/skos/core#prefLabel";
+
+/// Returns whether the access rights of an entry are restricted or non-public. Where it states
+/// several, one restriction is enough.
+pub fn is_restricted(description: &Description) -> bool {
+    let entity = Node::Iri(description.iri().to_owned());
+    let rights = description.objects(&entity, term::DCTERMS_ACCESS_RIGHTS);
+    let levels = description.objects(&entity, &format!("{POD}accessLevel"));
+    rights.iter().chain(levels).any(|value| {
+        let statement = value.as_node();
+        let labels = statement.iter().flat_map(|statement| {
+            [RDFS_LABEL, SKOS_LABEL, term::DCTERMS_TITLE]
+                .into_iter()
+                .flat_map(|label| description.objects(statement, label))
+        });
+        labels.chain([value]).any(restricts)
+    })
+}
+
+fn restricts(value: &Object) -> bool {
+    let text = match value {
+        Object::Iri(iri) => iri,
+        Object::Literal(literal) => &literal.text,
+        Object::Blank(_) => return false,
+    };
+    let text = text.trim().trim_end_matches('/');
+    let is_address = !text.contains(' ');
+    let name = text.rsplit(['/', '#', ':']).next().filter(|_| is_address).unwrap_or(text);
+    let name = name.to_lowercase();
+    let words: Vec<&str> =
+        name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let words = words.join(" ");
+    let begins_with = |start: &&str| {
+        words.strip_prefix(start).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    };
+    RESTRICTING.iter().chain([&INSPIRE_LIMITATION]).any(begins_with)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::import::{self, ImportOptions};
+    use dela_protocol::id::AgencyId;
+
+    fn is_restricted(properties: &str) -> bool {
+        let turtle = format!(
+            "@prefix dct: <http://purl.org/dc/terms/> .
+             @prefix eu: <http://publications.europa.eu/resource/authority/access-right/> .
+             @prefix inspire: <http://inspire.ec.europa.eu/metadata-codelist/LimitationsOnPublicAccess/> .
+             <https://aby.example/d> a <http://www.w3.org/ns/dcat#Dataset> ; {properties} ."
+        );
+        let agency = AgencyId::from_bytes([1; 32]);
+        let read = import::read(turtle.as_bytes(), &ImportOptions::default(), &agency).unwrap();
+        super::is_restricted(&read.entries[0].description)
+    }
+
+    #[test]
+    fn restrictions_are_recognised_in_every_usual_spelling() {
+        for value in [
+            "eu:NON_PUBLIC",
+            "eu:RESTRICTED",
+            "eu:SENSITIVE",
+            "eu:CONFIDENTIAL",
+            "eu:PUBLIC, eu:RESTRICTED",
+            "<https://publications.europa.eu/resource/authority/access-right/non_public/>",
+            "\"http://publications.europa.eu/resource/authority/access-right/RESTRICTED\"",
+            "\"Non-Public\"",
+            "\"restricted public\"",
+            "\"Begränsad tillgång\"@sv",
+            "inspire:INSPIRE_Directive_Article13_1b",
+            "<http://purl.org/coar/access_right/c_16ec>",
+            "<info:eu-repo/semantics/closedAccess>",
+            "[ <http://www.w3.org/2000/01/rdf-schema#label> \"Icke-offentlig\" ]",
+        ] {
+            assert!(is_restricted(&format!("dct:accessRights {value}")), "{value}");
+        }
+        let level = "<https://project-open-data.cio.gov/v1.1/schema#accessLevel> \"Non-Public\"";
+        assert!(is_restricted(level));
+    }
+
+    #[test]
+    fn open_data_are_not_restricted() {
+        for value in [
+            "eu:PUBLIC",
+            "\"public\"",
+            "\"Unrestricted\"",
+            "\"Not restricted\"",
+            "\"Inga begränsningar\"@sv",
+            "inspire:noLimitations",
+            "<http://purl.org/coar/access_right/c_abf2>",
+        ] {
+            assert!(!is_restricted(&format!("dct:accessRights {value}")), "{value}");
+        }
+        assert!(!is_restricted("dct:title \"Restricted areas\""));
+    }
+}
