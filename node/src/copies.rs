@@ -380,8 +380,10 @@ impl Copies {
             });
             let is_named = named.map_or(Some(false), |named| {
                 let editions = EntityId::of(&named.agency, &Editions::iri(&named.dataset));
-                let is_as_it_was =
-                    changed.as_ref().is_some_and(|changed| !changed.contains(&editions));
+                // A change of the dataset may have restricted its access.
+                let is_as_it_was = changed.as_ref().is_some_and(|changed| {
+                    !changed.contains(&editions) && !changed.contains(&named.dataset)
+                });
                 if is_as_it_was { Some(true) } else { self.is_named(&named, &file) }
             });
             is_sure &= is_named.is_some();

@@ -43,8 +43,9 @@ struct Arguments {
     /// Read settings from this file instead of `delad.toml` in the data folder
     #[arg(long, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Publish although the agency's former catalogue has not come back: gives
-    /// up what no other node holds, and replaces what others still hold
+    /// Publish without waiting for the agency's catalogue from its peers. Uses the
+    /// records of a restored backup, if any, and replaces those that peers still
+    /// hold. Uploaded files that lose their records move to the trash
     #[arg(long)]
     begin_anew: bool,
     /// Start only where there is an agency: a data folder whose disk is not mounted
@@ -203,7 +204,7 @@ pub fn main_until(
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
-            print(backup::backup(&config, settings.as_deref(), &args))
+            print(backup::backup(Some(program), &config, settings.as_deref(), &args))
         }
         Some(Command::Restore(args)) => print(backup::restore(&config, &args)),
         Some(Command::Compact) => print(papers::compact(&config)),

@@ -4,8 +4,8 @@
 //! `.tables` at the end of the name, and the hashes of its pieces, with `.pieces`; beside a
 //! copy is where it is named, with `.of`.
 //!
-//! Invariants: a name in the folder stands for whole bytes with that hash, after a crash
-//! too; and what a file holds is read by a process of its own before it is here.
+//! Invariants: a file is written whole, also across a crash; it is verified against its hash
+//! before it is served; and it is parsed by a separate process before it is stored.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -24,8 +24,10 @@ use crate::disk::Disk;
 use crate::reader::Contents;
 use crate::{durable, folder};
 
-/// The folder in the data folder with the agency's own files.
-const OWN: &str = "files";
+mod integrity;
+
+use integrity::Verdicts;
+pub(crate) use integrity::{Condition, has_hash};
 
 /// The end of the name of the hashes of a file's pieces.
 const PIECES: &str = ".pieces";
@@ -63,6 +65,7 @@ pub struct Files {
     folder: Arc<PathBuf>,
     drafts: Arc<AtomicU64>,
     ready: Arc<Mutex<Vec<Ready>>>,
+    verdicts: Arc<Verdicts>,
 }
 
 /// A table in memory.
@@ -125,7 +128,7 @@ pub struct Received {
 impl Files {
     /// Opens the agency's own files within a data folder.
     pub fn own(data: &Path) -> io::Result<Self> {
-        Self::open(data.join(OWN))
+        Self::open(data.join(folder::FILES))
     }
 
     /// Opens the copies of others' files within a data folder.
@@ -145,7 +148,8 @@ impl Files {
                 fs::remove_file(entry.path())?;
             }
         }
-        Ok(Self { folder: Arc::new(folder), drafts: Arc::default(), ready: Arc::default() })
+        let (drafts, ready, verdicts) = Default::default();
+        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts })
     }
 
     /// Returns the folder in which they lie.
@@ -190,17 +194,50 @@ impl Files {
         Ok(Received { draft, leaves, file, sha256, bytes })
     }
 
-    /// Keeps a file, with what a reader made of it.
+    /// Stores a file with its tables, replacing a damaged file of the same hash.
     pub(crate) fn keep(&self, received: &Received, tables: &Draft) -> io::Result<()> {
         let path = self.place(&received.file);
         File::open(tables.path())?.sync_all()?;
         // What is beside it first: where the file is, they are.
         fs::rename(tables.path(), with_end(&path, TABLES))?;
         durable::replace(&with_end(&path, PIECES), &received.leaves.bytes())?;
-        // What waits stays there until its edition is signed, where the disk knows links.
-        let draft = received.draft.path();
-        fs::hard_link(draft, &path).or_else(|_| fs::rename(draft, &path))?;
+        // A hard link leaves the upload in place until its edition is signed.
+        let linked = self.draft();
+        link_or_copy(received.draft.path(), linked.path())?;
+        fs::rename(linked.path(), &path)?;
+        self.ready().retain(|ready| ready.file != received.file);
+        self.verdicts.forget(&received.file);
         durable::sync_folder(&self.folder)
+    }
+
+    /// Puts a stored file and its tables into another folder as well. Returns whether the file
+    /// was there to be put.
+    pub(crate) fn link_into(&self, file: &FileId, folder: &Path) -> io::Result<bool> {
+        let Some(path) = self.find(file) else { return Ok(false) };
+        for end in ["", TABLES] {
+            let (from, to) = (with_end(&path, end), folder.join(format!("{file}{end}")));
+            let draft = with_end(&to, DRAFT);
+            // An intact copy from an earlier move must not be replaced by a damaged one.
+            let is_there = if end.is_empty() { has_hash(&to, file) } else { to.exists() };
+            if from.exists() && !is_there {
+                fs::remove_file(&draft).ok();
+                link_or_copy(&from, &draft)?;
+                fs::rename(&draft, &to)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Takes in the file at `path` as if it had been uploaded, and leaves it where it is.
+    pub(crate) fn receive_from(&self, path: &Path) -> io::Result<Received> {
+        let draft = self.draft();
+        link_or_copy(path, draft.path())?;
+        Self::received(draft)
+    }
+
+    /// Returns the result of reading a stored file: its tables in outline, and its findings.
+    pub(crate) fn contents(&self, file: &FileId) -> io::Result<Contents> {
+        contents_beside(&self.place(file))
     }
 
     fn place(&self, file: &FileId) -> PathBuf {
@@ -252,6 +289,7 @@ impl Files {
     pub(crate) fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
         self.ready().retain(|ready| !gone.contains(&ready.file));
         for file in gone {
+            self.verdicts.forget(file);
             let path = self.place(file);
             // The file first: what is beside it is nothing without it.
             let beside = BESIDE.iter().map(|end| with_end(&path, end));
@@ -289,8 +327,12 @@ impl Files {
         self.remove(&gone)
     }
 
-    /// Answers another node; `None` where the file is not here, or has no such piece.
+    /// Answers another node; `None` if the file is missing or damaged, or has no such piece.
     pub(crate) fn answer(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
+        let (PieceQuestion::Leaves(file) | PieceQuestion::Piece(file, _)) = question;
+        if self.condition(file) != Condition::Intact {
+            return None;
+        }
         match question {
             PieceQuestion::Leaves(file) => fs::read(with_end(&self.find(file)?, PIECES)).ok(),
             PieceQuestion::Piece(file, number) => {
@@ -368,6 +410,22 @@ impl Files {
     }
 }
 
+/// Returns the result of reading the file at `path`, which is stored beside it.
+pub(crate) fn contents_beside(path: &Path) -> io::Result<Contents> {
+    Contents::read(&mut File::open(with_end(path, TABLES))?)
+}
+
+/// Makes a hard link, or a durable copy on a file system without links.
+fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
+    fs::hard_link(from, to).or_else(|error| {
+        if error.kind() == io::ErrorKind::AlreadyExists {
+            return Err(error);
+        }
+        fs::copy(from, to)?;
+        File::open(to)?.sync_all()
+    })
+}
+
 fn with_end(path: &Path, end: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(end);
@@ -406,7 +464,7 @@ mod tests {
         Files::own(folder.path()).unwrap();
         assert_eq!(files.all().unwrap(), BTreeSet::from([file]), "a start leaves it where it is");
         files.remove(&BTreeSet::from([file])).unwrap();
-        assert_eq!(fs::read_dir(folder.path().join(OWN)).unwrap().count(), 0);
+        assert_eq!(fs::read_dir(folder.path().join(folder::FILES)).unwrap().count(), 0);
     }
 
     #[test]
@@ -415,7 +473,7 @@ mod tests {
         let files = Files::own(folder.path()).unwrap();
         let file = FileId::from_bytes([7; 32]);
         for name in ["7.draft".to_owned(), format!("{file}.pieces.new"), format!("{file}.of")] {
-            fs::write(folder.path().join(OWN).join(name), "half").unwrap();
+            fs::write(folder.path().join(folder::FILES).join(name), "half").unwrap();
         }
         Files::own(folder.path()).unwrap();
         assert_eq!(fs::read_dir(&*files.folder).unwrap().count(), 0);

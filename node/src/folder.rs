@@ -17,6 +17,16 @@ pub const HISTORY: &str = "history";
 pub const COUNTS: &str = "counts";
 /// The sources.
 pub const SOURCES: &str = "sources";
+/// The files that the agency shares.
+pub const FILES: &str = "files";
+/// The names and datasets of those files, kept outside the store.
+pub const MANIFESTS: &str = "manifests";
+/// Uploaded files that no record names any more.
+pub const TRASH: &str = "trash";
+/// The agency's records from a backup, until they are back in the store.
+pub const RESTORED_RECORDS: &str = "restored-records";
+/// The address at which the running node serves HTTP.
+pub const HTTP_ADDRESS: &str = "http-address";
 /// Copies of files that others share.
 pub const COPIES: &str = "copies";
 /// What belongs to federations that the node has left.

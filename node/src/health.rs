@@ -16,6 +16,8 @@ use dela_protocol::time::Timestamp;
 
 use crate::{disk, folder, identity, key_file};
 
+pub(crate) mod files;
+
 /// After so long, what was changed since the last backup would be missed: sources, files,
 /// settings. Keys seldom change.
 const BACKUP_AGE_MAX: Duration = Duration::from_secs(30 * DAY);

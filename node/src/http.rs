@@ -78,6 +78,7 @@ mod notices;
 mod openapi;
 mod operations;
 mod other_sites;
+mod own_records;
 mod page;
 mod parameters;
 mod peers;
@@ -91,6 +92,7 @@ mod sources;
 mod status;
 mod token;
 mod trace;
+mod trash;
 mod uploads;
 mod used;
 mod version;
@@ -240,6 +242,8 @@ fn api() -> OpenApiRouter<App> {
         .routes(routes!(files::put, files::take_back))
         .routes(routes!(sources::run, sources::cancel))
         .routes(routes!(sources::accept))
+        .routes(routes!(own_records::export_records))
+        .merge(trash::routes())
         .merge(
             OpenApiRouter::new()
                 .routes(routes!(uploads::begin, uploads::ability))

@@ -264,6 +264,11 @@ impl Index {
         &self.parts.reader
     }
 
+    /// Returns the state of the links of the agency's datasets.
+    pub(crate) fn links(&self) -> &Links {
+        &self.parts.links
+    }
+
     /// Returns what the operator of this node hides.
     pub fn hidden(&self) -> &Hidden {
         self.parts.reader.hidden()

@@ -38,6 +38,8 @@ pub mod live;
 pub mod network;
 pub mod node;
 pub mod opening;
+mod own_files;
+mod own_records;
 pub mod policy;
 pub mod publish;
 pub mod reader;

@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use dela_protocol::api::{LinkList, LinkState};
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use tokio::sync::Notify;
 
@@ -70,7 +70,7 @@ struct Inner {
 #[derive(Debug, Default)]
 struct State {
     is_on: bool,
-    /// How often it was turned on or off.
+    /// Counts the events after which the links are looked up at once.
     turns: u64,
     entries: BTreeMap<String, Entry>,
     /// Until when the hosts are left alone that were just asked.
@@ -151,6 +151,19 @@ impl Links {
         links.sort_by(|a, b| (a.state, &a.title, &a.address).cmp(&(b.state, &b.title, &b.address)));
         let bytes_max = self.inner.bytes_max;
         LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
+    }
+
+    /// Has the links looked up again at once, because a dataset with files has changed.
+    pub(crate) fn refresh(&self) {
+        self.state().turns += 1;
+        self.inner.changed.notify_one();
+    }
+
+    /// Returns whether these bytes were read from a link, as the file `name` of a dataset.
+    pub(crate) fn has_read(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
+        self.state().entries.values().any(|Entry { wanted, ours, .. }| {
+            wanted.dataset == *dataset && wanted.file_name == name && ours.contains(file)
+        })
     }
 
     /// Returns whether an address of a dataset answers, where it was asked.

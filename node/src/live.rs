@@ -102,7 +102,8 @@ impl Live {
                 .to_owned(),
             GateState::Recovering if recovery.answers == 0 => "more was published than the store \
                 holds, and no peer has been reached yet that could have it. If no other node holds \
-                it any more, `delad --begin-anew` goes on without"
+                it any more, `delad --begin-anew` goes on with the records of a restored backup, or \
+                else without; uploaded files that lose their records move to the trash"
                 .to_owned(),
             GateState::Recovering => {
                 let records = recovery.records;
@@ -120,6 +121,11 @@ impl Live {
                 )
             }
         })
+    }
+
+    /// Returns whether the agency has published more than the node holds.
+    pub(crate) fn is_recovering(&self) -> bool {
+        self.recovery.is_some_and(|recovery| recovery.state == GateState::Recovering)
     }
 
     /// Returns whether the own catalogue is lost and has not come back.

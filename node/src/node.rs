@@ -6,19 +6,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
-use dela_protocol::agency::profile_iri;
-use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, Node as Subject, Object};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, FederationId};
-use dela_protocol::record::{Position, RecordKind, Statement};
+use dela_protocol::record::Position;
 use dela_protocol::replica::{PolicyError, Replica};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::belonging::moving::{self, Carry};
+use crate::belonging::moving;
 use crate::belonging::{Belonging, BelongingError, Home};
 use crate::clock::now;
 use crate::command::Command;
@@ -29,6 +26,7 @@ use crate::counting::Counting;
 use crate::disk::Disk;
 use crate::domain::Domains;
 use crate::driver::{Driver, DriverParts, Ending};
+use crate::durable;
 use crate::files::Files;
 use crate::folder;
 use crate::health::DataFolder;
@@ -56,6 +54,8 @@ use crate::telemetry::{Counts, Metrics};
 use crate::tokens::Tokens;
 use crate::trace::Trace;
 use crate::webhook::{self, Teller};
+
+mod first_publication;
 
 /// Commands that wait for the loop; each is one request of a client who waits,
 /// and publishing takes them one at a time.
@@ -213,14 +213,16 @@ impl Node {
     ) -> Result<Self, StartError> {
         // First, since it fails most often: a start that fails makes no agency.
         let (listener, address) = listen(config.http)?;
-        let Beginner { identity, home, has_published } = begin(&config)?;
-        let agency = identity.agency.id();
-
-        let store = open_store(program, &config, home.federation.id())?;
+        let beginner = begin(&config)?;
+        let mut store = open_store(program, &config, beginner.home.federation.id())?;
+        note_address(&config.data, address);
         let reader = store.reader();
         let shelves = Shelves::open(&config.data)?;
-        let settings = network_config(&config, &identity, &home, &shelves)?;
-        let mut opening = opening(&config, &reader, agency)?;
+        let settings = network_config(&config, &beginner.identity, &beginner.home, &shelves)?;
+        let (mut opening, beginning) =
+            first_publication::prepare(&config, &beginner, &settings, &mut store, beginning)?;
+        let Beginner { identity, home, has_published } = beginner;
+        let agency = identity.agency.id();
         let confirming = Confirming::of(has_published, &opening, &settings, &home);
         let mut replica =
             open_replica(&config, store, &identity, &home.federation, confirming, beginning)?;
@@ -286,7 +288,7 @@ impl Node {
         if format == LogFormat::Json {
             if self.is_new {
                 let data = self.data.display();
-                tracing::info!(agency = %self.agency, %data, "made a new agency: back up its keys");
+                tracing::info!(agency = %self.agency, %data, "made a new agency: back it up with `delad backup`");
             }
             tracing::info!(address = %format_args!("http://{}", self.http), "serving");
             return;
@@ -351,7 +353,7 @@ impl Node {
 /// Tells of an agency that was made in a data folder.
 pub(crate) fn made(agency: &AgencyId, data: &Path) -> String {
     format!(
-        "made a new agency {agency}\nkeys and data are in {}: back up *.key and inception.cose\n",
+        "made a new agency {agency}\nkeys and data are in {}: back them up with `delad backup FILE`\n",
         data.display()
     )
 }
@@ -383,6 +385,15 @@ fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> 
     let listener = bind().map_err(|source| StartError::Http { address, source })?;
     let address = listener.local_addr().map_err(system("asking for the HTTP address"))?;
     Ok((listener, address))
+}
+
+/// Records the HTTP address in the data folder, where `delad backup` looks for it.
+fn note_address(data: &Path, address: SocketAddr) {
+    let path = data.join(folder::HTTP_ADDRESS);
+    // A full disk must not keep the node from starting.
+    if let Err(error) = durable::replace(&path, format!("{address}\n").as_bytes()) {
+        tracing::warn!(path = %path.display(), %error, "cannot record the HTTP address");
+    }
 }
 
 /// Joins what the council is asked and told by.
@@ -743,40 +754,6 @@ fn apply(
     let card = keys.card(federation.id(), now());
     replica.apply_with(card.map_err(|error| StartError::Profile(error.to_string()))?);
     Ok(keys)
-}
-
-/// Returns what the agency has to say first.
-fn opening(config: &Config, reader: &Reader, agency: AgencyId) -> Result<Opening, StartError> {
-    let name = config.agency.as_deref();
-    let profile = profile(reader, agency, name)?;
-    let mut carry = Carry::pending(&config.data)?;
-    if let Some(carry) = &mut carry {
-        carry.arrive(reader, agency)?;
-    }
-    Ok(Opening::new(agency, profile, name.is_some(), carry))
-}
-
-/// Returns who the agency is, as a statement to be published where it is not
-/// published already.
-fn profile(
-    reader: &Reader,
-    agency: AgencyId,
-    name: Option<&str>,
-) -> Result<Option<Statement>, StartError> {
-    let iri = profile_iri(&agency);
-    let entity = dela_protocol::id::EntityId::of(&agency, &iri);
-    if name.is_none() && reader.newest(&entity)?.is_some() {
-        return Ok(None);
-    }
-    let unnamed = format!("Unnamed agency {}", agency.short());
-    let subject = Subject::Iri(iri.clone());
-    let triples = [
-        (subject.clone(), term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())),
-        (subject, term::FOAF_NAME.to_owned(), Object::plain(name.unwrap_or(&unnamed))),
-    ];
-    let description =
-        Description::new(&iri, triples).map_err(|error| StartError::Profile(error.to_string()))?;
-    Ok(Some(Statement::describe(RecordKind::Profile, &description)))
 }
 
 /// Returns the host names by which clients may address the HTTP side.

@@ -1,5 +1,5 @@
-//! What an agency has to say when its node starts: who it is, and what it brings
-//! from a federation it has left.
+//! The first publication after a start: the agency's profile, its records from a restored
+//! backup, and its records from a federation that it has left.
 //!
 //! Invariant: it is said in one publication, as soon as the agency may publish
 //! here, and not twice.
@@ -7,13 +7,14 @@
 use dela_protocol::agency::profile_iri;
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, Digest, EntityId};
-use dela_protocol::record::{Position, Statement};
+use dela_protocol::record::{Position, RecordKind, Statement};
 use dela_protocol::replica::{Output, PublishError, Replica};
 use dela_protocol::time::Timestamp;
 
 use crate::belonging::moving::Carry;
 #[doc(hidden)]
 pub use crate::deprecated::opening::*;
+use crate::own_records::Restored;
 use crate::storage::{Reader, SledStore, StoreError};
 
 /// What is to be published at a start.
@@ -24,6 +25,7 @@ pub struct Opening {
     /// Whether the profile has a name that somebody chose.
     is_named: bool,
     carry: Option<Carry>,
+    restored: Option<Restored>,
     /// Why it was refused, what the council had decided by then, and how far the
     /// agency had published.
     refused: Option<(String, (Digest, Position))>,
@@ -38,12 +40,17 @@ impl Opening {
         is_named: bool,
         carry: Option<Carry>,
     ) -> Self {
-        Self { agency, profile, is_named, carry, refused: None }
+        Self { agency, profile, is_named, carry, restored: None, refused: None }
+    }
+
+    /// Also publishes the records of a restored backup that the store lacks.
+    pub(crate) fn restoring(self, restored: Option<Restored>) -> Self {
+        Self { restored, ..self }
     }
 
     /// Returns whether there is nothing left to be said.
     pub fn is_said(&self) -> bool {
-        self.profile.is_none() && self.carry.is_none()
+        self.profile.is_none() && self.carry.is_none() && self.restored.is_none()
     }
 
     /// Returns whether the node has come here from another federation.
@@ -85,13 +92,23 @@ impl Opening {
         if !self.is_named && here.newest(&profile)?.is_some() {
             self.profile = None; // It has come back meanwhile, with the name it had.
         }
-        let mut statements: Vec<Statement> = self.profile.iter().cloned().collect();
+        let mut statements = match &self.restored {
+            Some(restored) => restored.statements(here)?,
+            None => Vec::new(),
+        };
+        // A name from the settings wins over the backup's, and that over a made-up one.
+        let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
+        statements.extend(self.profile.clone().filter(|_| self.is_named || !has_name));
         if let Some(carry) = &self.carry {
             statements.extend(carry.statements(self.agency, here)?);
         }
         match replica.publish(statements, now) {
             Ok((published, outputs)) => {
                 self.profile = None;
+                if let Some(restored) = self.restored.take() {
+                    tracing::info!(signed_again = published.signed, "the backup is restored");
+                    restored.done();
+                }
                 if let Some(carry) = self.carry.take() {
                     let (from, signed) = (carry.from().to_string(), published.signed);
                     tracing::info!(from, signed, "what the agency published elsewhere is here now");

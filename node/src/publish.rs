@@ -14,7 +14,8 @@ use std::sync::Arc;
 
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
-    ChangeKind, CheckReport, DatasetKind, Finding, ImportReport, NewDataset, PublishReport,
+    ChangeKind, CheckReport, DatasetFiles, DatasetKind, Extended, Finding, ImportFiles,
+    ImportReport, NewDataset, PublishReport,
 };
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
@@ -26,6 +27,7 @@ use tokio::sync::{Mutex, mpsc};
 pub use crate::deprecated::publish::*;
 use crate::files::Files;
 use crate::index::{DatasetName, Index, IndexError};
+use crate::own_files::OwnFiles;
 use crate::reader::{ReadError, Readers};
 use crate::uploads::{UploadError, Uploads};
 use dela_catalogue::check::{self, CheckOptions};
@@ -37,6 +39,8 @@ use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 
 mod counted;
 mod editions;
+mod file_upkeep;
+mod file_warnings;
 pub(crate) mod identity;
 mod linked;
 mod notes;
@@ -44,19 +48,20 @@ mod plan;
 pub mod postponed;
 mod shares;
 mod strict;
+mod trash;
 mod turn;
 mod words;
 
-pub(crate) use editions::in_language;
 pub use editions::{NewEdition, ReadFile};
+pub(crate) use editions::{UploadReport, earlier_with_findings, in_language};
 pub(crate) use linked::LinkedFile;
-pub(crate) use plan::{Held, Part, Withdraw, is_suspicious};
+pub use plan::UploadPolicy;
+pub(crate) use plan::{Held, Part, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
 pub use shares::Shares;
 pub(crate) use strict::refuse_errors;
+pub(crate) use trash::{RecoverRequest, TrashError};
 pub(crate) use turn::Turn;
-
-use plan::title_of;
 
 /// The most findings and changes a report lists; its counts are of all.
 const LISTED_MAX: usize = 1_000;
@@ -169,6 +174,9 @@ pub enum PublishError {
     Stopped,
 }
 
+/// The report of an import, with its effects on uploaded files.
+pub type ImportOutcome = Extended<ImportReport, ImportFiles>;
+
 /// How a file is to be imported.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a choice of who imports")]
@@ -204,6 +212,7 @@ pub struct Publisher {
     index: Index,
     readers: Readers,
     files: Files,
+    own_files: OwnFiles,
     uploads: Uploads,
     commands: mpsc::Sender<Command>,
     turn: Arc<Mutex<()>>,
@@ -221,7 +230,8 @@ impl Publisher {
     ) -> Self {
         let uploads = Uploads::among(files.clone());
         let (turn, shares) = (Arc::default(), Shares::default());
-        Self { index, readers, files, uploads, commands, turn, shares }
+        let own_files = OwnFiles::new(index.clone(), files.clone());
+        Self { index, readers, files, own_files, uploads, commands, turn, shares }
     }
 
     /// Returns who reads files and addresses.
@@ -235,19 +245,29 @@ impl Publisher {
     }
 
     /// Makes what the agency publishes by hand equal to a file: all that no
-    /// source keeps, or what the file has of that.
+    /// source keeps, or what the file has of that. Datasets with uploaded files stay.
     pub async fn import(
         &self,
         bytes: impl AsRef<[u8]> + Send + 'static,
         request: ImportRequest,
     ) -> Result<ImportReport, PublishError> {
+        Ok(self.import_with(bytes, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::import`], with a policy for datasets that have uploaded files.
+    pub async fn import_with(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        request: ImportRequest,
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
         // Before it reads, so that no two files are in memory.
         let turn = self.turn().await?;
         let check = Some(request.check.profile).filter(|_| request.strict);
         let task = self.task(request.place(), request.check.language, check);
         let reading = self.readers.file(task, bytes).await?;
         refuse_errors(reading.account.findings(), request.check.profile)?;
-        self.import_in(turn, reading.into(), &request).await
+        self.import_in(turn, reading.into(), &request, uploads).await
     }
 
     /// Returns the task to read what is to be published, and to check it if a profile
@@ -276,7 +296,17 @@ impl Publisher {
         reading: impl Into<Arc<Reading>>,
         request: &ImportRequest,
     ) -> Result<ImportReport, PublishError> {
-        self.import_in(self.turn().await?, reading.into(), request).await
+        Ok(self.import_read_with(reading, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::import_read`], with a policy for datasets that have uploaded files.
+    pub async fn import_read_with(
+        &self,
+        reading: impl Into<Arc<Reading>>,
+        request: &ImportRequest,
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
+        self.import_in(self.turn().await?, reading.into(), request, uploads).await
     }
 
     async fn import_in(
@@ -284,15 +314,18 @@ impl Publisher {
         turn: Turn,
         reading: Arc<Reading>,
         request: &ImportRequest,
-    ) -> Result<ImportReport, PublishError> {
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
         let held = Arc::new(turn.held().await?);
         let withdraw =
             if request.adds_only { Withdraw::These(BTreeSet::new()) } else { Withdraw::Missing };
-        let part = Part { left: self.shares.all(), withdraw, hold_new: false };
+        let part = Part { left: self.shares.all(), withdraw, hold_new: false, uploads };
         let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
         let private = blocking(move || Ok(identity::warnings(&reading.statements, language)));
         planned.report.warnings.splice(..0, private.await?);
+        let about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
+        planned.report.warnings.splice(..0, about_files);
         if planned.left > 0 {
             planned.report.warnings.insert(0, words::left_to_sources(planned.left, language));
         }
@@ -361,9 +394,15 @@ impl Publisher {
         let compared = statement.clone();
         let change = blocking(move || Ok(plan::change(&compared, &index)?)).await?;
         let entry = change.is_some().then_some(statement);
+        let mut about_files =
+            file.as_ref().map_or_else(Vec::new, |it| it.warnings(options.language));
+        if entry.as_ref().is_some_and(turn::ends_files) {
+            about_files.extend(self.trash_warning(id, &description, options.language).await?);
+        }
         let position = turn.share(entry, id, file).await?.0.unwrap_or_default();
         let mut warnings = Vec::from_iter(identity::warning(&description, options.language));
         warnings.extend(check::description(kind, &description, options));
+        warnings.splice(..0, about_files);
         let keeper = self.shares.keeper(&id);
         warnings
             .extend(keeper.map(|source| words::kept(&source, description.iri(), options.language)));
@@ -392,6 +431,7 @@ impl Publisher {
             return Err(PublishError::NotOwn(id));
         }
         let iri = described.description.iri();
+        let trashed = self.trash_warning(id, &described.description, language).await?;
         let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
         Ok(PublishReport {
             id,
@@ -403,6 +443,7 @@ impl Publisher {
                 .keeper(&id)
                 .map(|source| words::kept(&source, iri, language))
                 .into_iter()
+                .chain(trashed)
                 .collect(),
             position: published.position,
         })
@@ -410,8 +451,30 @@ impl Publisher {
 
     /// Withdraws all that the agency publishes and no source keeps, in one publication.
     pub async fn withdraw_all(&self, dry_run: bool) -> Result<ImportReport, PublishError> {
+        Ok(self.withdraw_all_with_files(dry_run).await?.base)
+    }
+
+    /// Like [`Self::withdraw_all`], and also reports the files that move to the trash.
+    pub(crate) async fn withdraw_all_with_files(
+        &self,
+        dry_run: bool,
+    ) -> Result<ImportOutcome, PublishError> {
         let request = ImportRequest { dry_run, allow_shrink: true, ..ImportRequest::default() };
-        self.import_read(Reading::default(), &request).await
+        self.import_read_with(Reading::default(), &request, UploadPolicy::Withdraw).await
+    }
+
+    /// Returns a warning that the uploaded files of a dataset move to the trash, if it has any.
+    async fn trash_warning(
+        &self,
+        id: EntityId,
+        description: &Description,
+        language: Language,
+    ) -> Result<Option<Finding>, PublishError> {
+        let own_files = self.own_files.clone();
+        let files = blocking(move || own_files.uploaded(&id)).await?;
+        let named =
+            (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
+        Ok(named.map(|named| file_warnings::trashed(&named, false, language)))
     }
 
     /// A plan made on a catalogue that is still coming back would withdraw or

@@ -19,7 +19,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use dela_protocol::api::{NewSource, Source, SourceChange, SourceState, SourcesStatus};
+use dela_protocol::api::{
+    Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
+};
 use dela_protocol::time::Timestamp;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
@@ -272,6 +274,24 @@ impl Sources {
             entry.grace_hours = grace(hours)?;
         }
         entry.paused = change.paused.unwrap_or(entry.paused);
+        self.keep(&mut state, entry).map(|entry| state.view(&entry))
+    }
+
+    /// Adds to a source its setting for uploaded files, and the datasets that it keeps for them.
+    pub fn with_files(&self, source: Source) -> Extended<Source, SourceFiles> {
+        let mut more = SourceFiles::default();
+        if let Ok(entry) = self.state().find(&source.id) {
+            more.withdraw_files = entry.withdraw_files;
+            more.kept_for_files.clone_from(&entry.kept_for_files);
+        }
+        Extended { base: source, more }
+    }
+
+    /// Sets whether a source withdraws vanished datasets that have uploaded files.
+    pub fn set_withdraw_files(&self, name: &str, is_set: bool) -> Result<Source, SourceFault> {
+        let mut state = self.state();
+        let mut entry = state.find(name)?.clone();
+        entry.withdraw_files = is_set;
         self.keep(&mut state, entry).map(|entry| state.view(&entry))
     }
 

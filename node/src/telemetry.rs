@@ -88,7 +88,7 @@ struct About {
 /// What somebody has to look after; see [`HealthPart::ALL`](dela_protocol::api::HealthPart::ALL).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Part {
-    part: &'static str,
+    part: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -286,6 +286,17 @@ impl Metrics {
         Self { registry, requests, seconds, uses, gauges, counters, sources }
     }
 
+    /// Sets the result of one health check.
+    pub(crate) fn set_health(&self, part: &str, state: HealthState) {
+        let gauge = self.gauges.health.get_or_create(&Part { part: part.to_owned() });
+        gauge.set(match state {
+            HealthState::Good => 0,
+            HealthState::Unknown => 1,
+            HealthState::Warning => 2,
+            HealthState::Bad => 3,
+        });
+    }
+
     /// Lets another part of the node register metrics of its own.
     pub fn register(&self, register: impl FnOnce(&mut Registry)) {
         register(&mut self.registry.lock().unwrap_or_else(PoisonError::into_inner));
@@ -331,13 +342,7 @@ impl Metrics {
             gauge.set(i64::from(is_there));
         }
         for PartHealth { part, state, .. } in &health.parts {
-            let gauge = self.gauges.health.get_or_create(&Part { part: part.name() });
-            gauge.set(match state {
-                HealthState::Good => 0,
-                HealthState::Unknown => 1,
-                HealthState::Warning => 2,
-                HealthState::Bad => 3,
-            });
+            self.set_health(part.name(), *state);
         }
         for (counter, (_, _, value)) in self.counters.iter().zip(counts.all()) {
             counter.inner().store(value, Ordering::Relaxed);

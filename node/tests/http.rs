@@ -34,6 +34,7 @@ mod insight;
 mod links;
 mod notes;
 mod notices;
+mod own_files;
 mod pxweb;
 mod roles;
 mod share;

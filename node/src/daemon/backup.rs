@@ -1,31 +1,35 @@
-//! `delad backup` and `delad restore`: a data folder as one file, and back.
+//! `delad backup`: writes the agency's part of a data folder to one tar archive.
 //!
-//! A backup has all that no other node could give back; what is fetched or made anew is
-//! left out. It is a tar archive, so that other tools open it too.
-//!
-//! Invariants: a backup is whole or not there, and holds keys that belong together also where
-//! they are being replaced. Nothing is restored over an agency that is there.
+//! Invariants: a backup is written whole or not at all; its keys belong together even while they
+//! are being replaced; and it never replaces a backup that has records or files which it lacks.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File};
-use std::io::{self, Read, Seek as _, Write};
-use std::net::SocketAddr;
-use std::path::{Component, Path, PathBuf};
+use std::io::{self, Read as _, Seek as _, Write};
+use std::path::{Path, PathBuf};
 
 use clap::Args;
-use dela_protocol::id::AgencyId;
-use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
+use dela_protocol::id::{AgencyId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
-use tar::{Archive, Builder, Entry, Header};
+use tar::{Archive, Builder, Header};
 use zeroize::Zeroizing;
 
 use crate::clock::now;
 use crate::config::{self, Config};
-use crate::fetch::ask_own;
+use crate::files::has_hash;
 use crate::identity::{self, Identity, IdentityError};
 use crate::key_file::{self, KeyFileError, Passphrase};
+use crate::own_records::BackupRecords;
+use crate::subprocess::Program;
 use crate::{durable, folder};
+
+mod legacy;
+mod records;
+mod restore;
+
+pub(super) use restore::{RestoreArgs, restore};
 
 /// What a backup begins with: what it is, and of whom.
 const LABEL: &str = "dela-backup.json";
@@ -33,17 +37,18 @@ const LABEL: &str = "dela-backup.json";
 /// What a backup ends with: one that was cut short lacks it.
 const END: &str = "dela-backup.end";
 
-/// The form of backups that this version writes, and the newest it reads.
+/// The backup format. Release 0.1.0 restores these backups too, without using their records.
 const VERSION: u32 = 1;
 
-/// The agency's catalogue as RDF, for who has no other node left to give it back.
+/// The agency's catalogue as RDF, for other tools. It is included when the node runs.
 const CATALOGUE: &str = "catalogue.ttl";
 
 /// Where what is restored lies until it is whole.
 const RESTORING: &str = "restoring";
 
 /// What others give back, what is made anew, and what would be untrue when it is restored.
-const LEFT_OUT: [&str; 11] = [
+const LEFT_OUT: [&str; 12] = [
+    folder::HTTP_ADDRESS,
     folder::STORE,
     folder::SEARCH,
     folder::HIGH_WATER,
@@ -65,13 +70,11 @@ const UNFINISHED: [&str; 4] = ["new", "draft", "partial", "upload"];
 /// How often keys are read again that change meanwhile: to replace them takes milliseconds.
 const TRIES_MAX: usize = 100;
 
-/// The longest label that is read.
-const LABEL_BYTES_MAX: u64 = 64 * 1024;
-
-/// Back up what no other node could give back
+/// Back up the agency: its keys, records, files and settings
 ///
-/// While the node runs, or not: keys, membership, sources, what is hidden or blocked,
-/// settings, and the files that the agency shares. Other nodes give back the rest.
+/// Works whether the node runs or not. The backup has the agency's signed records (datasets,
+/// editions, notes and its name), its files and the trash, its keys, membership, sources and
+/// settings. Other agencies' records come back from their nodes.
 #[derive(Debug, Args)]
 pub(super) struct BackupArgs {
     /// The file to write, which replaces a backup from before; `-` for stdout
@@ -107,6 +110,20 @@ pub(super) enum BackupError {
     /// A file that would be lost.
     #[error("{0} is there already, and is no backup of Dela: choose another name")]
     Taken(PathBuf),
+    /// The records are unavailable, and an earlier backup would be replaced.
+    #[error(
+        "the agency's records cannot be read: {why}. {path} is left as it was; to save the keys \
+         and files now, give another file name"
+    )]
+    WouldLoseRecords {
+        /// The earlier backup.
+        path: PathBuf,
+        /// Why the records are unavailable.
+        why: String,
+    },
+    /// The backup was written without the records.
+    #[error("the backup has the keys and files, but not the agency's records: {0}")]
+    WithoutRecords(String),
     /// A file that is no backup.
     #[error("{path} is no backup that this version can restore: {why}; nothing was restored")]
     Unreadable {
@@ -137,6 +154,7 @@ struct Label {
 /// Backs up a data folder, with the settings in `settings` where those lie elsewhere, and
 /// returns what to tell.
 pub(super) fn backup(
+    program: Option<Program>,
     config: &Config,
     settings: Option<&Path>,
     args: &BackupArgs,
@@ -146,32 +164,38 @@ pub(super) fn backup(
         return Err(BackupError::NoAgency(data.clone()));
     }
     let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
-    let label = Label {
-        version: VERSION,
-        agency: identity::stated(data)?.id(),
-        made_at: now(),
-        software: crate::VERSION.to_owned(),
-    };
+    let agency = identity::stated(data)?;
+    let software = crate::VERSION.to_owned();
+    let label = Label { version: VERSION, agency: agency.id(), made_at: now(), software };
     let keys = Keys::read(data, new.as_ref())?;
-    let catalogue = catalogue(config, &label.agency).ok();
-    let parts = Parts { data, settings, label: &label, keys: &keys, catalogue: catalogue.as_ref() };
-    if args.file == Path::new("-") {
+    let is_stdout = args.file == Path::new("-");
+    let earlier = Some(args.file.as_path()).filter(|file| !is_stdout && is_backup(file));
+    let exported = records::export(program, config, agency.id());
+    if let (Err(why), Some(path)) = (&exported.records, earlier) {
+        return Err(BackupError::WouldLoseRecords { path: path.to_owned(), why: why.clone() });
+    }
+    let records = exported.records.as_ref().ok();
+    let read = records.map(|file| BackupRecords::read(file, &agency)).transpose();
+    let mut lost = unusable_editions(data, &read.map_err(at(data))?.unwrap_or_default());
+    let rescued = earlier.map(|earlier| rescue(earlier, data, &mut lost)).unwrap_or_default();
+    let catalogue = exported.catalogue.as_ref();
+    let parts =
+        Parts { data, settings, label: &label, keys: &keys, records, catalogue, rescued: &rescued };
+    if is_stdout {
         parts.write(io::stdout().lock()).map(drop).map_err(at(&args.file))?;
     } else {
         parts.write_file(&args.file)?;
     }
+    exported.records.map_err(BackupError::WithoutRecords)?;
     let noted = durable::replace(&data.join(folder::BACKED_UP), format!("{}\n", now()).as_bytes());
     noted.map_err(at(&data.join(folder::BACKED_UP)))?;
-    Ok(told(&args.file, &keys, catalogue.is_none().then_some(config.http)))
+    let warnings = file_warnings(&rescued, &lost);
+    // Without a stderr there is nobody to warn; `dela doctor` reports the same files.
+    drop(io::stderr().write_all(warnings.as_bytes()));
+    Ok(if is_stdout { String::new() } else { summary(&args.file, &keys) })
 }
 
-/// Says what a backup is worth, and to whom; `unanswered` is where the node was asked for the
-/// agency's catalogue in vain.
-fn told(file: &Path, keys: &Keys, unanswered: Option<SocketAddr>) -> String {
-    if file == Path::new("-") {
-        // Whoever reads stdout wants the backup alone.
-        return String::new();
-    }
+fn summary(file: &Path, keys: &Keys) -> String {
     let mut text = format!("{} is a backup of the agency\n", file.display());
     if keys.are_plain {
         text.push_str(
@@ -179,14 +203,51 @@ fn told(file: &Path, keys: &Keys, unanswered: Option<SocketAddr>) -> String {
              where few can, or give --new-passphrase-file\n",
         );
     }
-    if let Some(address) = unanswered {
-        let _ = writeln!(
-            text,
-            "the catalogue is not in it, since no node answered at {address}: it comes back from \
-             other nodes. Where the node runs at another address, name that with --http"
-        );
-    }
     text
+}
+
+fn file_warnings(rescued: &[Rescued], lost: &BTreeMap<FileId, String>) -> String {
+    let rescued = rescued.iter().map(|one| (&one.name, "the earlier backup's copy is kept"));
+    let lost = lost.values().map(|name| (name, "the backup has no intact copy"));
+    rescued.chain(lost).fold(String::new(), |mut text, (name, outcome)| {
+        let _ = writeln!(text, "warning: an edition of {name} is missing or damaged; {outcome}");
+        text
+    })
+}
+
+/// Returns the signed editions that a data folder has no intact bytes of, with their file names.
+fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, String> {
+    let trashed = fs::read_dir(data.join(folder::TRASH)).into_iter().flatten().flatten();
+    let places: Vec<PathBuf> =
+        core::iter::once(data.join(folder::FILES)).chain(trashed.map(|it| it.path())).collect();
+    let mut editions = records.editions();
+    editions.retain(|hash, _| !places.iter().any(|it| has_hash(&it.join(hash.to_string()), hash)));
+    editions
+}
+
+/// An intact edition from the backup that is being replaced.
+struct Rescued {
+    hash: FileId,
+    name: String,
+    bytes: tempfile::NamedTempFile,
+}
+
+/// Takes the `lost` editions out of an earlier backup, as far as that can be read.
+fn rescue(earlier: &Path, data: &Path, lost: &mut BTreeMap<FileId, String>) -> Vec<Rescued> {
+    let mut rescued = Vec::new();
+    let Some(file) = File::open(earlier).ok().filter(|_| !lost.is_empty()) else { return rescued };
+    let mut archive = Archive::new(file);
+    for mut entry in archive.entries_with_seek().into_iter().flatten().map_while(Result::ok) {
+        let path = entry.path().ok();
+        let hash = path.and_then(|path| path.file_name()?.to_str()?.parse::<FileId>().ok());
+        let Some(hash) = hash.filter(|hash| lost.contains_key(hash)) else { continue };
+        let draft = tempfile::Builder::new().suffix(".draft").tempfile_in(data);
+        let Ok(mut bytes) = draft else { continue };
+        if io::copy(&mut entry, &mut bytes).is_ok() && has_hash(bytes.path(), &hash) {
+            rescued.extend(lost.remove(&hash).map(|name| Rescued { hash, name, bytes }));
+        }
+    }
+    rescued
 }
 
 /// Files by name.
@@ -266,23 +327,15 @@ fn names(folder: &Path) -> io::Result<Vec<String>> {
     Ok(names)
 }
 
-/// Asks the node, where it runs, for the agency's catalogue.
-fn catalogue(config: &Config, agency: &AgencyId) -> io::Result<File> {
-    let path = format!("/api/v1/agencies/{agency}/catalogue?format=turtle");
-    // Text takes more than what is signed.
-    let mut answer = ask_own(config.http, &path, 4 * BYTES_PER_AGENCY_MAX)?;
-    let mut file = tempfile::tempfile()?;
-    io::copy(&mut answer, &mut file)?;
-    Ok(file)
-}
-
 /// What goes into a backup.
 struct Parts<'a> {
     data: &'a Path,
     settings: Option<&'a Path>,
     label: &'a Label,
     keys: &'a Keys,
+    records: Option<&'a File>,
     catalogue: Option<&'a File>,
+    rescued: &'a [Rescued],
 }
 
 impl Parts<'_> {
@@ -326,18 +379,25 @@ impl Parts<'_> {
             // Wherever it is: a restored folder has it where it is looked for first.
             add(&mut archive, config::FILE_NAME, &fs::read(settings)?, 0o644)?;
         }
-        if let Some(catalogue) = self.catalogue {
-            let mut catalogue = catalogue.try_clone()?;
-            catalogue.rewind()?;
-            archive.append_file(CATALOGUE, &mut catalogue)?;
+        for (name, file) in [(folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
+        {
+            if let Some(mut file) = file.map(File::try_clone).transpose()? {
+                file.rewind()?;
+                archive.append_file(name, &mut file)?;
+            }
         }
         for name in names(self.data)? {
-            let has_other = self.settings.is_some() && name == config::FILE_NAME;
+            let has_other = self.settings.is_some() && name == config::FILE_NAME
+                || self.records.is_some() && name == folder::RESTORED_RECORDS;
             // Backups that were put here would be in each other, twice as long every night.
             let is_older = is_backup(&self.data.join(&name));
             if !(is_of_identity(&name) || has_other || is_left_out(&name) || is_older) {
                 append(&mut archive, self.data, Path::new(&name))?;
             }
+        }
+        // These come last, so that they replace damaged files of the same name.
+        for Rescued { hash, bytes, .. } in self.rescued {
+            archive.append_path_with_name(bytes.path(), format!("{}/{hash}", folder::FILES))?;
         }
         add(&mut archive, END, b"", 0o644)?;
         archive.into_inner()
@@ -357,7 +417,9 @@ fn is_unfinished(path: &Path) -> bool {
 /// Adds a file, or a folder with all that is in it.
 fn append<W: Write>(archive: &mut Builder<W>, data: &Path, name: &Path) -> io::Result<()> {
     let path = data.join(name);
-    let kind = match fs::symlink_metadata(&path) {
+    // The folders at the top may be links to another disk. Deeper links are not followed.
+    let is_top = name.components().count() == 1;
+    let kind = match if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) } {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         found => found?.file_type(),
     };
@@ -392,124 +454,6 @@ fn is_backup(file: &Path) -> bool {
     read.is_ok() && begin == LABEL.as_bytes()
 }
 
-/// Restore a backup into an empty data folder
-///
-/// What other nodes hold comes back from them at the next start.
-#[derive(Debug, Args)]
-pub(super) struct RestoreArgs {
-    /// The backup; `-` for stdin
-    #[arg(value_name = "FILE")]
-    file: PathBuf,
-}
-
-/// Restores a backup, and returns what to tell.
-pub(super) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, BackupError> {
-    let data = &config.data;
-    if Identity::exists(data) {
-        return Err(BackupError::Occupied(data.clone()));
-    }
-    let input: Box<dyn Read> = if args.file == Path::new("-") {
-        Box::new(io::stdin().lock())
-    } else {
-        Box::new(File::open(&args.file).map_err(at(&args.file))?)
-    };
-    let draft = data.join(RESTORING);
-    let clear = || match fs::remove_dir_all(&draft) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    };
-    clear().and_then(|()| fs::create_dir_all(&draft)).map_err(at(&draft))?;
-    let unpacked = unpack(input, &draft).and_then(|label| {
-        let agency = identity::stated(&draft).map_err(|error| error.to_string())?.id();
-        if agency == label.agency { Ok(label) } else { Err("its keys are another agency's".into()) }
-    });
-    let label = unpacked.map_err(|why| {
-        drop(clear());
-        BackupError::Unreadable { path: args.file.clone(), why }
-    })?;
-    let kept = place(&draft, data).map_err(at(data))?;
-    Ok(restored(data, &label, &kept))
-}
-
-/// Unpacks a backup into a folder; says why where it is none.
-fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
-    let mut archive = Archive::new(input);
-    let mut entries = archive.entries().map_err(|error| error.to_string())?;
-    let first = entries.next().ok_or("it is empty")?.map_err(|error| error.to_string())?;
-    let label = read_label(first)?;
-    for entry in entries {
-        let mut entry = entry.map_err(|error| error.to_string())?;
-        let path = entry.path().map_err(|error| error.to_string())?.into_owned();
-        if path == Path::new(END) {
-            return Ok(label);
-        }
-        let kind = entry.header().entry_type();
-        let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
-        if !is_inside || !(kind.is_file() || kind.is_dir()) {
-            return Err(format!("it has something else than files: {}", path.display()));
-        }
-        let target = draft.join(&path);
-        let written = entry.unpack(&target).and_then(|_| File::open(&target)?.sync_all());
-        written.map_err(|error| format!("{}: {error}", path.display()))?;
-    }
-    Err("it was cut short".to_owned())
-}
-
-fn read_label(first: Entry<'_, impl Read>) -> Result<Label, String> {
-    let is_label = first.path().is_ok_and(|path| path == Path::new(LABEL));
-    let mut text = Vec::new();
-    first.take(LABEL_BYTES_MAX).read_to_end(&mut text).map_err(|error| error.to_string())?;
-    let label = serde_json::from_slice::<Label>(&text).ok().filter(|_| is_label);
-    let label = label.ok_or("it does not begin as one")?;
-    if label.version > VERSION {
-        return Err(format!("it was made by a later version, {}", label.software));
-    }
-    Ok(label)
-}
-
-/// Puts what was unpacked in its place, the statement that makes it an agency last; returns
-/// what stands beside something that was there.
-fn place(draft: &Path, data: &Path) -> io::Result<Vec<String>> {
-    let mut kept = Vec::new();
-    let mut all = names(draft)?;
-    all.sort_by_key(|name| name == identity::INCEPTION);
-    for name in all {
-        let mut target = data.join(&name);
-        if target.exists() && !is_of_identity(&name) {
-            let beside = format!("{name}.restored");
-            target = data.join(&beside);
-            kept.push(beside);
-        }
-        fs::rename(draft.join(&name), target)?;
-        durable::sync_folder(data)?;
-    }
-    fs::remove_dir(draft)?;
-    Ok(kept)
-}
-
-/// Says what is there again, what is not, and what to do next.
-fn restored(data: &Path, label: &Label, kept: &[String]) -> String {
-    let mut text =
-        format!("{} has the agency {} as of {}\n", data.display(), label.agency, label.made_at);
-    for name in kept {
-        let _ = writeln!(text, "{name} lies beside what was there already");
-    }
-    text.push_str(
-        "next: start delad. What was published comes back from other nodes, and `dela status` says \
-         how far; the token for writing is a new one, and tokens with a name are made anew with \
-         `dela token add`\n",
-    );
-    if data.join(CATALOGUE).exists() {
-        let _ = writeln!(
-            text,
-            "where no other node has it any more: start once with --begin-anew, then `dela import \
-             {}`",
-            data.join(CATALOGUE).display()
-        );
-    }
-    text
-}
-
 fn at(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
     let path = path.to_owned();
     move |source| BackupError::File { path, source }
@@ -533,7 +477,10 @@ mod tests {
                 fs::create_dir_all(path.parent().unwrap()).unwrap();
                 fs::write(path, text).unwrap();
             }
-            for left_out in LEFT_OUT {
+            // A store and a high-water mark that cannot be read would leave the records out.
+            let is_read = |name: &&str| [folder::STORE, folder::HIGH_WATER].contains(name);
+            crate::storage::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
+            for left_out in LEFT_OUT.into_iter().filter(|name| !is_read(name)) {
                 fs::write(machine.path("data").join(left_out), "left out").unwrap();
             }
             machine
@@ -551,7 +498,7 @@ mod tests {
 
         fn back_up(&self, new_passphrase_file: Option<PathBuf>) -> Result<String, BackupError> {
             let args = BackupArgs { file: self.path("backup.tar"), new_passphrase_file };
-            backup(&self.config("data"), None, &args)
+            backup(None, &self.config("data"), None, &args)
         }
 
         fn restore(&self, data: &str) -> Result<String, BackupError> {
@@ -572,7 +519,8 @@ mod tests {
         assert_eq!(fs::read_to_string(new.join("sources/list")).unwrap(), "källor");
         assert_eq!(fs::read_to_string(new.join("files/one")).unwrap(), "1;2");
         assert!(!new.join("files/two.draft").exists());
-        for left_out in LEFT_OUT {
+        assert_ne!(fs::read_to_string(new.join(folder::BACKED_UP)).unwrap(), "left out");
+        for left_out in LEFT_OUT.into_iter().filter(|name| *name != folder::BACKED_UP) {
             assert!(!new.join(left_out).exists(), "{left_out}");
         }
         let after = Identity::open(&new, false, None, now()).unwrap();

@@ -39,9 +39,9 @@ use super::used::{Slip, Use};
 use super::{App, IMPORT_TIMEOUT, datasets, link, uploads};
 use crate::copies::{Named, NotFetched};
 use crate::counting::Way;
-use crate::files::{Files, Received};
+use crate::files::{Condition, Files, Received};
 use crate::index::{Index, IndexError};
-use crate::publish::NewEdition;
+use crate::publish::{NewEdition, UploadReport};
 use crate::uploads::UploadError;
 
 /// Returns whether this is where files are sent, which are written to the disk as they come.
@@ -56,7 +56,9 @@ pub(super) fn takes_files(path: &str) -> bool {
 /// Its bytes are kept by this node, and a signed edition tells all others of them, with the
 /// columns and the first rows of its tables. A file of the same name gets a new edition;
 /// the same bytes again change nothing. Where it has personal identity numbers, or what a
-/// workbook hides, it is refused with `findings`, until `anyway` says that it is meant.
+/// workbook hides, it is refused with `findings`, until `anyway` says that it is meant. A dataset
+/// with restricted or non-public access rights takes no files. If the node has lost or damaged
+/// the bytes of the current edition, sending them again repairs it.
 ///
 /// Instead of its bytes, an upload can be named that has come whole before.
 #[utoipa::path(
@@ -85,7 +87,7 @@ pub(super) async fn put(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<EditionReport>, Refusal> {
+) -> Result<Json<UploadReport>, Refusal> {
     let name = named(&mut parameters)?;
     let new = NewEdition {
         dataset: datasets::name(&id)?,
@@ -103,14 +105,9 @@ pub(super) async fn put(
             let declared = number(&headers, &CONTENT_LENGTH).unwrap_or_default();
             write(app.publisher.files(), stream.into_data_stream(), declared).await?
         };
-        to_the_end(async move {
-            let publisher = &app.publisher;
-            if dry_run {
-                publisher.foresee(received, new).await
-            } else {
-                publisher.put(received, new).await
-            }
-        })
+        to_the_end(Box::pin(
+            async move { app.publisher.put_or_foresee(received, new, dry_run).await },
+        ))
         .await
     };
     in_time(IMPORT_TIMEOUT, sent).await.map(Json)
@@ -168,7 +165,8 @@ pub(super) async fn pour<E: std::error::Error + 'static>(
 
 /// Take a file back
 ///
-/// With all its editions. Nodes that keep a copy remove it as they hear of it.
+/// Withdraws all its editions, or the one named by `edition`, and deletes them at once. Other
+/// nodes delete their copies when the withdrawal reaches them.
 #[utoipa::path(
     delete,
     path = "/api/v1/datasets/{id}/files",
@@ -177,6 +175,7 @@ pub(super) async fn pour<E: std::error::Error + 'static>(
     params(
         ("id" = String, Path, description = "The dataset: its id, the first 8 or more digits of it, or its IRI"),
         ("name" = String, Query, description = "The name of the file"),
+        ("edition" = Option<String>, Query, description = "The BLAKE3 hash of one edition; the others stay"),
     ),
     responses((status = 204, description = "It is taken back"), Problems)
 )]
@@ -186,9 +185,10 @@ pub(super) async fn take_back(
     mut parameters: Parameters,
 ) -> Result<StatusCode, Refusal> {
     let name = named(&mut parameters)?;
+    let only: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     parameters.finish()?;
     let dataset = datasets::name(&id)?;
-    to_the_end(async move { app.publisher.take_back(dataset, name).await }).await?;
+    to_the_end(async move { app.publisher.take_back_editions(dataset, name, only).await }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -404,20 +404,54 @@ impl Shared {
 }
 
 impl App {
-    /// Returns where a file lies, which is fetched from other nodes if it is not here.
+    /// Returns the folder that holds an intact copy of a file. A missing or damaged file is
+    /// repaired from this disk or fetched from other nodes first.
     pub(super) async fn shelf(&self, shared: &Shared) -> Result<Files, Refusal> {
-        let own = self.publisher.files();
-        if own.find(&shared.edition.file).is_some() {
-            return Ok(own.clone());
+        let (own, hash) = (self.publisher.files(), shared.edition.file);
+        let copies = self.copies.as_ref().map(|copies| copies.files().clone());
+        let is_own = shared.named.agency == self.index.own();
+        let (own_shelf, copy_shelf) = (own.clone(), copies.clone());
+        let found = blocking(move || {
+            if own_shelf.condition(&hash) == Condition::Intact {
+                return Ok(Some(own_shelf));
+            }
+            let Some(copies) = copy_shelf else { return Ok(None) };
+            match copies.condition(&hash) {
+                Condition::Intact => Ok(Some(copies).filter(|_| !is_own)),
+                Condition::Missing => Ok(None),
+                Condition::Incomplete | Condition::Damaged => {
+                    copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(NotFetched::Disk)
+                }
+            }
+        });
+        if let Some(shelf) = found.await? {
+            return Ok(shelf);
         }
-        let Some(copies) = self.copies.clone() else {
-            return Err(NotFetched::Nowhere(0).into());
+        Box::pin(self.obtain(shared, is_own)).await
+    }
+
+    /// Fetches a file from other nodes. The agency's own file is stored among its files again.
+    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, Refusal> {
+        let Shared { named, name, edition } = shared;
+        let repair = || self.publisher.repair(named.dataset, name, edition);
+        if is_own && repair().await? {
+            return Ok(self.publisher.files().clone());
+        }
+        let fetched = match &self.copies {
+            Some(copies) => copies.fetch(*named, name, edition).await.map(|()| copies.files()),
+            None => Err(NotFetched::Nowhere(0)),
         };
-        let files = copies.files().clone();
-        if files.find(&shared.edition.file).is_none() {
-            copies.fetch(shared.named, &shared.name, &shared.edition).await?;
+        match fetched {
+            Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
+            Ok(copies) => Ok(copies.clone()),
+            Err(NotFetched::Nowhere(_)) if is_own => Err(Refusal::new(
+                Kind::Unavailable,
+                "the file is missing or damaged on its publisher's node, and no connected node \
+                 has a copy",
+                "the publisher can upload it again; `dela doctor` lists such files",
+            )),
+            Err(error) => Err(error.into()),
         }
-        Ok(files)
     }
 
     /// Returns the first table of a file that is here, without fetching or waiting.

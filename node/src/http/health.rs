@@ -4,7 +4,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::language::{Language, Words, words};
-use dela_protocol::api::{HealthPart, HealthReport, HealthState, Role, Status};
+use dela_protocol::api::{
+    Extended, HealthChecks, HealthPart, HealthReport, HealthState, Role, Status,
+};
 
 use super::App;
 use super::check::language_of;
@@ -12,10 +14,14 @@ use super::error::{Problems, Refusal};
 use super::parameters::{Parameters, blocking};
 use crate::clock::now;
 use crate::council::Council;
-use crate::health::Examined;
+use crate::health::{Examined, files};
 use crate::inbox::{Inbox, Received};
 use crate::index::IndexError;
+use crate::own_files::Depth;
 use dela_protocol::time::Timestamp;
+
+/// The health report with all its checks.
+pub(super) type FullHealth = Extended<HealthReport, HealthChecks>;
 
 /// How many requests that wait are counted: who has more knows it.
 const ASKED_MAX: usize = 50;
@@ -45,9 +51,9 @@ impl App {
         &self,
         role: Role,
         language: Language,
-    ) -> Result<HealthReport, IndexError> {
+    ) -> Result<FullHealth, IndexError> {
         let mut report = self.health(language)?;
-        let questions = report.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
+        let questions = report.base.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
         if let Some(questions) = questions.filter(|_| role < SEES_SUBMISSIONS) {
             let message = if questions.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
             message.text(language).clone_into(&mut questions.message);
@@ -55,9 +61,9 @@ impl App {
         Ok(report)
     }
 
-    /// Examines the node.
-    pub(super) fn health(&self, language: Language) -> Result<HealthReport, IndexError> {
-        Ok(self.health_with(&self.status()?, language))
+    /// Examines the node for a person, which includes a fresh check of its files.
+    pub(super) fn health(&self, language: Language) -> Result<FullHealth, IndexError> {
+        Ok(self.examine(&self.status()?, language, Depth::Thorough))
     }
 
     /// Returns since when people wait for the agency's word, one for each, the first first. While
@@ -71,8 +77,12 @@ impl App {
         since
     }
 
-    /// The same, where its status is known already.
-    pub(super) fn health_with(&self, status: &Status, language: Language) -> HealthReport {
+    /// Examines the node for metrics and notifications, which are requested often.
+    pub(super) fn health_with(&self, status: &Status, language: Language) -> FullHealth {
+        self.examine(status, language, Depth::Quick)
+    }
+
+    fn examine(&self, status: &Status, language: Language, depth: Depth) -> FullHealth {
         let head = self.index.head_of(&self.index.own());
         let examined = Examined {
             folder: &self.folder,
@@ -83,7 +93,10 @@ impl App {
             applications: self.index.applications().len(),
             asked: self.asked(SEES_SUBMISSIONS),
         };
-        examined.report(now(), language)
+        let is_recovering = self.index.live().borrow().is_recovering();
+        let checks =
+            files::checks(&self.publisher.own_files().check(depth), is_recovering, language);
+        Extended { base: examined.report(now(), language), more: checks.into() }
     }
 }
 
@@ -103,7 +116,7 @@ pub(super) async fn health(
     State(app): State<App>,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<HealthReport>, Refusal> {
+) -> Result<Json<FullHealth>, Refusal> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
     let role = app.access.who(&headers)?.role;

@@ -11,7 +11,7 @@ use super::check::check_options;
 use super::error::{HINT_FORMATS, Kind, Problems, Refusal};
 use super::parameters::{Parameters, body, in_time, media_type, shown, to_the_end};
 use super::{App, IMPORT_TIMEOUT};
-use crate::publish::{ImportRequest, refuse_errors};
+use crate::publish::{ImportOutcome, ImportRequest, UploadPolicy, refuse_errors};
 use dela_catalogue::import::Form;
 use dela_catalogue::rdf::Format;
 
@@ -25,6 +25,9 @@ use dela_catalogue::rdf::Format;
 /// refuse the file, dry run or not, if `strict` asks for that; else they are
 /// told.
 ///
+/// A dataset that has uploaded files stays published and is listed in `kept_for_files`, unless
+/// `withdraw_files` is set. `trashed_files` lists the files that move to the trash.
+///
 /// With `address` the node fetches the file itself, and nothing is sent.
 #[utoipa::path(
     post,
@@ -35,6 +38,8 @@ use dela_catalogue::rdf::Format;
         ("address" = Option<String>, Query, description = "Where the node fetches it"),
         ("dry_run" = Option<bool>, Query, description = "Only report what would change"),
         ("allow_shrink" = Option<bool>, Query, description = "The file is whole, however small"),
+        ("add_only" = Option<bool>, Query, description = "Create and change, but withdraw nothing"),
+        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw missing datasets that have uploaded files; their files move to the trash"),
         ("strict" = Option<bool>, Query, description = "Refuse a file in which a check finds errors"),
         ("profile" = Option<String>, Query, description = "By whose rules they are errors: \
          dcat-ap-se or dcat-ap"),
@@ -58,16 +63,24 @@ pub(super) async fn import(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<ImportReport>, Refusal> {
+) -> Result<Json<ImportOutcome>, Refusal> {
     let dry_run = parameters.flag("dry_run")?;
     let allow_shrink = parameters.flag("allow_shrink")?;
     let strict = parameters.flag("strict")?;
     let check = check_options(&mut parameters, &headers)?;
-    let request =
-        ImportRequest { dry_run, allow_shrink, strict, check, ..ImportRequest::default() };
+    let adds_only = parameters.flag("add_only")?;
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
+    let request = ImportRequest {
+        dry_run,
+        allow_shrink,
+        adds_only,
+        strict,
+        check,
+        ..ImportRequest::default()
+    };
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
-        let report = import_from(&app, address, request).await?;
+        let report = import_from(&app, address, request, uploads).await?;
         return Ok(Json(app.without_read_links(report)));
     }
     let (format, base) = format_and_base(&mut parameters, &headers)?;
@@ -76,7 +89,7 @@ pub(super) async fn import(
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
         let request = ImportRequest { format, base, ..request };
         let publisher = app.publisher.clone();
-        to_the_end(async move { publisher.import(bytes, request).await }).await
+        to_the_end(async move { publisher.import_with(bytes, request, uploads).await }).await
     };
     Ok(Json(app.without_read_links(in_time(IMPORT_TIMEOUT, sent).await?)))
 }
@@ -86,14 +99,15 @@ async fn import_from(
     app: &App,
     address: String,
     request: ImportRequest,
-) -> Result<ImportReport, Refusal> {
+    uploads: UploadPolicy,
+) -> Result<ImportOutcome, Refusal> {
     let keeper = app.keeper()?.clone();
     let publisher = app.publisher.clone();
     to_the_end(async move {
         let check = Some(request.check).filter(|_| request.strict);
         let read = keeper.read_once(&address, check).await??;
         refuse_errors(read.account.findings(), request.check.profile)?;
-        Ok::<_, Refusal>(publisher.import_read(read, &request).await?)
+        Ok::<_, Refusal>(publisher.import_read_with(read, &request, uploads).await?)
     })
     .await
 }

@@ -6,13 +6,14 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
-use dela_protocol::api::{ImportReport, LinkList, LinkState, LinksChange};
+use dela_protocol::api::{LinkList, LinkState, LinksChange};
 
 use super::App;
 use super::error::{Kind, Problems, Refusal};
 use super::parameters::{Parameters, blocking, sent};
 use crate::clock::now;
 use crate::links::Links;
+use crate::publish::ImportOutcome;
 
 impl App {
     /// Returns what is known of the links.
@@ -24,10 +25,12 @@ impl App {
     }
 
     /// Leaves out of a report what the node does already, or cannot do.
-    pub(super) fn without_read_links(&self, report: ImportReport) -> ImportReport {
+    pub(super) fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
         let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
-        let unread_links = if is_possible { report.unread_links } else { 0 };
-        ImportReport { unread_links, ..report }
+        if !is_possible {
+            report.base.unread_links = 0;
+        }
+        report
     }
 }
 

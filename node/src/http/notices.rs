@@ -51,15 +51,15 @@ impl App {
     ///
     /// When it cannot be known how the node is.
     pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
-        let health = self.health(language)?;
-        let bad = health.parts.iter().filter(|part| part.state == HealthState::Bad);
+        let health = self.health_with(&self.status()?, language);
+        let bad = health.all().filter(|part| part.state == HealthState::Bad);
         let of_node = bad.map(|part| Notice {
-            id: format!("health-{}", part.part.name()),
+            id: format!("health-{}", part.part),
             kind: "health",
             title: format!("{}: {}", CANNOT_WAIT.text(language), part.message),
             text: part.hint.clone().unwrap_or_default(),
             since: health.examined_at,
-            data: told(part),
+            data: told(&part),
         });
         let mut all: Vec<Notice> = of_node.collect();
         all.extend(self.waiting_for_council(language));

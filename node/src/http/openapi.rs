@@ -25,6 +25,8 @@ use utoipa::openapi::{
     ComponentsBuilder, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder, RefOr,
 };
 
+mod extensions;
+
 /// The description as JSON, made once.
 static TEXT: LazyLock<String> =
     LazyLock::new(|| super::api_description().to_pretty_json().unwrap_or_default() + "\n");
@@ -154,6 +156,7 @@ pub(super) struct Filters {
 
 /// Says of every parameter what it can be.
 pub(super) fn narrow(mut api: OpenApi) -> OpenApi {
+    api.components.iter_mut().for_each(extensions::apply);
     for (path, item) in &mut api.paths.paths {
         let PathItem { get, put, post, delete, patch, .. } = item;
         let operations = [get, put, post, delete, patch].into_iter().flatten();

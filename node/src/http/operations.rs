@@ -51,6 +51,9 @@ pub(super) async fn metrics(State(app): State<App>) -> Result<Response, Refusal>
         let sources = app.keeper.as_ref().map(|keeper| keeper.sources().list());
         let sources = sources.unwrap_or_default();
         let health = app.health_with(&status, Language::English);
+        for check in &health.more.checks {
+            app.metrics.set_health(&check.part, check.state);
+        }
         Ok::<_, Refusal>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
     });
     Ok(([(CONTENT_TYPE, METRICS_MEDIA_TYPE)], text.await?).into_response())

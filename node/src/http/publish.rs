@@ -12,6 +12,7 @@ use super::error::{Kind, Problems, Refusal};
 use super::imports::format_and_base;
 use super::parameters::{Parameters, Segment, body, json, media_type, to_the_end};
 use super::{App, JSON_BYTES_MAX, datasets, files, uploads};
+use crate::publish::ImportOutcome;
 use dela_catalogue::reading::Place;
 
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
@@ -139,9 +140,9 @@ pub(super) async fn withdraw(
 pub(super) async fn withdraw_all(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<ImportReport>, Refusal> {
+) -> Result<Json<ImportOutcome>, Refusal> {
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let publisher = app.publisher.clone();
-    to_the_end(async move { publisher.withdraw_all(dry_run).await }).await.map(Json)
+    to_the_end(async move { publisher.withdraw_all_with_files(dry_run).await }).await.map(Json)
 }

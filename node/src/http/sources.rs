@@ -8,13 +8,17 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use dela_protocol::api::{NewSource, Problem, Source, SourceChange, SourceList, SourceReport};
+use dela_protocol::api::{
+    Extended, ImportFiles, NewSource, Problem, Source, SourceChange, SourceFiles, SourceList,
+    SourceReport,
+};
 
 use super::App;
 use super::access::About;
 use super::error::{Kind, Problems, Refusal};
 use super::parameters::{Parameters, Segment, blocking, sent, to_the_end};
 use crate::clock::now;
+use crate::publish::UploadPolicy;
 use crate::reader::NOT_STARTED_HINT;
 use crate::source::{Keeper, SourceFault, Sources};
 use dela_catalogue::reading::Unreadable;
@@ -36,6 +40,15 @@ impl App {
     }
 }
 
+/// A source with all its fields.
+type FullSource = Extended<Source, SourceFiles>;
+
+/// A [`SourceList`] with all fields of its sources.
+#[derive(Debug, serde::Serialize)]
+pub(super) struct FullSourceList {
+    sources: Vec<FullSource>,
+}
+
 /// List the sources
 ///
 /// In the order they were added, each with how it is and its last runs.
@@ -49,9 +62,11 @@ impl App {
 pub(super) async fn sources(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<SourceList>, Refusal> {
+) -> Result<Json<FullSourceList>, Refusal> {
     parameters.finish()?;
-    Ok(Json(SourceList { sources: app.sources()?.list() }))
+    let all = app.sources()?;
+    let sources = all.list().into_iter().map(|source| all.with_files(source)).collect();
+    Ok(Json(FullSourceList { sources }))
 }
 
 /// Add a source
@@ -63,6 +78,7 @@ pub(super) async fn sources(
     path = "/api/v1/sources",
     tag = "publishing",
     security(("token" = ["publish"])),
+    params(("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),),
     request_body(content = NewSource, description = "The source"),
     responses(
         (status = 201, body = Source),
@@ -74,14 +90,19 @@ pub(super) async fn add(
     State(app): State<App>,
     Extension(about): Extension<About>,
     headers: HeaderMap,
-    parameters: Parameters,
+    mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Source>), Refusal> {
+) -> Result<(StatusCode, Json<FullSource>), Refusal> {
+    let withdraw_files = parameters.flag("withdraw_files")?;
     let new: NewSource = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
-    let source = blocking(move || sources.add(&new, now())).await?;
+    let source = blocking(move || {
+        let added = sources.add(&new, now())?;
+        if withdraw_files { sources.set_withdraw_files(&added.id, true) } else { Ok(added) }
+    })
+    .await?;
     about.is(&source.id);
-    Ok((StatusCode::CREATED, Json(source)))
+    Ok((StatusCode::CREATED, Json(app.sources()?.with_files(source))))
 }
 
 /// One source
@@ -97,9 +118,10 @@ pub(super) async fn source(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<Source>, Refusal> {
+) -> Result<Json<FullSource>, Refusal> {
     parameters.finish()?;
-    Ok(Json(app.sources()?.source(&id)?))
+    let sources = app.sources()?;
+    Ok(Json(sources.with_files(sources.source(&id)?)))
 }
 
 /// Change how a source is asked
@@ -108,7 +130,10 @@ pub(super) async fn source(
     path = "/api/v1/sources/{id}",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id, or its address, percent-encoded")),
+    params(
+        ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
+        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
+    ),
     request_body(content = SourceChange, description = "What is to be different"),
     responses((status = 200, body = Source), Problems)
 )]
@@ -116,12 +141,19 @@ pub(super) async fn change(
     State(app): State<App>,
     Segment(id): Segment,
     headers: HeaderMap,
-    parameters: Parameters,
+    mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<Source>, Refusal> {
+) -> Result<Json<FullSource>, Refusal> {
+    let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
     let change: SourceChange = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
-    blocking(move || sources.change(&id, &change, now())).await.map(Json)
+    blocking(move || {
+        let changed = sources.change(&id, &change, now())?;
+        let set = |is_set| sources.set_withdraw_files(&id, is_set);
+        withdraw_files.map_or(Ok(changed), set).map(|source| sources.with_files(source))
+    })
+    .await
+    .map(Json)
 }
 
 /// Remove a source
@@ -157,6 +189,7 @@ pub(super) async fn remove(
     params(
         ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
         ("dry_run" = Option<bool>, Query, description = "Only report what would change"),
+        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
     ),
     responses((status = 200, body = SourceReport), Problems)
 )]
@@ -164,11 +197,12 @@ pub(super) async fn run(
     State(app): State<App>,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<SourceReport>, Refusal> {
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
     let dry_run = parameters.flag("dry_run")?;
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
     let keeper = app.keeper()?.clone();
-    to_the_end(async move { keeper.run(&id, dry_run).await }).await.map(Json)
+    to_the_end(async move { keeper.run_with(&id, dry_run, uploads).await }).await.map(Json)
 }
 
 /// End a run
@@ -200,17 +234,21 @@ pub(super) async fn cancel(
     path = "/api/v1/sources/{id}/accept",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id, or its address, percent-encoded")),
+    params(
+        ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
+        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
+    ),
     responses((status = 200, body = SourceReport), Problems)
 )]
 pub(super) async fn accept(
     State(app): State<App>,
     Segment(id): Segment,
-    parameters: Parameters,
-) -> Result<Json<SourceReport>, Refusal> {
+    mut parameters: Parameters,
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
     let keeper = app.keeper()?.clone();
-    to_the_end(async move { keeper.accept(&id).await }).await.map(Json)
+    to_the_end(async move { keeper.accept_with(&id, uploads).await }).await.map(Json)
 }
 
 impl From<SourceFault> for Refusal {

@@ -225,17 +225,20 @@ impl Index {
         Ok(DatasetView { summary, resource, triples, related, files, earlier: earlier.collect() })
     }
 
-    /// Returns what an agency says of the files of a dataset; nothing where it shares none,
-    /// or the dataset is hidden here.
+    /// Returns the public files of a dataset: `None` if it has none, its access is restricted,
+    /// or it is hidden on this node.
     pub fn editions(
         &self,
         agency: &AgencyId,
         dataset: &EntityId,
     ) -> Result<Option<Editions>, IndexError> {
-        if self.hidden().hides(dataset) { Ok(None) } else { self.signed_editions(agency, dataset) }
+        if self.hidden().hides(dataset) {
+            return Ok(None);
+        }
+        public_editions(self.reader(), agency, dataset)
     }
 
-    /// The same, also where the dataset is hidden here: for who publishes.
+    /// Returns the signed editions of a dataset, public or not.
     pub(crate) fn signed_editions(
         &self,
         agency: &AgencyId,
@@ -269,6 +272,13 @@ impl Index {
             let Withdrawal { iri, reason } = Withdrawal::decode(record.body())
                 .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
             return Err(IndexError::Withdrawn { iri, at: record.issued_at(), reason });
+        }
+        // The signed editions of a restricted or hidden dataset have the first rows of its files.
+        if record.kind() == RecordKind::Editions
+            && let Ok(editions) = Editions::decode(record.body())
+            && self.editions(&record.agency(), &editions.dataset)?.is_none()
+        {
+            return Err(IndexError::NotFound(shown(name)));
         }
         Ok(record)
     }
@@ -443,8 +453,21 @@ fn other_publishers(resource: &Resource, agency_name: &str) -> Vec<String> {
     names.filter(|name| !name.eq_ignore_ascii_case(agency_name)).map(str::to_owned).collect()
 }
 
-/// Returns what an agency says of the files of a dataset.
-pub(super) fn editions_in(
+/// Returns the editions of a dataset unless its access is restricted. Release 0.1.0 signs
+/// editions for such datasets, so the publisher's withdrawal cannot be relied on.
+pub(super) fn public_editions(
+    reader: &Reader,
+    agency: &AgencyId,
+    dataset: &EntityId,
+) -> Result<Option<Editions>, IndexError> {
+    let Some(editions) = editions_in(reader, agency, dataset)? else { return Ok(None) };
+    let record = reader.newest_of(agency, dataset)?;
+    let description = record.as_ref().map(description).transpose()?.flatten();
+    Ok((!description.as_ref().is_some_and(vocabulary::is_restricted)).then_some(editions))
+}
+
+/// Returns the signed editions of a dataset.
+fn editions_in(
     reader: &Reader,
     agency: &AgencyId,
     dataset: &EntityId,

@@ -15,7 +15,7 @@ use dela_protocol::record::{Record, RecordKind};
 
 use super::IndexError;
 use super::agencies::{description, profile_in};
-use super::datasets::{dataset_kind, editions_in, modified};
+use super::datasets::{dataset_kind, modified, public_editions};
 use super::shown::ShownReader;
 use crate::search::Document;
 use crate::search::indexer::{Source, SourceError};
@@ -79,7 +79,7 @@ impl SearchSource {
         if let Some(note) = &note {
             resource.theme.clone_from(&note.about);
         }
-        let editions = editions_in(&self.reader, &record.agency(), &record.entity())?;
+        let editions = public_editions(&self.reader, &record.agency(), &record.entity())?;
         let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
         // Only datasets are scored.
         let scored = (kind == DatasetKind::Dataset)

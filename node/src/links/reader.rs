@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::{LeadsTo, links};
-use dela_catalogue::vocabulary::web_address;
+use dela_catalogue::vocabulary::{is_restricted, web_address};
 use dela_protocol::api::LinkState;
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
@@ -91,7 +91,7 @@ struct Followed {
     at: Timestamp,
     /// Where the own catalogue stood.
     position: Option<Position>,
-    /// How often reading had been turned on or off.
+    /// The count of events after which the links are looked up at once.
     turns: u64,
 }
 
@@ -320,13 +320,14 @@ fn refused(error: PublishError, validators: Validators) -> Seen {
     }
 }
 
-/// Returns the links of all datasets of the own agency.
+/// Returns the links of the agency's datasets, except those with restricted access.
 fn wanted(index: &Index) -> Result<Vec<Wanted>, PublishError> {
     let mut all = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record.map_err(IndexError::from)?;
         if record.kind() == RecordKind::Dataset
             && let Ok(description) = Description::decode(record.body())
+            && !is_restricted(&description)
         {
             of_dataset(record.entity(), &Resource::of(&description), &mut all);
         }

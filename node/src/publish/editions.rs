@@ -1,29 +1,27 @@
-//! Files as editions: what of a file is signed, and which files are kept.
+//! Publishing files as editions, and taking them back.
 //!
-//! Invariants: nothing is signed before its bytes are durable; what a person should see
-//! before it leaves the agency stops it until that person says that it is meant; and a
-//! dataset that is withdrawn takes its files with it.
+//! Invariants: nothing is signed before its bytes are durable; a file with privacy findings
+//! waits for a person's confirmation; and a dataset with restricted access gets no files.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
-use dela_protocol::api::EditionReport;
+use dela_protocol::api::{EditionReport, Extended, Finding, UploadNotices};
 use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Position, RecordKind, Statement};
-use tokio_util::sync::CancellationToken;
 
-use super::{PublishError, Publisher, Turn, blocking};
+use super::{PublishError, Publisher, Turn, blocking, file_warnings};
 use crate::clock::now;
-use crate::files::{Draft, Files, Received};
-use crate::index::{DatasetName, Index, IndexError};
+use crate::files::{Condition, Draft, Files, Received};
+use crate::index::DatasetName;
+use crate::own_files::{Intent, Standing, hashes, restricts};
 use crate::reader::Contents;
 use crate::uploads::{UploadId, Uploads};
 use dela_catalogue::language::Language;
 
-/// How long until files are looked through again, where that was not possible.
-const TIDIED_AGAIN: Duration = Duration::from_secs(60);
+/// The full report of an upload.
+pub(crate) type UploadReport = Extended<EditionReport, UploadNotices>;
 
 /// What a file is to be.
 #[derive(Debug, Clone)]
@@ -44,14 +42,16 @@ pub struct NewEdition {
 #[derive(Debug)]
 pub struct ReadFile {
     pub(crate) received: Received,
-    tables: Draft,
-    name: String,
+    pub(super) tables: Draft,
+    pub(super) name: String,
     /// What stands in it.
     pub contents: Contents,
     /// What is said of it in public.
     pub edition: Edition,
     /// How many editions there may be of it.
     pub(super) editions_max: usize,
+    /// Whether a person uploaded it; otherwise it was read from a link.
+    pub(super) is_uploaded: bool,
 }
 
 impl ReadFile {
@@ -62,6 +62,12 @@ impl ReadFile {
             return Ok(self);
         }
         Err(PublishError::Sensitive { findings: self.contents.findings, language })
+    }
+
+    /// Returns the warnings that do not stop the file.
+    pub(super) fn warnings(&self, language: Language) -> Vec<Finding> {
+        let warnings = self.contents.warnings.iter();
+        warnings.map(|one| file_warnings::unchecked(&self.name, one, language)).collect()
     }
 }
 
@@ -89,7 +95,16 @@ impl Publisher {
         if name.contains(is_bidi_control) {
             return Err(PublishError::FileName(name.escape_debug().to_string()));
         }
-        let media_type = media_type_of(name, media_type);
+        self.read_stored(received, name, media_type_of(name, media_type)).await
+    }
+
+    /// Reads a file whose name and media type were accepted before.
+    pub(super) async fn read_stored(
+        &self,
+        received: Received,
+        name: &str,
+        media_type: String,
+    ) -> Result<ReadFile, PublishError> {
         let tables = self.files.draft();
         let kind = (name, media_type.as_str());
         let contents = self.readers.contents(received.draft.path(), kind, tables.path()).await?;
@@ -102,7 +117,7 @@ impl Publisher {
             tables: contents.tables.clone(),
         };
         let (name, editions_max) = (name.to_owned(), EDITIONS_PER_FILE_MAX);
-        Ok(ReadFile { received, tables, name, contents, edition, editions_max })
+        Ok(ReadFile { received, tables, name, contents, edition, editions_max, is_uploaded: true })
     }
 
     /// Reads what stands in a file that waits here.
@@ -133,7 +148,7 @@ impl Publisher {
         received: Received,
         new: NewEdition,
     ) -> Result<EditionReport, PublishError> {
-        self.put_or_foresee(received, new, false).await
+        Ok(self.put_or_foresee(received, new, false).await?.base)
     }
 
     /// Tells what would become of a file that has come, and shares nothing.
@@ -142,63 +157,92 @@ impl Publisher {
         received: Received,
         new: NewEdition,
     ) -> Result<EditionReport, PublishError> {
-        self.put_or_foresee(received, new, true).await
+        Ok(self.put_or_foresee(received, new, true).await?.base)
     }
 
-    async fn put_or_foresee(
+    /// Shares a file, or with `dry_run` only reports what would happen.
+    pub(crate) async fn put_or_foresee(
         &self,
         received: Received,
         new: NewEdition,
         dry_run: bool,
-    ) -> Result<EditionReport, PublishError> {
+    ) -> Result<UploadReport, PublishError> {
         let NewEdition { dataset, name, media_type, anyway, language } = new;
         let dataset = self.own_dataset(dataset).await?;
+        self.refuse_restricted(dataset).await?;
         let file = self.read(received, &name, media_type.as_deref()).await?;
         let file = file.meant(anyway, language)?;
         let no_table = file.contents.refusal.as_ref();
         let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
-        let edition = file.edition.clone();
+        let (edition, mut warnings) = (file.edition.clone(), file.warnings(language));
         let turn = self.turn().await?;
-        let is_new = if dry_run {
-            add(&mut turn.editions(dataset).await?, &name, edition.clone())?
-        } else {
-            turn.share(None, dataset, Some(file)).await?.1
-        };
-        Ok(EditionReport { dataset, name, is_new, edition, no_table })
+        let mut editions = turn.editions(dataset).await?;
+        let is_new = add(&mut editions, &name, edition.clone())?;
+        let (files, hash) = (self.files.clone(), edition.file);
+        let signed = editions.files.into_iter().find(|file| file.name == name);
+        let (was_intact, editions_with_findings) = blocking(move || {
+            let flagged = signed.map(|file| earlier_with_findings(&files, &file));
+            Ok((files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
+        })
+        .await?;
+        let remains = |one| file_warnings::earlier_findings(dataset, &name, one, language);
+        warnings.extend(editions_with_findings.iter().map(remains));
+        if !dry_run {
+            turn.share(None, dataset, Some(file)).await?;
+        }
+        let mut more = UploadNotices::default();
+        more.repaired = !(is_new || was_intact || dry_run);
+        more.editions_with_findings = editions_with_findings;
+        more.warnings = warnings;
+        Ok(Extended { base: EditionReport { dataset, name, is_new, edition, no_table }, more })
     }
 
-    /// Withdraws a file with all its editions.
+    /// Withdraws a file with all its editions, and deletes them.
     pub async fn take_back(&self, dataset: DatasetName, name: String) -> Result<(), PublishError> {
+        self.take_back_editions(dataset, name, None).await
+    }
+
+    /// Withdraws one edition of a file, or all of them, and deletes the bytes.
+    pub(crate) async fn take_back_editions(
+        &self,
+        dataset: DatasetName,
+        name: String,
+        only: Option<FileId>,
+    ) -> Result<(), PublishError> {
         let dataset = self.own_dataset(dataset).await?;
         let turn = self.turn().await?;
         let mut editions = turn.editions(dataset).await?;
-        let before = editions.files.len();
-        editions.files.retain(|file| file.name != name);
-        if editions.files.len() == before {
-            return Err(PublishError::NoFile(name));
+        let file = editions.files.iter_mut().find(|file| file.name == name);
+        let file = file.ok_or_else(|| PublishError::NoFile(name.clone()))?;
+        let mut released = hashes(core::slice::from_ref(file));
+        released.retain(|hash| only.is_none_or(|only| *hash == only));
+        if let Some(only) = only.filter(|_| released.is_empty()) {
+            return Err(PublishError::NoFile(format!("{name}, edition {only}")));
         }
-        turn.send(vec![without_files(&editions)]).await?;
-        turn.forget_files().await
+        file.editions.retain(|edition| !released.contains(&edition.file));
+        // Only the newest edition is signed with its tables, and that may be another one now.
+        if let Some(newest) = file.editions.first_mut().filter(|one| one.tables.is_empty()) {
+            let (files, hash) = (self.files.clone(), newest.file);
+            let contents = blocking(move || Ok(files.contents(&hash).unwrap_or_default()));
+            newest.tables = contents.await?.tables;
+        }
+        editions.files.retain(|file| !file.editions.is_empty());
+        let intent = Intent { released, ..Intent::default() };
+        turn.send_with(vec![without_files(&editions)], intent).await.map(drop)
     }
 
-    /// Removes the files that no edition names: the node may have ended before one was signed,
-    /// or after one was withdrawn. Waits until the agency's catalogue is whole.
-    pub async fn tidy(self, stop: CancellationToken) {
-        loop {
-            let tidied = async { self.turn().await?.forget_files().await };
-            match tidied.await {
-                Ok(()) => return,
-                Err(error) => tracing::debug!(%error, "the files were not looked through"),
-            }
-            tokio::select! {
-                () = stop.cancelled() => return,
-                () = tokio::time::sleep(TIDIED_AGAIN) => {}
-            }
-        }
+    /// Returns whether access to one of the agency's datasets is restricted.
+    pub(crate) async fn is_restricted(&self, dataset: EntityId) -> Result<bool, PublishError> {
+        let own_files = self.own_files.clone();
+        blocking(move || Ok(matches!(own_files.standing(&dataset)?, Standing::Restricted))).await
+    }
+
+    async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
+        if self.is_restricted(dataset).await? { Err(restricted()) } else { Ok(()) }
     }
 
     /// Returns the id of a dataset of the own agency.
-    pub(super) async fn own_dataset(&self, name: DatasetName) -> Result<EntityId, PublishError> {
+    pub(crate) async fn own_dataset(&self, name: DatasetName) -> Result<EntityId, PublishError> {
         let index = self.index.clone();
         let record = blocking(move || Ok(index.record(&index.own_first(name)?)?)).await?;
         if record.agency() != self.index.own() {
@@ -212,97 +256,95 @@ impl Publisher {
 }
 
 impl Turn {
-    /// Says something of a dataset, and that it has a file; returns where the agency's
-    /// catalogue stands then, and whether the file was new.
+    /// Publishes the description of a dataset, a file of it, or both. Returns the position of
+    /// the agency's catalogue, and whether the file was a new edition.
     pub(super) async fn share(
         &self,
         entry: Option<Statement>,
         dataset: EntityId,
         file: Option<ReadFile>,
     ) -> Result<(Option<Position>, bool), PublishError> {
-        let (mut statements, mut ends_one) = (Vec::from_iter(entry), None);
-        let mut shared = None;
-        if let Some(file) = file {
-            let mut editions = self.editions(dataset).await?;
-            let before = files_of(&editions);
-            let is_new = add(&mut editions, &file.name, file.edition.clone())?;
-            if let Some(one) = editions.files.iter_mut().find(|one| one.name == file.name) {
-                one.editions.truncate(file.editions_max);
-            }
-            if is_new {
-                statements.push(editions.statement());
-                ends_one = Some(!before.is_subset(&files_of(&editions)));
-            }
-            let files = self.publisher.files.clone();
-            let keep = move || {
-                if is_new {
-                    files.keep(&file.received, &file.tables)?;
-                }
-                Ok(file.received.draft)
-            };
-            shared = Some(blocking(move || keep().map_err(PublishError::Disk)).await?);
+        let Some(file) = file else {
+            let Some(entry) = entry else { return Ok((self.position().await?, false)) };
+            return Ok((Some(self.send(vec![entry]).await?.position), false));
+        };
+        self.refuse_restricted(entry.as_ref(), dataset).await?;
+        let mut editions = self.editions(dataset).await?;
+        let before = hashes(&editions.files);
+        let is_new = add(&mut editions, &file.name, file.edition.clone())?;
+        if let Some(one) = editions.files.iter_mut().find(|one| one.name == file.name) {
+            one.editions.truncate(file.editions_max);
         }
+        let expired: BTreeSet<FileId> = &before - &hashes(&editions.files);
+        let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
+        let intent = Intent { released: expired, uploaded };
+        // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
+        let upload = self.store(file).await?;
+        let statements: Vec<_> =
+            entry.into_iter().chain(is_new.then(|| editions.statement())).collect();
+        let own_files = self.publisher.own_files.clone();
         let position = if statements.is_empty() {
+            let own_files = own_files.clone();
+            blocking(move || own_files.delete_unused(&own_files.update(&dataset, &intent)?))
+                .await?;
             self.position().await?
         } else {
-            Some(self.send(statements).await?.position)
+            Some(self.send_with(statements, intent).await?.position)
         };
-        shared.into_iter().for_each(Draft::forget);
-        // All of the agency's records are read for that.
-        if ends_one == Some(true) {
-            self.forget_files().await?;
+        upload.forget();
+        blocking(move || own_files.drop_recovered(&dataset)).await?;
+        Ok((position, is_new))
+    }
+
+    /// Refuses a file if the dataset is restricted, or `entry` is about to make it so.
+    pub(super) async fn refuse_restricted(
+        &self,
+        entry: Option<&Statement>,
+        dataset: EntityId,
+    ) -> Result<(), PublishError> {
+        match entry {
+            Some(entry) if restricts(&entry.body) => Err(restricted()),
+            Some(_) => Ok(()),
+            None => self.publisher.refuse_restricted(dataset).await,
         }
-        Ok((position, ends_one.is_some()))
+    }
+
+    /// Stores a file among the agency's own, and returns the upload that it came from.
+    pub(super) async fn store(&self, file: ReadFile) -> Result<Draft, PublishError> {
+        let files = self.publisher.files.clone();
+        blocking(move || {
+            files.keep(&file.received, &file.tables).map_err(PublishError::Disk)?;
+            Ok(file.received.draft)
+        })
+        .await
     }
 
     /// Returns the editions that are published of a dataset's files.
     pub(super) async fn editions(&self, dataset: EntityId) -> Result<Editions, PublishError> {
-        let index = self.publisher.index.clone();
-        blocking(move || Ok(of_dataset(&index, dataset)?)).await
-    }
-
-    /// Adds to what is withdrawn the files of datasets among it.
-    pub(super) async fn with_files(
-        &self,
-        statements: Vec<Statement>,
-    ) -> Result<Vec<Statement>, PublishError> {
-        if statements.iter().all(|statement| statement.kind != RecordKind::Withdrawal) {
-            return Ok(statements);
-        }
-        let index = self.publisher.index.clone();
-        blocking(move || {
-            let own = index.own();
-            let mut all = statements;
-            let withdrawn = all.iter().filter(|one| one.kind == RecordKind::Withdrawal);
-            let mut files = Vec::new();
-            for dataset in withdrawn.map(|one| one.entity(&own)) {
-                if !of_dataset(&index, dataset)?.files.is_empty() {
-                    let iri = Editions::iri(&dataset);
-                    files.push(Statement::withdraw(&iri, "its dataset was withdrawn"));
-                }
-            }
-            all.extend(files);
-            Ok(all)
-        })
-        .await
-    }
-
-    /// Removes the files that nothing names any more.
-    pub(super) async fn forget_files(&self) -> Result<(), PublishError> {
-        let (index, files) = (self.publisher.index.clone(), self.publisher.files.clone());
-        blocking(move || {
-            let all = files.all().map_err(PublishError::Disk)?;
-            let gone = if all.is_empty() { all } else { &all - &named(&index)? };
-            files.remove(&gone).map_err(PublishError::Disk)
-        })
-        .await
+        let own_files = self.publisher.own_files.clone();
+        blocking(move || Ok(Editions { dataset, files: own_files.signed(&dataset)? })).await
     }
 }
 
-/// Returns what the own agency says of the files of a dataset.
-fn of_dataset(index: &Index, dataset: EntityId) -> Result<Editions, IndexError> {
-    let editions = index.signed_editions(&index.own(), &dataset)?;
-    Ok(editions.unwrap_or(Editions { dataset, files: Vec::new() }))
+/// The error for a file of a dataset with restricted access.
+fn restricted() -> PublishError {
+    PublishError::Dataset {
+        message: "the dataset's access rights are restricted or non-public, and a shared file is \
+                  open to everybody"
+            .to_owned(),
+        hint: "nothing was shared; if the data are open, set the access rights to PUBLIC first"
+            .to_owned(),
+    }
+}
+
+/// Returns the earlier editions of a file that had privacy findings when they were shared.
+pub(crate) fn earlier_with_findings(files: &Files, file: &DataFile) -> Vec<FileId> {
+    let newest = file.newest().map(|newest| newest.file);
+    let mut earlier = hashes(core::slice::from_ref(file));
+    earlier.retain(|hash| {
+        Some(*hash) != newest && files.contents(hash).is_ok_and(|it| !it.findings.is_empty())
+    });
+    earlier.into_iter().collect()
 }
 
 /// Says what is left where files were taken back.
@@ -314,27 +356,8 @@ pub(super) fn without_files(editions: &Editions) -> Statement {
     editions.statement()
 }
 
-/// Returns the files of all editions.
-fn files_of(editions: &Editions) -> BTreeSet<FileId> {
-    editions.files.iter().flat_map(|file| &file.editions).map(|edition| edition.file).collect()
-}
-
-/// Returns all files that the own agency shares.
-fn named(index: &Index) -> Result<BTreeSet<FileId>, IndexError> {
-    let mut named = BTreeSet::new();
-    for record in index.reader().records(&index.own()) {
-        let record = record?;
-        if record.kind() == RecordKind::Editions {
-            let editions = Editions::decode(record.body())
-                .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
-            named.extend(files_of(&editions));
-        }
-    }
-    Ok(named)
-}
-
 /// Adds an edition; returns whether it is another than the newest.
-fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<bool, PublishError> {
+pub(super) fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<bool, PublishError> {
     let Some(file) = editions.files.iter_mut().find(|file| file.name == name) else {
         if editions.files.len() >= FILES_PER_DATASET_MAX {
             return Err(PublishError::TooManyFiles);

@@ -38,6 +38,7 @@ impl Publisher {
         let dataset = self.own_dataset(DatasetName::Id(dataset)).await?;
         let file = self.read(received, name, media_type).await?;
         let mut file = file.meant(false, Language::English)?;
+        file.is_uploaded = false;
         let turn = self.turn().await?;
         let editions = turn.editions(dataset).await?;
         let is = editions.files.iter().find(|one| one.name == name).and_then(DataFile::newest);
@@ -90,7 +91,6 @@ impl Publisher {
         if statements.is_empty() {
             return Ok(());
         }
-        turn.send(statements).await?;
-        turn.forget_files().await
+        turn.send(statements).await.map(drop)
     }
 }

@@ -5,14 +5,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dela_protocol::api::{Change, ChangeKind, DatasetKind, ImportReport};
+use dela_protocol::api::{
+    Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
+};
 use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::shares::Kept;
-use super::{LISTED_MAX, PublishError, description_of, kind_of};
+use super::turn::ends_files;
+use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
 use crate::index::{Index, IndexError, dataset_kind};
 
 /// Where less than this share of the datasets published is left, in percent, a
@@ -68,6 +71,26 @@ pub(crate) struct Part {
     pub(crate) withdraw: Withdraw,
     /// Whether what is new waits.
     pub(crate) hold_new: bool,
+    /// What happens to a missing dataset that has uploaded files.
+    pub(crate) uploads: UploadPolicy,
+}
+
+/// What an import does with a dataset that its input lacks and that has uploaded files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UploadPolicy {
+    /// The dataset stays published, and the report names it.
+    #[default]
+    Keep,
+    /// The dataset is withdrawn, and its files move to the trash.
+    Withdraw,
+}
+
+impl UploadPolicy {
+    /// Returns the policy for the flag `withdraw_files`.
+    pub const fn from_flag(withdraw_files: bool) -> Self {
+        if withdraw_files { Self::Withdraw } else { Self::Keep }
+    }
 }
 
 /// What of the offered is withdrawn.
@@ -92,6 +115,7 @@ pub(super) struct Plan {
     pub(super) held_back: u64,
     statements: Vec<Statement>,
     changes: Vec<Change>,
+    pub(super) files: ImportFiles,
     unchanged: u64,
     created: u64,
     changed: u64,
@@ -109,9 +133,9 @@ impl Plan {
         held: &Held,
         entries: &[Statement],
         part: &Part,
-        index: &Index,
-    ) -> Result<Self, IndexError> {
-        let own = index.own();
+        publisher: &Publisher,
+    ) -> Result<Self, PublishError> {
+        let own = publisher.index.own();
         let mut gone = held.0.clone();
         gone.retain(|id, _| !part.left.contains(id));
         let mut plan = Self {
@@ -137,27 +161,43 @@ impl Plan {
                 continue;
             }
             let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() && ends_files(entry) {
+                let title = title_of(&description_of(entry));
+                plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
+            }
             plan.say(change, id, entry.clone(), || (entry.kind, description_of(entry)));
         }
         if let Withdraw::These(these) = &part.withdraw {
             gone.retain(|id, _| these.contains(id));
         }
-        plan.datasets_lost = count(gone.values().map(|(kind, _)| *kind));
-        plan.withdraw(gone, index)?;
+        plan.withdraw(gone, part.uploads, publisher)?;
         Ok(plan)
     }
 
     fn withdraw(
         &mut self,
         gone: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
-        index: &Index,
-    ) -> Result<(), IndexError> {
+        uploads: UploadPolicy,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
         for (id, (kind, _)) in gone {
-            let Some(record) = index.reader().newest(&id)? else { continue };
+            let record = publisher.index.reader().newest(&id).map_err(IndexError::from)?;
+            let Some(record) = record else { continue };
             let description = record
                 .description()
                 .map_err(|source| IndexError::Unreadable { entity: id, source })?;
             let Some(description) = description else { continue };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() {
+                let named = DatasetFiles::new(id, title_of(&description), files);
+                if uploads == UploadPolicy::Keep {
+                    self.files.kept_for_files.push(named);
+                    continue;
+                }
+                self.files.trashed_files.push(named);
+            }
+            self.datasets_lost += u64::from(kind == RecordKind::Dataset);
             let statement = Statement::withdraw(description.iri(), REASON);
             self.say(ChangeKind::Withdrawn, id, statement, || (kind, description));
         }
@@ -234,7 +274,7 @@ pub(super) fn change(
 }
 
 /// Returns the title of an entry, in Swedish where there is one.
-pub(super) fn title_of(description: &Description) -> String {
+pub(crate) fn title_of(description: &Description) -> String {
     let titles = description.subjects().first().map(|entity| entity.objects(term::DCTERMS_TITLE));
     let titles: Vec<Text> = titles.into_iter().flatten().filter_map(Text::of).collect();
     Text::in_languages(&titles, &["sv", "en"]).unwrap_or_default().to_owned()

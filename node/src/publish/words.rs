@@ -85,7 +85,7 @@ pub(super) fn left_to_sources(entries: u64, language: Language) -> Finding {
 }
 
 /// Makes a finding, which is a warning.
-fn finding(
+pub(super) fn finding(
     rule: &str,
     subject: &str,
     message: String,

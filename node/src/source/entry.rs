@@ -8,7 +8,9 @@
 use core::time::Duration;
 use std::collections::{BTreeSet, VecDeque};
 
-use dela_protocol::api::{Source, SourceError, SourceKind, SourceRun, SourceState, Waiting};
+use dela_protocol::api::{
+    DatasetFiles, Source, SourceError, SourceKind, SourceRun, SourceState, Waiting,
+};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -36,6 +38,12 @@ pub(super) struct Entry {
     /// Whether an answer with errors is refused whole.
     #[serde(default)]
     pub(super) strict: bool,
+    /// Whether a vanished dataset is withdrawn even if it has uploaded files.
+    #[serde(default)]
+    pub(super) withdraw_files: bool,
+    /// The vanished datasets that stay published for their uploaded files.
+    #[serde(default)]
+    pub(super) kept_for_files: Vec<DatasetFiles>,
     pub(super) paused: bool,
     pub(super) added_at: Timestamp,
     pub(super) attempted_at: Option<Timestamp>,
@@ -66,6 +74,8 @@ impl Entry {
             every_minutes: 0,
             grace_hours: 0,
             strict: false,
+            withdraw_files: false,
+            kept_for_files: Vec::new(),
             paused: false,
             added_at: now,
             attempted_at: None,

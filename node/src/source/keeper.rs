@@ -17,10 +17,10 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-use super::run::{Attempt, apart, moment};
+use super::run::{Attempt, RunOutcome, apart, moment};
 use super::{SourceFault, Sources};
 use crate::fetch::{Limits, Networks, Web};
-use crate::publish::Publisher;
+use crate::publish::{Publisher, UploadPolicy};
 use crate::reader::{ReadError, Readers};
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::fetch::FetchError;
@@ -165,7 +165,7 @@ impl Keeper {
 
     /// Asks a source because it is due.
     async fn ask(&self, id: &str, slot: OwnedSemaphorePermit) {
-        match self.run_with(id, false, false, slot).await {
+        match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
             // How it went is written down, and logged; or somebody was quicker, or
             // the source is no more.
             Ok(_)
@@ -181,36 +181,56 @@ impl Keeper {
     /// Asks a source because somebody wants it, and returns how it went. A dry
     /// run only tells what would change.
     pub async fn run(&self, name: &str, dry_run: bool) -> Result<SourceReport, SourceFault> {
+        Ok(self.run_with(name, dry_run, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::run`]. [`UploadPolicy::Withdraw`] overrides the source's own setting.
+    pub async fn run_with(
+        &self,
+        name: &str,
+        dry_run: bool,
+        uploads: UploadPolicy,
+    ) -> Result<RunOutcome, SourceFault> {
         // Looked up first: who asks for what is not there need not wait.
         self.sources.source(name)?;
         let slot = Arc::clone(&self.slots).acquire_owned().await;
         let slot = slot.map_err(|_| SourceFault::Stopped)?;
-        self.run_with(name, dry_run, true, slot).await
+        self.run_in(name, dry_run, true, uploads, slot).await
     }
 
     /// Takes somebody's word for it that what vanished is gone, and asks the
     /// source again, after the run that may be going on.
     pub async fn accept(&self, name: &str) -> Result<SourceReport, SourceFault> {
+        Ok(self.accept_with(name, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::accept`]. [`UploadPolicy::Withdraw`] overrides the source's own setting.
+    pub async fn accept_with(
+        &self,
+        name: &str,
+        uploads: UploadPolicy,
+    ) -> Result<RunOutcome, SourceFault> {
         let (sources, agreed) = (self.sources.clone(), name.to_owned());
         // First, so that it is about what somebody saw and not about what a run
         // finds meanwhile.
         apart(move || sources.agree(&agreed)).await?;
         loop {
             self.sources.idle(name).await?;
-            match self.run(name, false).await {
+            match self.run_with(name, false, uploads).await {
                 Err(SourceFault::Busy { .. }) => {}
                 ended => return ended,
             }
         }
     }
 
-    async fn run_with(
+    async fn run_in(
         &self,
         name: &str,
         dry_run: bool,
         whole: bool,
+        uploads: UploadPolicy,
         slot: OwnedSemaphorePermit,
-    ) -> Result<SourceReport, SourceFault> {
+    ) -> Result<RunOutcome, SourceFault> {
         let begun = self.sources.begin(name, moment(), &self.stop)?;
         let attempt = Attempt {
             begun,
@@ -219,6 +239,7 @@ impl Keeper {
             reach: &self.reach,
             dry_run,
             whole: whole || dry_run,
+            withdraw_files: uploads == UploadPolicy::Withdraw,
             chance: getrandom::u64().unwrap_or_default(),
         };
         let ended = attempt.complete(&self.stop).await;

@@ -8,25 +8,31 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use dela_protocol::api::{ImportReport, Outcome, SourceError, SourceReport, SourceRun, Waiting};
+use dela_protocol::api::{
+    Extended, ImportFiles, ImportReport, Outcome, SourceError, SourceReport, SourceRun, Waiting,
+};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 
-use super::guard::{self, Memory, Verdict};
+use super::guard::{self, Memory, Missing, Verdict};
 use super::keeper::Reach;
 use super::schedule::{self, Ended};
 use super::{Begun, SourceFault, Sources};
 use crate::clock::now;
 use crate::command::PublishRefused;
 use crate::publish::{
-    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, Withdraw, refuse_errors,
+    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw,
+    refuse_errors,
 };
 use crate::reader::NOT_STARTED_HINT;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::fetch::Validators;
 use dela_catalogue::reading::{Place, Reading, Unreadable};
+
+/// The report of a run, with its effects on uploaded files.
+pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
 
 /// Why a run failed.
 #[derive(Debug)]
@@ -114,6 +120,7 @@ impl From<SourceFault> for Failure {
 struct Taken {
     outcome: Option<Outcome>,
     report: Option<ImportReport>,
+    files: ImportFiles,
     left: u64,
     share: BTreeSet<EntityId>,
     memory: Memory,
@@ -132,6 +139,8 @@ pub(super) struct Attempt<'a> {
     pub(super) dry_run: bool,
     /// Whether to read all of it, changed or not.
     pub(super) whole: bool,
+    /// Whether this run withdraws vanished datasets that have uploaded files.
+    pub(super) withdraw_files: bool,
     /// A number by chance.
     pub(super) chance: u64,
 }
@@ -142,7 +151,7 @@ impl Attempt<'_> {
     pub(super) async fn complete(
         self,
         node_stop: &CancellationToken,
-    ) -> Result<SourceReport, SourceFault> {
+    ) -> Result<RunOutcome, SourceFault> {
         let started = std::time::Instant::now();
         self.begin().await?;
         let taken = self.attempt().await;
@@ -209,28 +218,37 @@ impl Attempt<'_> {
         let id = &self.begun.entry.id;
         let held = Arc::new(turn.held().await?);
         let entries = self.entries(&reading);
-        let verdict = self.judge(&held, &entries);
+        let mut verdict = self.judge(&held, &entries);
         let part = Part {
             left: self.publisher.shares().before(id),
             withdraw: Withdraw::These(verdict.withdraw.clone()),
             hold_new: verdict.hold_new,
+            uploads: UploadPolicy::from_flag(
+                self.withdraw_files || self.begun.entry.withdraw_files,
+            ),
         };
         let is_new = |entity: &EntityId| held.kind(entity).is_none();
         let mut share: BTreeSet<EntityId> = entries.into_keys().collect();
         if verdict.hold_new {
             share.retain(|entity| !is_new(entity));
         }
-        share.extend(verdict.memory.missing.keys());
         let planned = turn.plan(Arc::clone(&held), Arc::new(reading), part, self.dry_run).await?;
+        for kept in &planned.files.kept_for_files {
+            // Its grace period is over, so it stays due at every run without raising suspicion.
+            let due = Missing { since: self.begun.started_at, answers: 1, agreed: true };
+            verdict.memory.missing.insert(kept.id, due);
+        }
+        share.extend(verdict.memory.missing.keys());
         let (left, held_back) = (planned.left, planned.held_back);
         if !self.dry_run {
             self.write_ahead(&share).await?;
         }
-        let report = turn.carry_out(planned).await?;
+        let Extended { base: report, more: files } = turn.carry_out(planned).await?;
         let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
         Ok(Taken {
             outcome: Some(Outcome::TakenIn),
             report: Some(report),
+            files,
             left,
             share,
             // An answer that is in doubt is to be heard again, not referred to.
@@ -278,7 +296,7 @@ impl Attempt<'_> {
         self,
         taken: Result<Taken, Failure>,
         took_ms: u64,
-    ) -> Result<SourceReport, SourceFault> {
+    ) -> Result<RunOutcome, SourceFault> {
         let (taken, failure) = match taken {
             Ok(taken) => (taken, None),
             Err(failure) if failure.is_stopping => {
@@ -300,13 +318,13 @@ impl Attempt<'_> {
             left: taken.left,
             error: failure.as_ref().map(|failure| failure.error.clone()),
         };
-        let report = taken.report.clone();
+        let (report, more) = (taken.report.clone(), taken.files.clone());
         let id = self.begun.entry.id.clone();
         let sources = self.begun.sources.clone();
         if self.dry_run {
             let mut source = sources.source(&id)?;
             source.waiting = taken.waiting;
-            return Ok(SourceReport { run, report, source });
+            return Ok(Extended { base: SourceReport { run, report, source }, more });
         }
         log(&id, &run, taken.waiting.as_ref());
         let chance = self.chance;
@@ -316,7 +334,7 @@ impl Attempt<'_> {
         let id = self.begun.entry.id.clone();
         // It is no longer being asked when it is told how it went.
         drop(self);
-        Ok(SourceReport { run, report, source: sources.source(&id)? })
+        Ok(Extended { base: SourceReport { run, report, source: sources.source(&id)? }, more })
     }
 }
 
@@ -357,6 +375,14 @@ fn take(entry: &mut super::entry::Entry, taken: Taken, run: &SourceRun) {
         return;
     }
     entry.share = taken.share;
+    let kept = taken.files.kept_for_files;
+    for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
+        tracing::warn!(
+            source = entry.id, dataset = %new.id, title = new.title,
+            "a dataset vanished from its source and is kept, because it has uploaded files"
+        );
+    }
+    entry.kept_for_files = kept;
     // Somebody may have agreed while it was running, to what was missing before.
     let agreed = core::mem::take(&mut entry.memory.missing);
     entry.memory = taken.memory;

@@ -74,6 +74,7 @@ async fn a_file_is_shown_asked_and_fetched_and_goes_with_its_dataset() {
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
     assert_eq!(get(&node, &file).await.status, StatusCode::GONE);
     assert_eq!(node.files_in("files"), 0, "a dataset takes its files with it");
+    assert_eq!(node.files_in("trash"), 1);
 }
 
 #[tokio::test]

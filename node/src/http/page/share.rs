@@ -44,6 +44,7 @@ mod sign_in;
 mod signed;
 mod sketch;
 mod sources;
+mod trash;
 
 use files::{Chosen, chooser};
 use sheet::FormPage;
@@ -122,6 +123,9 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/resume", post(own::resume))
         .route("/share/files", get(files::page))
         .route("/share/files/take-back", post(files::take_back))
+        .route(trash::PATH, get(trash::list))
+        .route("/share/trash/file", get(trash::download))
+        .route("/share/trash/delete", post(trash::delete))
         .route("/share/import", get(import::form))
         .route("/share/import/difference", get(import::difference))
         .route("/share/import/report", get(import::report))
@@ -148,6 +152,7 @@ pub(crate) fn slow_routes() -> Router<App> {
     Router::new()
         .route("/share/import/file", post(import::read_file))
         .route("/share/import/address", post(import::read_address))
+        .route("/share/trash/restore", post(trash::restore))
         .route("/share/import/do", post(import::carry_out))
         .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
         .merge(
@@ -186,6 +191,7 @@ fn overview(sheet: &FormPage<'_>, awaiting: usize, asked: usize, lacks_file: boo
         ("/share/import", say::IMPORT, say::IMPORT_TEXT),
         ("/share/sources", say::SOURCES, say::SOURCES_TEXT),
         (links::PATH, linked::LINKS, linked::LINKS_TEXT),
+        (trash::PATH, trash::NAME, trash::TEXT),
         (notes::PATH, desk::NAME, desk::NAME_TEXT),
         ("/share/federation", council::GOVERN, council::GOVERN_TASK),
         ("/share/health", health::NAME, health::TEXT),

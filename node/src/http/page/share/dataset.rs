@@ -5,6 +5,9 @@ use core::time::Duration;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use dela_catalogue::vocabulary::is_restricted;
+use dela_protocol::api::DatasetFiles;
+use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
@@ -20,7 +23,7 @@ use super::sketch::{Of, Outcome, SavedDraft, issuer, own_dataset, usual_licence}
 use super::{FormPage, checked, preview as shown_before};
 use crate::http::error::Refusal;
 use crate::index::Index;
-use crate::publish::PublishError;
+use crate::publish::{PublishError, title_of};
 use crate::uploads::UploadError;
 use dela_catalogue::compose::draft::{DISTRIBUTIONS_MAX, Draft, DraftDistribution, Existing};
 
@@ -179,15 +182,24 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
     match outcome {
         Err(response) => response,
         Ok(Outcome::Made(description, closed)) => {
+            let own_files = app.publisher.own_files().clone();
             let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, Refusal> {
+                let id = EntityId::of(&index.own(), description.iri());
+                let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
+                let trashed =
+                    Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
                 let file = file.as_ref().map(|file| (file, is_unsaid));
+                // A restricted dataset is shown and scored without files.
+                let files =
+                    if is_restricted(&description) { Vec::new() } else { listed.files(index)? };
                 Ok(shown_before::page(
                     sheet,
                     &draft,
                     &description,
                     closed,
                     file,
-                    &listed.files(index)?,
+                    &files,
+                    trashed.as_slice(),
                 ))
             };
             signed.show(app, make).await
@@ -218,6 +230,10 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
         }
         Ok(Outcome::Moved) => return moved(language),
     };
+    let file = file.filter(|_| fields.one("without_file") != "yes");
+    if file.is_some() && is_restricted(&description) {
+        return super::files::not_public(language);
+    }
     // The work goes on to its end even if the client goes away.
     let publisher = app.publisher.clone();
     let (options, anyway) = (checked::options(language), fields.one("anyway") == "yes");

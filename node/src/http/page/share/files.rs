@@ -6,9 +6,11 @@
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary;
-use dela_protocol::api::DatasetView;
+use dela_protocol::api::{DatasetFiles, DatasetView};
 use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::FileId;
 use maud::{Markup, html};
 
 use super::super::App;
@@ -25,7 +27,9 @@ use crate::files::Received;
 use crate::http::error::Refusal;
 use crate::http::session::Secret;
 use crate::http::{datasets, files as sent};
-use crate::publish::{NewEdition, PublishError, Publisher, in_language};
+use crate::publish::{
+    NewEdition, PublishError, Publisher, blocking, earlier_with_findings, in_language,
+};
 use crate::reader::Contents;
 use crate::uploads::{UploadError, UploadId};
 
@@ -92,6 +96,9 @@ impl WaitingFile {
                         span.tag { (column.name) ": " (frame.text(kind(&column.kind))) }
                     }
                 }
+            }
+            @for warning in self.contents.warnings.iter().take(FINDINGS_SHOWN) {
+                p.warning { (in_language(warning, language)) }
             }
             @if !self.contents.findings.is_empty() {
                 div.errors role="alert" {
@@ -172,10 +179,11 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
     let waiting = app.sessions.at_desk(&signed.key, |desk| desk.file.clone()).flatten();
     let waiting = waiting.filter(|(of, _)| *of == dataset).map(|(_, file)| file);
+    let publisher = app.publisher.clone();
     signed
         .show(app, move |index, sheet| {
             let view = index.dataset(&datasets::name(&dataset)?)?;
-            Ok(shown(sheet, &view, &done, waiting.as_ref()))
+            Ok(shown(sheet, &view, &done, waiting.as_ref(), &publisher))
         })
         .await
 }
@@ -185,6 +193,7 @@ fn shown(
     view: &DatasetView,
     done: &str,
     waiting: Option<&WaitingFile>,
+    publisher: &Publisher,
 ) -> Markup {
     let titles = &view.summary.title;
     let (title, spoken) =
@@ -195,6 +204,7 @@ fn shown(
         "shared" => Some(say::IS_SHARED),
         "same" => Some(say::IS_SAME),
         "taken-back" => Some(say::IS_TAKEN_BACK),
+        "edition-deleted" => Some(say::EDITION_DELETED),
         "given-up" => Some(say::IS_GIVEN_UP),
         _ => None,
     };
@@ -203,6 +213,14 @@ fn shown(
         h1 { (sheet.text(say::FILES)) }
         @if let Some(told) = told {
             p.done role="status" { "✓ " (sheet.text(told)) " " a href=(address) { (sheet.text(share::VIEW)) } }
+        }
+        @for file in &view.files {
+            @for edition in earlier_with_findings(publisher.files(), file) {
+                div.errors role="alert" {
+                    p { strong { (file.name) } ": " (sheet.text(say::EARLIER_HAS_FINDINGS)) }
+                    (take_back_form(sheet, &id, file, Some(edition)))
+                }
+            }
         }
         @if let Some(file) = waiting { (decide(sheet, &id, file, done == "unsaid")) }
         @if view.files.is_empty() { p { (sheet.text(say::NO_FILES)) } } @else {
@@ -213,15 +231,10 @@ fn shown(
                         div.quiet { (rows(sheet.frame, table.rows)) }
                     }
                 }
-                div.actions {
-                    form method="post" action=(sheet.path("/share/files/take-back")) {
-                        (sheet.secret_field())
-                        input type="hidden" name="dataset" value=(id);
-                        input type="hidden" name="name" value=(file.name);
-                        button.button.second type="submit" {
-                            (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) }
-                        }
-                    }
+                details {
+                    summary { (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) } }
+                    p { (sheet.text(say::TAKE_BACK_TEXT)) }
+                    (take_back_form(sheet, &id, file, None))
                 }
             } } }
         }
@@ -231,6 +244,49 @@ fn shown(
         }
     };
     sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
+}
+
+/// The button that deletes a file, or one edition of it.
+fn take_back_form(
+    sheet: &FormPage<'_>,
+    dataset: &str,
+    file: &DataFile,
+    edition: Option<FileId>,
+) -> Markup {
+    let label = if edition.is_some() { say::DELETE_EDITION } else { say::TAKE_BACK_FOR_GOOD };
+    html! {
+        form method="post" action=(sheet.path("/share/files/take-back")) {
+            (sheet.secret_field())
+            input type="hidden" name="dataset" value=(dataset);
+            input type="hidden" name="name" value=(file.name);
+            @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
+            button.button.second type="submit" { (sheet.text(label)) span.hidden { " " (file.name) } }
+        }
+    }
+}
+
+/// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
+pub(super) fn by_dataset(sheet: &FormPage<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
+    html! {
+        @if !datasets.is_empty() {
+            p.warning { (sheet.text(lead)) }
+            ul { @for dataset in datasets { li {
+                a href=(sheet.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
+                ": " (dataset.files.join(", "))
+            } } }
+        }
+    }
+}
+
+/// Returns the page that refuses a file, if access to its dataset is restricted.
+async fn refuse_restricted(app: &App, dataset: &str, language: Language) -> Option<Response> {
+    let dataset = app.publisher.own_dataset(datasets::name(dataset).ok()?).await.ok()?;
+    app.publisher.is_restricted(dataset).await.ok()?.then(|| not_public(language))
+}
+
+/// The page that says why a restricted dataset takes no file.
+pub(super) fn not_public(language: Language) -> Response {
+    refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
 }
 
 /// Shows a file as everybody will see it, and asks whether it is to be shared.
@@ -279,6 +335,9 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
         Ok(received) => received,
         Err(refusal) => return refused(refusal, language),
     };
+    if !is_draft && let Some(refusal) = refuse_restricted(&app, &id, language).await {
+        return refusal;
+    }
     let file = match WaitingFile::read(&app.publisher, received, name, media_type).await {
         Ok(file) => file,
         Err(error) => return refused(error, language),
@@ -342,6 +401,9 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         forget();
         return answer("given-up");
     }
+    if let Some(refusal) = refuse_restricted(&app, dataset, language).await {
+        return refusal;
+    }
     let id = match datasets::name(dataset) {
         Ok(id) => id,
         Err(refusal) => return refused(refusal, language),
@@ -351,11 +413,15 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
     let new = NewEdition { dataset: id, name, media_type, anyway, language };
     let publisher = app.publisher.clone();
     // The work goes on to its end even if the client goes away.
-    let done = tokio::spawn(async move { publisher.put_waiting(upload, new).await });
+    let done = tokio::spawn(async move {
+        let uploads = publisher.uploads().clone();
+        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
+        publisher.put_or_foresee(received, new, false).await
+    });
     match done.await {
         Ok(Ok(report)) => {
             forget();
-            answer(if report.is_new { "shared" } else { "same" })
+            answer(if report.is_new || report.more.repaired { "shared" } else { "same" })
         }
         Ok(Err(PublishError::Sensitive { .. })) => {
             go(language, PATH, [("dataset", dataset), ("done", "unsaid")], "anyway")
@@ -374,8 +440,11 @@ pub(super) async fn take_back(State(app): State<App>, submitted: Submitted) -> R
         Ok(id) => id,
         Err(refusal) => return refused(refusal, language),
     };
-    match app.publisher.take_back(id, fields.one("name").to_owned()).await {
-        Ok(()) => go(language, PATH, [("dataset", dataset), ("done", "taken-back")], ""),
+    let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
+    let Ok(only) = edition.map(str::parse::<FileId>).transpose() else { return foreign(language) };
+    let done = if only.is_some() { "edition-deleted" } else { "taken-back" };
+    match app.publisher.take_back_editions(id, fields.one("name").to_owned(), only).await {
+        Ok(()) => go(language, PATH, [("dataset", dataset), ("done", done)], ""),
         Err(error) => refused(error, language),
     }
 }

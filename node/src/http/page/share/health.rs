@@ -3,12 +3,13 @@
 use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
-use dela_protocol::api::{HealthPart, HealthReport, HealthState};
+use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Markup, html};
 
 use super::super::App;
 use super::FormPage;
 use super::signed::SignedIn;
+use crate::http::health::FullHealth;
 
 pub(super) const NAME: Words = words("Hur noden mår", "How the node is");
 pub(super) const TEXT: Words = words(
@@ -23,15 +24,15 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?))).await
 }
 
-fn show(sheet: &FormPage<'_>, report: &HealthReport) -> Markup {
-    let mut parts: Vec<_> = report.parts.iter().collect();
+fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
+    let mut parts: Vec<_> = report.all().collect();
     // What cannot wait comes first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
     let main = html! {
         h1 { (sheet.text(NAME)) }
         dl.health {
             @for part in parts {
-                dt { (sheet.text(name(part.part))) " " span class=(class(part.state)) { (sheet.text(state(part.state))) } }
+                dt { (title(sheet, &part.part)) " " span class=(class(part.state)) { (sheet.text(state(part.state))) } }
                 dd {
                     (part.message)
                     @if let Some(hint) = &part.hint { p.quiet { (hint) } }
@@ -59,6 +60,15 @@ fn state(state: HealthState) -> Words {
         HealthState::Unknown => words("går inte att veta", "cannot be known"),
         HealthState::Warning => words("se till det någon dag", "look at it some day"),
         HealthState::Bad => words("se till det nu", "look at it now"),
+    }
+}
+
+fn title<'a>(sheet: &FormPage<'_>, check: &'a str) -> &'a str {
+    match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
+        Some(part) => sheet.text(name(part)),
+        None if check == "files" => sheet.text(words("Delade filer", "Shared files")),
+        None if check == "trash" => sheet.text(super::trash::NAME),
+        None => check,
     }
 }
 

@@ -18,14 +18,16 @@ use maud::{Markup, html};
 use super::super::App;
 use super::super::language::Language;
 use super::super::layout::sentence;
+use super::super::words::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES};
 use super::super::words::share as say;
 use super::dataset::wait_until_searchable;
+use super::files::by_dataset;
 use super::sheet::{go, refuse};
 use super::signed::{SignedIn, Submitted, begin_upload, foreign, refused};
 use super::{FormPage, TYPED_CHARS_MAX, Typed, Workspace, checked, links};
 use crate::clock::now;
 use crate::http::error::Refusal;
-use crate::publish::{ImportRequest, PublishError};
+use crate::publish::{ImportOutcome, ImportRequest, PublishError, UploadPolicy};
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
@@ -49,7 +51,7 @@ pub(super) struct StagedImport {
     name: String,
     at: Timestamp,
     reading: Option<Arc<Reading>>,
-    report: ImportReport,
+    report: ImportOutcome,
     findings: Found,
     fault: Option<(String, Option<String>)>,
 }
@@ -212,7 +214,7 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &Refusal) -> 
         name,
         at: now(),
         reading: None,
-        report: ImportReport::default(),
+        report: ImportOutcome::default(),
         findings: Found::default(),
         fault: Some((message, problem.hint.clone())),
     };
@@ -229,7 +231,11 @@ async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) 
         check: checked::options(language),
         ..ImportRequest::default()
     };
-    let report = match app.publisher.import_read(Arc::clone(&reading), &request).await {
+    let report = match app
+        .publisher
+        .import_read_with(Arc::clone(&reading), &request, UploadPolicy::Keep)
+        .await
+    {
         Ok(report) => report,
         Err(error) => return refused(error, language),
     };
@@ -309,6 +315,7 @@ fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Ma
             div.errors role="alert" { p { a href="#allow_shrink" { (text(say::SHRINK_NEEDED)) } } }
         }
         (counts(sheet, report))
+        (files(sheet, report))
         @if nothing {
             p.done { "✓ " (text(say::NOTHING_DIFFERS)) }
             p { a.button href=(sheet.path("/share/import")) { (text(say::BACK)) } }
@@ -342,6 +349,14 @@ fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Ma
         (more(sheet, laid))
     };
     sheet.around(text(say::DIFFERENCE), "/share/import", &main)
+}
+
+/// Lists the files that move to the trash, and the datasets that are kept for their files.
+fn files(sheet: &FormPage<'_>, report: &ImportOutcome) -> Markup {
+    html! {
+        (by_dataset(sheet, FILES_WILL_BE_TRASHED, &report.more.trashed_files))
+        (by_dataset(sheet, KEPT_FOR_FILES, &report.more.kept_for_files))
+    }
 }
 
 fn counts(sheet: &FormPage<'_>, report: &ImportReport) -> Markup {
@@ -438,7 +453,11 @@ pub(super) async fn carry_out(State(app): State<App>, submitted: Submitted) -> R
         check: checked::options(language),
         ..ImportRequest::default()
     };
-    let again = match app.publisher.import_read(Arc::clone(&reading), &dry).await {
+    let again = match app
+        .publisher
+        .import_read_with(Arc::clone(&reading), &dry, UploadPolicy::Keep)
+        .await
+    {
         Ok(report) => report,
         Err(error) => return refused(error, language),
     };
@@ -455,7 +474,9 @@ pub(super) async fn carry_out(State(app): State<App>, submitted: Submitted) -> R
         check: checked::options(language),
         ..ImportRequest::default()
     };
-    let done = tokio::spawn(async move { publisher.import_read(reading, &request).await });
+    let done = tokio::spawn(async move {
+        publisher.import_read_with(reading, &request, UploadPolicy::Keep).await
+    });
     let report = match done.await {
         Ok(Ok(report)) => report,
         Ok(Err(error)) => return refused(error, language),
@@ -479,6 +500,7 @@ pub(super) async fn report(State(app): State<App>, signed: SignedIn) -> Response
                         p.done role="status" { "✓ " (sheet.text(say::IMPORT_DONE)) }
                         p { (sheet.text(say::READ_FROM)) " " code { (laid.name) } }
                         (counts(sheet, &laid.report))
+                        (files(sheet, &laid.report))
                         (changes(sheet, &laid.report))
                         (more(sheet, &laid))
                         (links::suggestion(sheet, &laid.report))

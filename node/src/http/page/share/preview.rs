@@ -1,15 +1,17 @@
 //! A dataset before it is published, as it will be seen.
 
+use dela_protocol::api::DatasetFiles;
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
 use super::super::language::Language;
+use super::super::words::files;
 use super::super::words::share::form as say;
 use super::super::{dataset, link};
 use super::checked::Form;
-use super::files::WaitingFile;
+use super::files::{WaitingFile, by_dataset};
 use super::sketch::Closed;
 use super::{FormPage, checked};
 use crate::publish::identity;
@@ -24,7 +26,11 @@ pub(super) fn page(
     closed: Closed,
     file: Option<(&WaitingFile, bool)>,
     files: &[DataFile],
+    trashed: &[DatasetFiles],
 ) -> Markup {
+    // A restricted dataset takes no file: it can be published only without it.
+    let drops_file = file.is_some() && vocabulary::is_restricted(description);
+    let file = file.filter(|_| !drops_file);
     let resource = Resource::of(description);
     let address = sheet.path_with("/share/dataset", [("draft", draft)]);
     let form = Form { address: &address, closed, files };
@@ -36,23 +42,41 @@ pub(super) fn page(
         @if identity::warning(description, sheet.language()).is_some() {
             (checked::identity_number(sheet.language()))
         }
-        @if !is_asked { (buttons(sheet, draft, None)) }
+        @if drops_file {
+            div.errors role="alert" {
+                h2 { (sheet.text(files::NOT_PUBLIC)) }
+                p { (sheet.text(files::NOT_PUBLIC_TEXT)) }
+            }
+        }
+        (by_dataset(sheet, files::FILES_WILL_BE_TRASHED, trashed))
+        @if !is_asked { (buttons(sheet, draft, None, drops_file)) }
         div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
         @if let Some((file, _)) = file { div.preview { (file.shown(sheet.frame)) } }
         (checked::dataset(sheet.language(), description, &form))
-        (buttons(sheet, draft, file))
+        (buttons(sheet, draft, file, drops_file))
     };
     sheet.around(sheet.text(say::PREVIEW_TITLE), "/share/dataset", &main)
 }
 
-fn buttons(sheet: &FormPage<'_>, draft: &str, file: Option<(&WaitingFile, bool)>) -> Markup {
+fn buttons(
+    sheet: &FormPage<'_>,
+    draft: &str,
+    file: Option<(&WaitingFile, bool)>,
+    drops_file: bool,
+) -> Markup {
     html! {
         form method="post" action=(sheet.path("/share/dataset/publish")) {
             (sheet.secret_field())
             input type="hidden" name="draft" value=(draft);
             @if let Some((file, is_unsaid)) = file { (file.ask(sheet, is_unsaid)) }
             p.buttons {
-                button.button type="submit" { (sheet.text(say::PUBLISH)) }
+                @if drops_file {
+                    button.button type="submit" name="without_file" value="yes" {
+                        (sheet.text(files::PUBLISH_WITHOUT_FILE))
+                    }
+                } @else {
+                    button.button type="submit" { (sheet.text(say::PUBLISH)) }
+                }
                 " "
                 a.button.second href=(sheet.path_with("/share/dataset", [("draft", draft)])) {
                     (sheet.text(say::CHANGE))

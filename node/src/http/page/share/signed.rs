@@ -258,7 +258,8 @@ pub(super) fn needed(method: &Method, path: &str) -> Role {
         "/share/notes",
         "/share/health",
     ];
-    const PUBLISHING: [&str; 10] = [
+    const PUBLISHING: [&str; 11] = [
+        "/share/trash",
         "/share/dataset",
         "/share/withdraw",
         "/share/undo",

@@ -3,13 +3,15 @@
 use crate::http::page::language::Spoken as _;
 use axum::extract::State;
 use axum::response::Response;
-use dela_protocol::api::{NewSource, Source, SourceChange};
+use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceFiles};
 use maud::{Markup, html};
 
 use super::super::App;
 use super::super::layout::sentence;
 use super::super::sources as shown;
+use super::super::words::files::KEPT_FOR_FILES;
 use super::super::words::share as say;
+use super::files::by_dataset;
 use super::sheet::go;
 use super::signed::{Fields, SignedIn, Submitted, apart, refused};
 use super::{FormPage, TYPED_CHARS_MAX, Typed};
@@ -21,7 +23,14 @@ const PATH: &str = "/share/sources";
 
 /// The sources.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let listed = app.keeper.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
+    let listed = app
+        .keeper
+        .as_ref()
+        .map(|keeper| {
+            let all = keeper.sources();
+            all.list().into_iter().map(|source| all.with_files(source)).collect()
+        })
+        .unwrap_or_default();
     let (done, fault) = (signed.asked("done"), signed.asked("fault"));
     let typed = app.sessions.at_desk(&signed.key, |desk| desk.typed.clone());
     let typed = typed.filter(|_| !fault.is_empty()).unwrap_or_default();
@@ -30,7 +39,7 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 struct Shown {
-    listed: Vec<Source>,
+    listed: Vec<Extended<Source, SourceFiles>>,
     done: String,
     fault: String,
     typed: Typed,
@@ -102,7 +111,7 @@ fn times(sheet: &FormPage<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
     }
 }
 
-fn one(sheet: &FormPage<'_>, source: &Source) -> Markup {
+fn one(sheet: &FormPage<'_>, source: &Extended<Source, SourceFiles>) -> Markup {
     let language = sheet.language();
     let text = |words| sheet.text(words);
     html! {
@@ -130,6 +139,7 @@ fn one(sheet: &FormPage<'_>, source: &Source) -> Markup {
                     }
                 }
             }
+            (by_dataset(sheet, KEPT_FOR_FILES, &source.more.kept_for_files))
             @if let Some(waiting) = &source.waiting {
                 p.warning[waiting.suspicion.is_some()] { (shown::waiting(language, waiting)) }
             }

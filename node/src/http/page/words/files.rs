@@ -104,3 +104,32 @@ pub(crate) const LOOK_FIRST: Words =
     words("Titta på det här innan filen delas", "Look at this before the file is shared");
 pub(crate) const SHARE_ANYWAY: Words =
     words("Ja, det ska delas", "Yes, this is meant to be shared");
+pub(crate) const TAKE_BACK_TEXT: Words = words(
+    "Filen och alla dess utgåvor raderas direkt. Ladda ner den först om ni saknar en egen kopia.",
+    "The file and all its editions are deleted at once. Download it first if you have no other copy.",
+);
+pub(crate) const TAKE_BACK_FOR_GOOD: Words =
+    words("Ja, ta tillbaka och radera", "Yes, take back and delete");
+pub(crate) const EARLIER_HAS_FINDINGS: Words = words(
+    "En tidigare utgåva innehöll personnummer eller dolt innehåll, och går fortfarande att ladda ner.",
+    "An earlier edition had personal identity numbers or hidden content, and can still be downloaded.",
+);
+pub(crate) const DELETE_EDITION: Words = words("Radera den utgåvan", "Delete that edition");
+pub(crate) const EDITION_DELETED: Words = words("Utgåvan är raderad.", "The edition is deleted.");
+pub(crate) const NOT_PUBLIC: Words = words("Filen kan inte delas", "The file cannot be shared");
+pub(crate) const NOT_PUBLIC_TEXT: Words = words(
+    "En delad fil är öppen för alla, men den här datamängden är bara för behöriga. Ändra åtkomsten \
+     om datan är öppen.",
+    "A shared file is open to everybody, but access to this dataset is restricted. If the data are \
+     open, change its access.",
+);
+pub(crate) const PUBLISH_WITHOUT_FILE: Words =
+    words("Publicera beskrivningen utan filen", "Publish the description without the file");
+pub(crate) const FILES_WILL_BE_TRASHED: Words = words(
+    "De här filerna slutar delas och flyttas till papperskorgen:",
+    "These files stop being shared and move to the trash:",
+);
+pub(crate) const KEPT_FOR_FILES: Words = words(
+    "De här datamängderna saknas i katalogen men behålls, eftersom de har uppladdade filer:",
+    "These datasets are not in the catalogue but are kept, because they have uploaded files:",
+);

@@ -1,0 +1,77 @@
+//! Backups of release 0.1.0, which have the catalogue only as Turtle.
+//!
+//! That file has the datasets and notes under their IRIs, and so under their ids, and usually the
+//! agency's name. It does not have the names of files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
+use std::fs;
+use std::path::Path;
+
+use dela_catalogue::import::{self, ImportOptions};
+use dela_catalogue::rdf::{self, Format};
+use dela_protocol::agency::profile_iri;
+use dela_protocol::description::{Description, Node, Triple};
+use dela_protocol::id::AgencyId;
+use dela_protocol::note::Note;
+use dela_protocol::record::{RecordKind, Statement};
+
+use crate::{durable, own_records};
+
+/// Converts the Turtle file of a backup to the records file at `to`.
+pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), Box<dyn Error>> {
+    let turtle = fs::read(turtle)?;
+    let options = ImportOptions { format: Some(Format::Turtle.into()), is_whole: true, base: None };
+    let mut statements = notes_and_profile(&turtle, agency)?;
+    match import::read(&turtle, &options, &agency) {
+        Ok(imported) => {
+            let entries = imported.entries.iter();
+            statements.extend(entries.map(|it| Statement::describe(it.kind, &it.description)));
+        }
+        // An agency may have notes and no datasets, which is no catalogue to the importer.
+        Err(_) if !statements.is_empty() && !has_datasets(&turtle) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let mut records = Vec::new();
+    own_records::write_unsigned(&statements, &mut records)?;
+    Ok(durable::replace(to, &records)?)
+}
+
+fn has_datasets(turtle: &[u8]) -> bool {
+    String::from_utf8_lossy(turtle).contains("dcat:Dataset")
+}
+
+/// Returns the entries that an import leaves out.
+fn notes_and_profile(turtle: &[u8], agency: AgencyId) -> Result<Vec<Statement>, rdf::ParseError> {
+    let mut subjects: BTreeMap<Node, Vec<Triple>> = BTreeMap::new();
+    for triple in rdf::parse(turtle, Format::Turtle, None)?.triples() {
+        subjects.entry(triple.0.clone()).or_default().push(triple);
+    }
+    let profile = profile_iri(&agency);
+    let mut statements = Vec::new();
+    for iri in subjects.keys().filter_map(Node::iri) {
+        let Ok(description) = Description::new(iri, with_blank_nodes(&subjects, iri)) else {
+            continue;
+        };
+        if iri == profile {
+            statements.push(Statement::describe(RecordKind::Profile, &description));
+        } else if let Some(note) = Note::of(&description) {
+            statements.extend(note.statement());
+        }
+    }
+    Ok(statements)
+}
+
+/// Returns the triples about a subject and about the blank nodes that it leads to.
+fn with_blank_nodes(subjects: &BTreeMap<Node, Vec<Triple>>, iri: &str) -> Vec<Triple> {
+    let (mut triples, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut next = vec![Node::Iri(iri.to_owned())];
+    while let Some(subject) = next.pop() {
+        for triple in subjects.get(&subject).into_iter().flatten() {
+            let blank = triple.2.as_node().filter(|node| node.iri().is_none());
+            next.extend(blank.filter(|node| seen.insert(node.clone())));
+            triples.push(triple.clone());
+        }
+    }
+    triples
+}

@@ -1,0 +1,197 @@
+//! `delad restore`: unpacks a backup into an empty data folder.
+//!
+//! Invariant: nothing is restored over an existing agency, and a backup that was cut short
+//! restores nothing.
+
+use std::fmt::Write as _;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::{Component, Path, PathBuf};
+
+use clap::Args;
+use dela_protocol::agency::Agency;
+use dela_protocol::record::RecordKind;
+use tar::{Archive, Entry};
+
+use super::{
+    BackupError, CATALOGUE, END, LABEL, Label, RESTORING, VERSION, at, is_of_identity, legacy,
+    names, unusable_editions,
+};
+use crate::config::Config;
+use crate::identity::{self, Identity};
+use crate::own_records::BackupRecords;
+use crate::{durable, folder};
+
+/// The longest label that is read.
+const LABEL_BYTES_MAX: u64 = 64 * 1024;
+
+/// Restore a backup into an empty data folder
+///
+/// Start the node afterwards. A node that had no peers comes back from the backup alone. Any
+/// other node first fetches its catalogue from its peers, whose newer records win.
+#[derive(Debug, Args)]
+pub(in crate::daemon) struct RestoreArgs {
+    /// The backup; `-` for stdin
+    #[arg(value_name = "FILE")]
+    pub(super) file: PathBuf,
+}
+
+/// Restores a backup, and returns what to tell.
+pub(in crate::daemon) fn restore(
+    config: &Config,
+    args: &RestoreArgs,
+) -> Result<String, BackupError> {
+    let data = &config.data;
+    if Identity::exists(data) {
+        return Err(BackupError::Occupied(data.clone()));
+    }
+    let input: Box<dyn Read> = if args.file == Path::new("-") {
+        Box::new(io::stdin().lock())
+    } else {
+        Box::new(File::open(&args.file).map_err(at(&args.file))?)
+    };
+    let draft = data.join(RESTORING);
+    let clear = || match fs::remove_dir_all(&draft) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    };
+    clear().and_then(|()| fs::create_dir_all(&draft)).map_err(at(&draft))?;
+    let unpacked = unpack(input, &draft).and_then(|label| {
+        let agency = identity::stated(&draft).map_err(|error| error.to_string())?;
+        if agency.id() != label.agency {
+            return Err("its keys are another agency's".to_owned());
+        }
+        let contents = prepare(&draft, &label, &agency).map_err(|error| error.to_string())?;
+        Ok((label, contents))
+    });
+    let (label, contents) = unpacked.map_err(|why| {
+        drop(clear());
+        BackupError::Unreadable { path: args.file.clone(), why }
+    })?;
+    let kept = place(&draft, data).map_err(at(data))?;
+    let mut text =
+        format!("{} has the agency {} as of {}\n", data.display(), label.agency, label.made_at);
+    for name in kept {
+        let _ = writeln!(text, "{name} lies beside what was there already");
+    }
+    Ok(text + &contents + TOKENS)
+}
+
+const TOKENS: &str = "the node gets a new token; create named tokens again with `dela token add`\n";
+
+/// Readies an unpacked backup for the node's next start. Returns a description of its contents
+/// and of the next step.
+fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
+    durable::replace(&draft.join(folder::BACKED_UP), format!("{}\n", label.made_at).as_bytes())?;
+    let (path, mut text) = (draft.join(folder::RESTORED_RECORDS), String::new());
+    if !path.exists() {
+        text.push_str(
+            "this backup has no signed records. Files that no peer has a record of move to the \
+             trash, without their names: `dela trash restore` shares them again\n",
+        );
+        if let Err(error) = legacy::convert(&draft.join(CATALOGUE), agency.id(), &path) {
+            let _ = writeln!(
+                text,
+                "it has no usable catalogue either ({error})\nnext: start delad, which fetches the \
+                 catalogue from its peers. If it has none, start it once with --begin-anew"
+            );
+            return Ok(text);
+        }
+    }
+    let records = BackupRecords::read(&File::open(&path)?, agency)?;
+    let (datasets, notes) = (records.count(RecordKind::Dataset), records.count(RecordKind::Note));
+    let _ = writeln!(text, "datasets: {datasets}, notes: {notes}");
+    if records.is_damaged {
+        text.push_str("warning: some records in the backup are damaged and are left out\n");
+    }
+    for name in unusable_editions(draft, &records).values() {
+        let _ = writeln!(text, "warning: the backup has no intact copy of an edition of {name}");
+    }
+    text.push_str(if records.had_peers() {
+        "next: start delad. It fetches its catalogue from its peers, whose newer records win over \
+         the backup's. If no peer is left, start it once with --begin-anew\n"
+    } else {
+        "next: start delad. If it knows other nodes it waits for them, until it is started once \
+         with --begin-anew\n"
+    });
+    Ok(text)
+}
+
+/// Unpacks a backup into a folder; says why where it is none.
+fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
+    let mut archive = Archive::new(input);
+    let mut entries = archive.entries().map_err(|error| error.to_string())?;
+    let first = entries.next().ok_or("it is empty")?.map_err(|error| error.to_string())?;
+    let label = read_label(first)?;
+    for entry in entries {
+        let mut entry = entry.map_err(|error| error.to_string())?;
+        let path = entry.path().map_err(|error| error.to_string())?.into_owned();
+        if path == Path::new(END) {
+            return durable::sync_all(draft).map(|()| label).map_err(|error| error.to_string());
+        }
+        let kind = entry.header().entry_type();
+        let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
+        if !is_inside || !(kind.is_file() || kind.is_dir()) {
+            return Err(format!("it has something else than files: {}", path.display()));
+        }
+        let target = draft.join(&path);
+        let written =
+            fs::create_dir_all(durable::folder_of(&target)).and_then(|()| entry.unpack(&target));
+        written.map_err(|error| format!("{}: {error}", path.display()))?;
+    }
+    Err("it was cut short".to_owned())
+}
+
+fn read_label(first: Entry<'_, impl Read>) -> Result<Label, String> {
+    let is_label = first.path().is_ok_and(|path| path == Path::new(LABEL));
+    let mut text = Vec::new();
+    first.take(LABEL_BYTES_MAX).read_to_end(&mut text).map_err(|error| error.to_string())?;
+    let label = serde_json::from_slice::<Label>(&text).ok().filter(|_| is_label);
+    let label = label.ok_or("it does not begin as one")?;
+    if label.version > VERSION {
+        return Err(format!("it was made by a later version, {}", label.software));
+    }
+    Ok(label)
+}
+
+/// Puts what was unpacked in its place, the statement that makes it an agency last; returns
+/// what stands beside something that was there.
+fn place(draft: &Path, data: &Path) -> io::Result<Vec<String>> {
+    let mut kept = Vec::new();
+    let mut all = names(draft)?;
+    all.sort_by_key(|name| name == identity::INCEPTION);
+    for name in all {
+        let mut target = data.join(&name);
+        // A folder that is there already, such as a mounted disk, takes the backup's files in.
+        if target.is_dir() && draft.join(&name).is_dir() && merge(&draft.join(&name), &target)? {
+            continue;
+        }
+        if target.exists() && !is_of_identity(&name) {
+            let beside = format!("{name}.restored");
+            target = data.join(&beside);
+            kept.push(beside);
+        }
+        fs::rename(draft.join(&name), target)?;
+        durable::sync_folder(data)?;
+    }
+    fs::remove_dir(draft)?;
+    Ok(kept)
+}
+
+/// Moves into `target` the entries of a folder that it lacks. Returns whether that was all.
+fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
+    for name in names(folder)?.into_iter().filter(|name| !target.join(name).exists()) {
+        let (from, to) = (folder.join(&name), target.join(&name));
+        match fs::rename(&from, &to) {
+            Err(error) if error.kind() == io::ErrorKind::CrossesDevices && from.is_file() => {
+                fs::copy(&from, &to)?;
+                File::open(&to)?.sync_all()?;
+                fs::remove_file(&from)?;
+            }
+            Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {}
+            moved => moved?,
+        }
+    }
+    durable::sync_folder(target)?;
+    Ok(fs::remove_dir(folder).is_ok())
+}

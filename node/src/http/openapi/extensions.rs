@@ -1,0 +1,34 @@
+//! Adds the fields of [`Extended`](dela_protocol::api::Extended) bodies to the schemas that they
+//! extend, so that the API description shows one object under its released name.
+
+use dela_protocol::api::{
+    EditionReport, HealthChecks, HealthReport, ImportFiles, ImportReport, Source, SourceFiles,
+    SourceReport, UploadNotices,
+};
+use utoipa::ToSchema;
+use utoipa::openapi::{Components, RefOr, Schema};
+
+/// Extends every schema that has gained fields since its release.
+pub(super) fn apply(components: &mut Components) {
+    extend::<EditionReport, UploadNotices>(components);
+    extend::<HealthReport, HealthChecks>(components);
+    extend::<ImportReport, ImportFiles>(components);
+    extend::<Source, SourceFiles>(components);
+    extend::<SourceReport, ImportFiles>(components);
+}
+
+/// Adds the fields of `More` to the schema of `Base`, as optional fields.
+fn extend<Base: ToSchema, More: ToSchema>(components: &mut Components) {
+    let mut referenced = Vec::new();
+    More::schemas(&mut referenced);
+    for (name, schema) in referenced {
+        components.schemas.entry(name).or_insert(schema);
+    }
+    let base = components.schemas.get_mut(&*Base::name());
+    let (Some(RefOr::T(Schema::Object(base))), RefOr::T(Schema::Object(more))) =
+        (base, More::schema())
+    else {
+        unreachable!("{} and {} are structs of the API", Base::name(), More::name());
+    };
+    base.properties.extend(more.properties);
+}
