@@ -15,6 +15,7 @@ mod rows;
 mod sources;
 mod token;
 mod tokens;
+mod trash;
 mod unknown;
 mod uploads;
 
@@ -27,6 +28,7 @@ use dela_protocol::api::{
     NewDataset, NodeList, PeerList, Problem, Proof, PublishReport, QualityReport, SearchPage,
     Status, TokenFile,
 };
+use dela_protocol::id::FileId;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use ureq::http::{Method, Request, Response, StatusCode, header};
@@ -38,6 +40,7 @@ pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub use token::{TokenError, TokenSource};
+pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
 
@@ -95,6 +98,14 @@ impl<T: DeserializeOwned> Answer<T> {
     /// holds a placeholder.
     pub fn unknown_values(&self) -> Vec<UnknownValue> {
         decode::decode::<T>(&self.json).map(|(_, unknown)| unknown).unwrap_or_default()
+    }
+}
+
+impl<T> Answer<T> {
+    /// Returns the fields that were added to the response after its release, such as
+    /// [`ImportFiles`](dela_protocol::api::ImportFiles). They are empty if the node is older.
+    pub fn extension<More: DeserializeOwned + Default>(&self) -> More {
+        serde_json::from_str(&self.json).unwrap_or_default()
     }
 }
 
@@ -178,6 +189,29 @@ impl ImportOptions {
         ];
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true"));
         flags.chain(self.language.map(|language| ("language", language))).collect()
+    }
+}
+
+/// What an import withdraws of the entries that its input lacks.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Withdrawing {
+    /// Nothing: the import only adds and changes.
+    Nothing,
+    /// All of them, except datasets that have uploaded files.
+    #[default]
+    WithoutFiles,
+    /// All of them. Uploaded files move to the trash.
+    All,
+}
+
+impl Withdrawing {
+    fn parameter(self) -> Option<(&'static str, &'static str)> {
+        match self {
+            Self::Nothing => Some(("add_only", "true")),
+            Self::WithoutFiles => None,
+            Self::All => Some(("withdraw_files", "true")),
+        }
     }
 }
 
@@ -344,7 +378,19 @@ impl Client {
         upload: Upload<'_>,
         options: ImportOptions,
     ) -> Result<Answer<ImportReport>, ClientError> {
-        self.post(&["imports"], options.parameters(), upload, true)
+        self.import_with(upload, options, Withdrawing::default())
+    }
+
+    /// Like [`Self::import`], with a choice of what to withdraw.
+    pub fn import_with(
+        &self,
+        upload: Upload<'_>,
+        options: ImportOptions,
+        withdrawing: Withdrawing,
+    ) -> Result<Answer<ImportReport>, ClientError> {
+        let mut query = options.parameters();
+        query.extend(withdrawing.parameter());
+        self.post(&["imports"], query, upload, true)
     }
 
     /// `POST /api/v1/check`: tells what should be mended in a file.
@@ -417,7 +463,21 @@ impl Client {
 
     /// `DELETE /api/v1/datasets/{id}/files`: takes a file back.
     pub fn take_back(&self, dataset: &str, name: &str) -> Result<(), ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], &[("name", name)]);
+        self.delete_files(dataset, &[("name", name)])
+    }
+
+    /// `DELETE /api/v1/datasets/{id}/files?edition=`: takes one edition of a file back.
+    pub fn take_back_edition(
+        &self,
+        dataset: &str,
+        name: &str,
+        edition: &FileId,
+    ) -> Result<(), ClientError> {
+        self.delete_files(dataset, &[("name", name), ("edition", &edition.to_string())])
+    }
+
+    fn delete_files(&self, dataset: &str, query: &[(&str, &str)]) -> Result<(), ClientError> {
+        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], query);
         let token = self.token.find(self)?;
         let mut response = self.send(Request::delete(url), (), Some(&token))?;
         if response.status() == StatusCode::NO_CONTENT {

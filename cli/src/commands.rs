@@ -27,6 +27,7 @@ mod sources;
 mod status;
 mod token;
 mod trace;
+mod trash;
 mod watch;
 mod withdraw;
 
@@ -49,6 +50,7 @@ pub(crate) enum Command {
     Publish(Box<publish::PublishArgs>),
     Put(put::PutArgs),
     Withdraw(withdraw::WithdrawArgs),
+    Trash(trash::TrashArgs),
     Hide(hide::HideArgs),
     Sources(sources::SourcesArgs),
     Links(links::LinksArgs),
@@ -83,6 +85,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Publish(args) => args.run(global, output),
         Command::Put(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
+        Command::Trash(args) => args.run(global, output),
         Command::Hide(args) => args.run(global, output),
         Command::Sources(args) => args.run(global, output),
         Command::Links(args) => args.run(global, output),

@@ -194,6 +194,11 @@ impl Error {
             ("shrink", _) => error
                 .hint("if the file is right, import it again with `--allow-shrink`")
                 .hint("`--dry-run --allow-shrink` lists what would be withdrawn"),
+            ("faulty", _) if error.findings.iter().any(|found| found.rule == "file-content") => {
+                error.hint(
+                    "nothing was shared; correct the file, or share it as it is with `--anyway`",
+                )
+            }
             ("faulty", _) => error
                 .hint("nothing was changed; mend it: `dela check FILE` lists all that is found")
                 .hint("without `--strict` it is published as it is"),

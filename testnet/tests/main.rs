@@ -2,6 +2,8 @@
 
 mod access;
 mod asking;
+#[cfg(unix)]
+mod backup;
 mod bench;
 #[cfg(unix)]
 mod browser;

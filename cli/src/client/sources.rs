@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use ureq::http::{Method, Request, header};
 
-use super::{Answer, CheckOptions, Client, ClientError, ImportOptions};
+use super::{Answer, CheckOptions, Client, ClientError, ImportOptions, Withdrawing};
 
 impl Client {
     /// `GET /api/v1/sources`: all sources.
@@ -34,6 +34,17 @@ impl Client {
         self.with_the_token(Method::PATCH, &["sources", id], &[], Some(change))
     }
 
+    /// `PATCH /api/v1/sources/{id}?withdraw_files=`: sets whether a source withdraws vanished
+    /// datasets that have uploaded files.
+    pub fn set_source_withdraws_files(
+        &self,
+        id: &str,
+        is_set: bool,
+    ) -> Result<Answer<Source>, ClientError> {
+        let query = [("withdraw_files", if is_set { "true" } else { "false" })];
+        self.with_the_token(Method::PATCH, &["sources", id], &query, Some(&SourceChange::default()))
+    }
+
     /// `DELETE /api/v1/sources/{id}`: removes a source.
     pub fn remove_source(&self, id: &str) -> Result<Answer<Source>, ClientError> {
         self.with_the_token(Method::DELETE, &["sources", id], &[], None::<&()>)
@@ -43,6 +54,17 @@ impl Client {
     pub fn run_source(&self, id: &str, dry_run: bool) -> Result<Answer<SourceReport>, ClientError> {
         let dry_run: &[_] = if dry_run { &[("dry_run", "true")] } else { &[] };
         self.with_the_token(Method::POST, &["sources", id, "run"], dry_run, None::<&()>)
+    }
+
+    /// Like [`Self::run_source`], and also withdraws vanished datasets that have uploaded files.
+    pub fn run_source_withdrawing_files(
+        &self,
+        id: &str,
+        dry_run: bool,
+    ) -> Result<Answer<SourceReport>, ClientError> {
+        let mut query = vec![("withdraw_files", "true")];
+        query.extend(dry_run.then_some(("dry_run", "true")));
+        self.with_the_token(Method::POST, &["sources", id, "run"], &query, None::<&()>)
     }
 
     /// `DELETE /api/v1/sources/{id}/run`: ends a run.
@@ -55,14 +77,34 @@ impl Client {
         self.with_the_token(Method::POST, &["sources", id, "accept"], &[], None::<&()>)
     }
 
+    /// Like [`Self::accept_source`], and also withdraws datasets that have uploaded files.
+    pub fn accept_source_withdrawing_files(
+        &self,
+        id: &str,
+    ) -> Result<Answer<SourceReport>, ClientError> {
+        let query = [("withdraw_files", "true")];
+        self.with_the_token(Method::POST, &["sources", id, "accept"], &query, None::<&()>)
+    }
+
     /// `POST /api/v1/imports?address=`: imports what the node finds there.
     pub fn import_from(
         &self,
         address: &str,
         options: ImportOptions,
     ) -> Result<Answer<ImportReport>, ClientError> {
+        self.import_from_with(address, options, Withdrawing::default())
+    }
+
+    /// Like [`Self::import_from`], with a choice of what to withdraw.
+    pub fn import_from_with(
+        &self,
+        address: &str,
+        options: ImportOptions,
+        withdrawing: Withdrawing,
+    ) -> Result<Answer<ImportReport>, ClientError> {
         let mut query = vec![("address", address)];
         query.extend(options.parameters());
+        query.extend(withdrawing.parameter());
         self.with_the_token(Method::POST, &["imports"], &query, None::<&()>)
     }
 

@@ -1,17 +1,16 @@
 //! `dela doctor`.
 
 use clap::Args;
-use dela_protocol::api::{HealthPart, HealthState};
+use dela_protocol::api::{Extended, HealthChecks, HealthState};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::Output;
 
-/// Examine the node, and tell what to do
+/// Check the node's health, and say what to do about problems
 ///
-/// Looks at all that somebody has to look after: clock, disk, peers, who else holds what the
-/// agency has published, sources, keys, backup, version, votes. Exits with 1 where something
-/// cannot wait.
+/// Checks the clock, disk, peers, replication of the agency's catalogue, sources, keys, backup,
+/// version, votes, the agency's own files and the trash. Exits with 1 if something is urgent.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
@@ -22,28 +21,27 @@ impl DoctorArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let answer = client.health(output.language())?;
-        let report = answer.value;
+        let report = Extended::<_, HealthChecks> { more: answer.extension(), base: answer.value };
         if output.is_json() {
             output.json(&answer.json)?;
         } else {
-            for part in &report.parts {
+            for part in report.all() {
                 let mark = match part.state {
                     HealthState::Good => '✓',
                     HealthState::Unknown => '?',
                     HealthState::Warning => '!',
                     HealthState::Bad => '✗',
                 };
-                let label =
-                    if part.part == HealthPart::Reach { "reachability" } else { part.part.name() };
-                let label = output.label(part, "part", label);
-                let mark = output.label(part, "state", &mark.to_string());
+                let label = if part.part == "reach" { "reachability" } else { &part.part };
+                let label = output.label(&part, "part", label);
+                let mark = output.label(&part, "state", &mark.to_string());
                 output.field(&label, &format!("{mark} {}", part.message))?;
             }
-            for part in report.parts.iter().filter(|part| part.state >= HealthState::Warning) {
+            for part in report.all().filter(|part| part.state >= HealthState::Warning) {
                 output.suggest(part.hint.as_deref().unwrap_or_default());
             }
         }
-        if report.worst() == HealthState::Bad {
+        if report.all().any(|part| part.state == HealthState::Bad) {
             return Err(Error::refused("something at the node cannot wait"));
         }
         Ok(())

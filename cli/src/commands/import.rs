@@ -1,10 +1,10 @@
 //! `dela import`.
 
 use clap::Args;
-use dela_protocol::api::{ChangeKind, ImportReport};
+use dela_protocol::api::{ChangeKind, DatasetFiles, Extended, ImportFiles, ImportReport};
 
 use crate::args::{Global, TokenArgs};
-use crate::client::ImportOptions;
+use crate::client::{ImportOptions, Withdrawing};
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
@@ -26,6 +26,10 @@ const WARNINGS_SHOWN_MAX: usize = 5;
 /// that it is meant; with --strict, so is one in which `dela check` finds
 /// errors. What a source keeps is left as it is. An address is read by
 /// the node, once; `dela sources add` has it read again and again.
+///
+/// A dataset that has uploaded files stays published even if the file lacks it,
+/// unless you give --withdraw-files.
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
     /// A file, an http or https URL, or - for stdin
@@ -37,6 +41,12 @@ pub(crate) struct ImportArgs {
     /// Also when much of the catalogue would be withdrawn
     #[arg(long)]
     allow_shrink: bool,
+    /// Only add and change entries; withdraw nothing
+    #[arg(long, alias = "add", conflicts_with = "withdraw_files")]
+    add_only: bool,
+    /// Also withdraw missing datasets that have uploaded files; the files move to the trash
+    #[arg(long)]
+    withdraw_files: bool,
     /// Not when `dela check` finds errors in it
     #[arg(long)]
     strict: bool,
@@ -66,20 +76,26 @@ impl ImportArgs {
             strict: self.strict,
             language: output.asked_language(),
         };
+        let withdrawing = match (self.add_only, self.withdraw_files) {
+            (true, _) => Withdrawing::Nothing,
+            (false, false) => Withdrawing::WithoutFiles,
+            (false, true) => Withdrawing::All,
+        };
         let base = self.base.as_deref();
         let (name, answer) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
             let spinner = output.spinner(&format!("The node reads {address}"));
-            let answer = client.import_from(address, options);
+            let answer = client.import_from_with(address, options, withdrawing);
             spinner.finish_and_clear();
             let answer = answer.map_err(|error| Error::from(error).in_file(address));
             (address.to_owned(), answer?)
         } else {
             let source = Source::read(&self.file)?;
             let client = global.writing_client(&self.token, output);
-            let answer =
-                source.send(output, self.format, base, |upload| client.import(upload, options))?;
+            let answer = source.send(output, self.format, base, |upload| {
+                client.import_with(upload, options, withdrawing)
+            })?;
             (source.name, answer)
         };
         if output.is_json() {
@@ -87,18 +103,27 @@ impl ImportArgs {
         }
         let council = global.client().council().map(|answer| answer.value);
         let is_taken = council.map_or(true, |council| council.is_open || council.own.is_member);
-        show(&name, &answer.value, is_taken, output)?;
+        let mut report =
+            Extended::<_, ImportFiles> { more: answer.extension(), base: answer.value };
+        // These are shown in full from their own fields.
+        report
+            .base
+            .warnings
+            .retain(|found| !["kept-for-files", "files-trashed"].contains(&&*found.rule));
+        let is_equal = !self.add_only && report.more.kept_for_files.is_empty();
+        show(&name, &report, is_taken, is_equal, output)?;
         super::status::warn_of_troubles(global, output);
         Ok(())
     }
 }
 
 /// Shows what an import did. `is_taken` says whether others take in what the agency
-/// publishes.
+/// publishes, and `is_equal` whether the import leaves nothing beside the file's entries.
 fn show(
     name: &str,
-    report: &ImportReport,
+    report: &Extended<ImportReport, ImportFiles>,
     is_taken: bool,
+    is_equal: bool,
     output: &mut Output,
 ) -> Result<(), Error> {
     let datasets = count(report.datasets, "dataset", "datasets");
@@ -130,6 +155,8 @@ fn show(
     if report.dry_run {
         show_changes(report, output)?;
     }
+    show_trashed(&report.more, report.dry_run, output)?;
+    show_kept(&report.more, output)?;
     show_not_carried(report, output)?;
     if !report.warnings.is_empty() {
         output.line("")?;
@@ -150,6 +177,7 @@ fn show(
         (false, 1..) => {
             "`dela search` finds it, here within a second, on other nodes within seconds"
         }
+        (_, 0) if !is_equal => "everything in the file is published",
         (_, 0) => "the catalogue of the agency is equal to the file",
     });
     if report.unread_links > 0 && !report.dry_run {
@@ -187,6 +215,51 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
         ))?;
     }
     Ok(())
+}
+
+/// Names a dataset and its files in one line.
+fn with_files(dataset: &DatasetFiles) -> String {
+    let (title, files) = (clean(&dataset.title), dataset.files.join(", "));
+    format!("{}  {title}: {}", dataset.id.short(), clean(&files))
+}
+
+/// Lists the uploaded files that move to the trash.
+pub(super) fn show_trashed(
+    report: &ImportFiles,
+    dry_run: bool,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let heading = if dry_run {
+        "Uploaded files that would move to the trash"
+    } else {
+        "Uploaded files that were moved to the trash"
+    };
+    show_files(heading, &report.trashed_files, output)
+}
+
+fn show_kept(report: &ImportFiles, output: &mut Output) -> std::io::Result<()> {
+    show_files(
+        "Not in the file, but kept for their uploaded files",
+        &report.kept_for_files,
+        output,
+    )?;
+    if !report.kept_for_files.is_empty() {
+        output.suggest("`--withdraw-files` withdraws them too, and moves their files to the trash");
+    }
+    Ok(())
+}
+
+/// Lists datasets with their files under a heading, if there are any.
+pub(super) fn show_files(
+    heading: &str,
+    datasets: &[DatasetFiles],
+    output: &mut Output,
+) -> std::io::Result<()> {
+    if !datasets.is_empty() {
+        output.line("")?;
+        output.heading(heading)?;
+    }
+    datasets.iter().try_for_each(|dataset| output.line(&format!("  {}", with_files(dataset))))
 }
 
 fn show_not_carried(report: &ImportReport, output: &mut Output) -> Result<(), Error> {

@@ -7,12 +7,13 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use dela_protocol::api::{EditionReport, NewDataset};
+use dela_protocol::api::{EditionReport, Extended, NewDataset, UploadNotices};
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::FileId;
 use dela_tables::{Hint, about, read};
 
+use super::federation::sure::SureArgs;
 use super::publish::{self, parse_text};
 use crate::args::{Global, TokenArgs};
 use crate::client::{Client, ClientError, PutOptions};
@@ -33,13 +34,14 @@ const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 
 /// Share a file of a dataset, or take one back
 ///
-/// The agency's node keeps its bytes and signs an edition: every node shows the columns and
-/// first rows of its tables, and fetches it for whoever asks. A file of the same name gets a
-/// new edition, and older ones can still be fetched. What is often shared by mistake,
-/// personal identity numbers and what a workbook hides, is told first.
+/// The node stores the file and signs an edition. Every node shows the columns and first rows of
+/// its tables, and fetches it on request. A file of the same name becomes a new edition, and
+/// earlier editions stay available. Sending a file again repairs it if the node has lost it.
 ///
-/// Where the connection breaks it goes on by itself, and where this is stopped, the same
-/// command goes on.
+/// A file with personal identity numbers or hidden content, or one that could be checked only in
+/// part, is refused until you give --anyway. A restricted or non-public dataset takes no files.
+///
+/// An interrupted upload resumes by itself, or when you repeat the command.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -67,15 +69,20 @@ pub(crate) struct PutArgs {
     /// Share it under this name; that of the file, if none is given
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Also with what is often shared by mistake
+    /// Share the file even if it has privacy findings
     #[arg(long)]
     anyway: bool,
     /// Send it and tell what everybody would see, and share nothing
     #[arg(long)]
     dry_run: bool,
-    /// Take the file of this name back, with all its editions
+    /// Withdraw the file of this name, and delete all its editions at once
     #[arg(long, value_name = "NAME", conflicts_with_all = ["file", "name", "anyway", "dry_run"])]
     take_back: Option<String>,
+    /// Take back only the edition with this BLAKE3 hash
+    #[arg(long, value_name = "HASH", requires = "take_back")]
+    edition: Option<FileId>,
+    #[command(flatten)]
+    sure: SureArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -85,8 +92,7 @@ impl PutArgs {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
         if let (Some(dataset), Some(name)) = (&dataset, &self.take_back) {
-            client.take_back(dataset, name)?;
-            return Ok(output.done(&format!("{} is taken back", clean(name)))?);
+            return self.take_back(&client, dataset, name, output);
         }
         let path = self.file.as_deref().unwrap_or_default();
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
@@ -108,7 +114,59 @@ impl PutArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show(&answer.value, dry_run, output)
+        let report = Extended { more: answer.extension(), base: answer.value };
+        show(&report, dry_run, output)?;
+        self.offer_removal(&client, &report, output)
+    }
+
+    fn take_back(
+        &self,
+        client: &Client,
+        dataset: &str,
+        name: &str,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let shown = clean(name);
+        if let Some(edition) = &self.edition {
+            self.sure.ask(&[&format!("delete one edition of {shown} for good")], None, output)?;
+            client.take_back_edition(dataset, name, edition)?;
+            return Ok(output.done(&format!("One edition of {shown} is taken back"))?);
+        }
+        self.sure.ask(
+            &[&format!("delete {shown} for good, with all its editions")],
+            None,
+            output,
+        )?;
+        client.take_back(dataset, name)?;
+        Ok(output.done(&format!("{shown} is taken back"))?)
+    }
+
+    /// Offers to delete the earlier editions that had privacy findings: with a question at a
+    /// terminal, and otherwise by printing the commands.
+    fn offer_removal(
+        &self,
+        client: &Client,
+        report: &Extended<EditionReport, UploadNotices>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let (name, dataset) = (clean(&report.name), report.dataset.to_string());
+        for edition in &report.more.editions_with_findings {
+            let fact =
+                format!("an earlier edition of {name} had privacy findings and is still public");
+            if !self.dry_run
+                && self.sure.offer(&[&fact], "delete that edition for good?", output)?
+            {
+                client.take_back_edition(&dataset, &report.name, edition)?;
+                output.done("The earlier edition is taken back")?;
+                continue;
+            }
+            output.line(&fact)?;
+            let name = name.replace('\'', r"'\''");
+            output.line(&format!(
+                "  to delete it: dela put --take-back='{name}' --edition {edition} --dataset {dataset}"
+            ))?;
+        }
+        Ok(())
     }
 
     /// Describes a dataset by what was said, and what its file says of itself.
@@ -191,9 +249,15 @@ fn passes(error: &ClientError) -> bool {
     }
 }
 
-fn show(report: &EditionReport, dry_run: bool, output: &mut Output) -> Result<(), Error> {
+fn show(
+    report: &Extended<EditionReport, UploadNotices>,
+    dry_run: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
     let name = clean(&report.name);
-    if !report.is_new {
+    if report.more.repaired {
+        output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))?;
+    } else if !report.is_new {
         output.done(&format!("{name} is shared already, and has not changed"))?;
     } else if dry_run {
         output.line(&format!("Everybody would see this of {name}:"))?;
@@ -206,6 +270,12 @@ fn show(report: &EditionReport, dry_run: bool, output: &mut Output) -> Result<()
     }
     output.field("bytes", &number(report.edition.bytes))?;
     output.field("blake3", &report.edition.file.to_string())?;
+    // Earlier editions are dealt with by `offer_removal`.
+    for warning in
+        report.more.warnings.iter().filter(|it| it.rule != "earlier-edition-has-findings")
+    {
+        output.warning(&clean(&warning.message));
+    }
     output.suggest(if dry_run {
         "nothing is shared; the same command without --dry-run does it, and does not send it again"
     } else {

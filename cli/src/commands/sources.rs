@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
-use dela_protocol::api::{NewSource, Outcome, Source, SourceChange, SourceKind, SourceReport};
+use dela_protocol::api::{
+    ImportFiles, NewSource, Outcome, Source, SourceChange, SourceFiles, SourceKind, SourceReport,
+};
 
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
@@ -66,6 +68,9 @@ struct AddArgs {
     /// Refuse an answer in which `dela check` finds errors
     #[arg(long)]
     strict: bool,
+    /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
+    #[arg(long)]
+    withdraw_files: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -89,6 +94,9 @@ struct RunArgs {
     /// Only tell what would change
     #[arg(long)]
     dry_run: bool,
+    /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
+    #[arg(long)]
+    withdraw_files: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -99,6 +107,9 @@ struct AcceptArgs {
     /// The source: its id or its address
     #[arg(value_name = "SOURCE")]
     source: String,
+    /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
+    #[arg(long)]
+    withdraw_files: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -131,6 +142,12 @@ struct SetArgs {
     /// Ask it on its schedule again
     #[arg(long)]
     resume: bool,
+    /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
+    #[arg(long)]
+    withdraw_files: bool,
+    /// Keep vanished datasets that have uploaded files, which is the default
+    #[arg(long, conflicts_with = "withdraw_files")]
+    keep_files: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -206,19 +223,28 @@ impl SourcesArgs {
                 if output.is_json() {
                     return Ok(output.json(&answer.json)?);
                 }
-                Ok(show::source(&answer.value, output)?)
+                show::source(&answer.value, output)?;
+                Ok(show::files(&answer.value.id, &answer.extension(), output)?)
             }
             Some(What::Run(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let spinner = output.spinner("The node asks the source");
-                let answer = client.run_source(&args.source, args.dry_run);
+                let answer = if args.withdraw_files {
+                    client.run_source_withdrawing_files(&args.source, args.dry_run)
+                } else {
+                    client.run_source(&args.source, args.dry_run)
+                };
                 spinner.finish_and_clear();
                 report(&answer?, args.dry_run, output)
             }
             Some(What::Accept(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let spinner = output.spinner("The node asks the source");
-                let answer = client.accept_source(&args.source);
+                let answer = if args.withdraw_files {
+                    client.accept_source_withdrawing_files(&args.source)
+                } else {
+                    client.accept_source(&args.source)
+                };
                 spinner.finish_and_clear();
                 report(&answer?, false, output)
             }
@@ -258,7 +284,18 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         output.suggest("`dela sources add URL` adds one");
         return Ok(());
     }
-    Ok(show::list(&answer.value.sources, output)?)
+    show::list(&answer.value.sources, output)?;
+    let files = answer.extension::<ListedFiles>().sources;
+    for (source, files) in answer.value.sources.iter().zip(files) {
+        show::kept(&source.id, &files.kept_for_files, output)?;
+    }
+    Ok(())
+}
+
+/// The fields about uploaded files in a list of sources.
+#[derive(Debug, Default, serde::Deserialize)]
+struct ListedFiles {
+    sources: Vec<SourceFiles>,
 }
 
 impl AddArgs {
@@ -270,7 +307,10 @@ impl AddArgs {
             grace_hours: self.grace,
             strict: self.strict.then_some(true),
         };
-        let answer = client.add_source(&new)?;
+        let mut answer = client.add_source(&new)?;
+        if self.withdraw_files {
+            answer = client.set_source_withdraws_files(&answer.value.id, true)?;
+        }
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
@@ -321,16 +361,23 @@ impl SetArgs {
             strict,
             paused,
         };
-        if change == SourceChange::default() {
+        let withdraws =
+            if self.withdraw_files { Some(true) } else { self.keep_files.then_some(false) };
+        if change == SourceChange::default() && withdraws.is_none() {
             return Err(Error::usage("nothing is to be changed").hint(
-                "say what: --kind, --every, --grace, --strict, --lenient, --pause or --resume",
+                "say what: --kind, --every, --grace, --strict, --lenient, --pause, --resume, \
+                 --withdraw-files or --keep-files",
             ));
         }
-        let answer = client.change_source(&self.source, &change)?;
+        let mut answer = client.change_source(&self.source, &change)?;
+        if let Some(is_set) = withdraws {
+            answer = client.set_source_withdraws_files(&self.source, is_set)?;
+        }
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        Ok(show::source(&answer.value, output)?)
+        show::source(&answer.value, output)?;
+        Ok(show::files(&answer.value.id, &answer.extension(), output)?)
     }
 }
 
@@ -347,6 +394,9 @@ fn report(
         output.line(&format!("the run of {} ended as {outcome}", report.source.id))?;
     } else if report.run.outcome != Outcome::Failed {
         show::run(report, dry_run, output)?;
+        let files: ImportFiles = answer.extension();
+        super::import::show_trashed(&files, dry_run, output)?;
+        show::kept(&report.source.id, &files.kept_for_files, output)?;
     }
     let Some(failed) = &report.run.error else { return Ok(()) };
     let mut error = Error::refused(failed.reason.clone())

@@ -84,10 +84,7 @@ impl SureArgs {
         let Some(terminal) = self.terminal() else { return Ok(()) };
         output.finish()?;
         let is_sure = match whose {
-            None => {
-                let answer = terminal.ask(told, "go on? [y/N]")?.to_lowercase();
-                ["y", "yes", "j", "ja"].contains(&answer.trim())
-            }
+            None => is_yes(&terminal.ask(told, "go on? [y/N]")?),
             Some(name) => {
                 let name = clean(name);
                 let question = format!("this cannot be undone; type {name} to go on:");
@@ -97,8 +94,24 @@ impl SureArgs {
         if is_sure { Ok(()) } else { Err(Error::refused("nothing was done")) }
     }
 
+    /// Offers an optional step. Returns whether somebody at a terminal accepted it.
+    pub(in crate::commands) fn offer(
+        &self,
+        told: &[&str],
+        question: &str,
+        output: &mut Output,
+    ) -> Result<bool, Error> {
+        let Some(terminal) = self.terminal() else { return Ok(false) };
+        output.finish()?;
+        Ok(is_yes(&terminal.ask(told, &format!("{question} [y/N]"))?))
+    }
+
     /// Returns the terminal at which to ask, unless nothing is to be asked.
     fn terminal(&self) -> Option<Terminal> {
         if self.yes { None } else { Terminal::open() }
     }
+}
+
+fn is_yes(answer: &str) -> bool {
+    ["y", "yes", "j", "ja"].contains(&answer.to_lowercase().trim())
 }

@@ -3,9 +3,11 @@
 use std::io;
 
 use dela_protocol::api::{
-    Outcome, Source, SourceKind, SourceReport, SourceRun, SourceState, Suspicion, Waiting,
+    DatasetFiles, Outcome, Source, SourceFiles, SourceKind, SourceReport, SourceRun, SourceState,
+    Suspicion, Waiting,
 };
 
+use crate::commands::import::show_files;
 use crate::output::{Column, Output, Table, count, moment, number};
 
 /// How many runs of a source are shown: what fits a screen; `--json` has all.
@@ -88,6 +90,23 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         crate::source::findings(output, &source.address, &error.findings, usize::MAX)?;
     }
     warn(source, output);
+    Ok(())
+}
+
+/// Shows a source's setting for uploaded files, and the datasets that it keeps for them.
+pub(super) fn files(id: &str, files: &SourceFiles, output: &mut Output) -> io::Result<()> {
+    if files.withdraw_files {
+        output.line("vanished datasets are withdrawn even if they have uploaded files")?;
+    }
+    kept(id, &files.kept_for_files, output)
+}
+
+/// Names the datasets that vanished from a source and are kept for their uploaded files.
+pub(super) fn kept(id: &str, kept: &[DatasetFiles], output: &mut Output) -> io::Result<()> {
+    show_files(&format!("Vanished from {id}, but kept for their uploaded files"), kept, output)?;
+    if !kept.is_empty() {
+        output.suggest(&format!("`dela sources run {id} --withdraw-files` withdraws them"));
+    }
     Ok(())
 }
 

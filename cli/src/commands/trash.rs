@@ -1,0 +1,220 @@
+//! `dela trash`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use dela_protocol::api::{TrashedFile, UploadNotices};
+
+use super::federation::sure::SureArgs;
+use crate::args::{Global, TokenArgs};
+use crate::client::{Client, RestoreOptions};
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Column, Output, Table, bytes, clean, count, moment, write_file};
+
+/// List, restore or delete uploaded files that are no longer shared
+///
+/// An uploaded file moves to the trash when its dataset is withdrawn or made non-public, or when
+/// the catalogue loses its record. Files in the trash are not served, and stay until you delete
+/// them. Without a subcommand, lists the trash.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct TrashArgs {
+    #[command(subcommand)]
+    action: Option<Action>,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// List the files in the trash
+    List {
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+    #[command(alias = "recover")]
+    Restore(RestoreArgs),
+    Save(SaveArgs),
+    Empty(EmptyArgs),
+}
+
+/// Share a file again, with all its editions
+///
+/// If its dataset is no longer published, the dataset is published again too.
+#[derive(Debug, Args)]
+struct RestoreArgs {
+    /// The file: its id in the trash, its name, or the hash of an edition
+    #[arg(value_name = "FILE", required_unless_present = "all")]
+    file: Option<String>,
+    /// Restore every file in the trash
+    #[arg(long, conflicts_with_all = ["file", "dataset", "name", "anyway"])]
+    all: bool,
+    /// Restore it to this dataset instead of its own
+    #[arg(long, value_name = "DATASET")]
+    dataset: Option<DatasetName>,
+    /// Share it under this name instead of its own
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// Share it even if it has privacy findings
+    #[arg(long)]
+    anyway: bool,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+/// Save the newest edition of a file on this machine, without sharing it
+#[derive(Debug, Args)]
+struct SaveArgs {
+    /// The file: its id in the trash, its name, or the hash of an edition
+    #[arg(value_name = "FILE")]
+    file: String,
+    /// Where to save it; the path must not exist
+    #[arg(value_name = "PATH")]
+    path: PathBuf,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+/// Delete one file in the trash, or all of them, for good
+#[derive(Debug, Args)]
+struct EmptyArgs {
+    /// Delete only this file: its id in the trash, its name, or the hash of an edition
+    #[arg(value_name = "FILE")]
+    file: Option<String>,
+    #[command(flatten)]
+    sure: SureArgs,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl TrashArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        match &self.action {
+            None => list(&global.writing_client(&self.token, output), output),
+            Some(Action::List { token }) => list(&global.writing_client(token, output), output),
+            Some(Action::Restore(args)) => {
+                args.run(&global.writing_client(&args.token, output), output)
+            }
+            Some(Action::Save(args)) => {
+                args.run(&global.writing_client(&args.token, output), output)
+            }
+            Some(Action::Empty(args)) => {
+                args.run(&global.writing_client(&args.token, output), output)
+            }
+        }
+    }
+}
+
+fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
+    let answer = client.trash()?;
+    if output.is_json() {
+        return Ok(output.json(&answer.json)?);
+    }
+    if answer.value.files.is_empty() {
+        output.say("the trash is empty");
+        return Ok(());
+    }
+    let mut table = Table::new([
+        Column::Left("ID"),
+        Column::Left("FILE"),
+        Column::Right("SIZE"),
+        Column::Left("SINCE"),
+        Column::Left("REASON"),
+        Column::Cut("DATASET"),
+    ]);
+    for file in &answer.value.files {
+        let dataset = match (file.dataset, &file.title) {
+            (Some(id), title) => format!("{} {}", id.short(), title.as_deref().unwrap_or_default()),
+            (None, _) if file.columns.is_empty() => "unknown".to_owned(),
+            (None, _) => format!("unknown; columns: {}", file.columns.join(", ")),
+        };
+        let (name, since) = (file.name.as_deref().unwrap_or("unknown"), moment(file.trashed_at));
+        let cells = [&file.id, name, &bytes(file.bytes), &since, &file.reason, &dataset];
+        table.row(cells.map(|cell| clean(cell).into_owned()));
+    }
+    output.table(&table)?;
+    output.suggest("`dela trash restore ID` shares a file again; `dela trash empty` deletes all");
+    Ok(())
+}
+
+fn name_of(file: &TrashedFile) -> String {
+    clean(file.name.as_ref().unwrap_or(&file.id)).into_owned()
+}
+
+impl RestoreArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        if let Some(file) = &self.file {
+            return self.restore(client, file, output);
+        }
+        let (files, mut failed) = (client.trash()?.value.files, 0);
+        if files.is_empty() {
+            output.say("the trash is empty");
+        }
+        for file in &files {
+            if let Err(error) = self.restore(client, &file.id, output) {
+                output.warning(&format!("{} ({}) stays in the trash", name_of(file), file.id));
+                error.report(output);
+                failed += 1;
+            }
+        }
+        if failed > 0 {
+            let failed = count(failed, "file was", "files were");
+            return Err(Error::refused(format!("{failed} not restored")));
+        }
+        Ok(())
+    }
+
+    fn restore(&self, client: &Client, file: &str, output: &mut Output) -> Result<(), Error> {
+        let options = RestoreOptions {
+            dataset: self.dataset.as_ref().map(|name| name.resolve(client)).transpose()?,
+            name: self.name.clone(),
+            anyway: self.anyway,
+            language: output.asked_language(),
+        };
+        let answer = client.restore_trashed(file, &options)?;
+        if output.is_json() {
+            return Ok(output.json_line(&answer.json)?);
+        }
+        let report = &answer.value;
+        output.done(&format!("Restored {} to {}", clean(&report.name), report.dataset.short()))?;
+        for warning in answer.extension::<UploadNotices>().warnings {
+            output.warning(&clean(&warning.message));
+        }
+        Ok(())
+    }
+}
+
+impl SaveArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let path = self.path.display();
+        if self.path.exists() {
+            return Err(Error::refused(format!("{path} exists")).hint("give a new file name"));
+        }
+        let written = write_file(&self.path, client.trashed_file(&self.file)?)?;
+        output.say(&format!("saved {} as {path}", bytes(written)));
+        Ok(())
+    }
+}
+
+impl EmptyArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let doomed = match &self.file {
+            Some(file) => vec![clean(file).into_owned()],
+            None => client.trash()?.value.files.iter().map(name_of).collect(),
+        };
+        if !doomed.is_empty() {
+            let told = format!("delete for good, with all editions: {}", doomed.join(", "));
+            self.sure.ask(&[&told], None, output)?;
+        }
+        let answer = match &self.file {
+            Some(file) => client.delete_trashed(file)?,
+            None => client.empty_trash()?,
+        };
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let deleted = u64::try_from(answer.value.files.len()).unwrap_or(u64::MAX);
+        Ok(output.done(&format!("Deleted {}", count(deleted, "file", "files")))?)
+    }
+}
