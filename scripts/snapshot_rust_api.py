@@ -338,6 +338,18 @@ def fields(scope: Scope, path: str, owner: Node, node: Node) -> Iterator[str]:
         index += 1
 
 
+def is_public_field(member: Node) -> bool:
+    return member.type == "field_declaration" and is_public(member)
+
+
+def all_fields(node: Node) -> str:
+    """Returns a pattern that names every field of a struct or variant with named fields."""
+    body = members(node, "body")
+    if not body or is_non_exhaustive(node) or body[0].type != "field_declaration":
+        return "{ .. }"
+    return "{ " + ", ".join(f"{child_text(one, 'name')}: _" for one in body) + " }"
+
+
 def type_checks(workspace: Workspace, path: str, item: Item) -> Iterator[str]:
     node, module = item.node, item.parent
     assert node and module
@@ -345,11 +357,15 @@ def type_checks(workspace: Workspace, path: str, item: Item) -> Iterator[str]:
     scope = Scope(workspace, module, path + (f"<{', '.join(names)}>" if names else ""))
     if node.type == "struct_item":
         yield from fields(scope, path, node, node)
-    # Clients match on these enums, so a new variant would break them.
-    is_for_clients = path.startswith(("dela_protocol::api::", "dela_cli::"))
-    if node.type == "enum_item" and is_for_clients and not is_non_exhaustive(node):
-        variants = [f"{path}::{child_text(one, 'name')} {{ .. }}" for one in members(node, "body")]
-        yield f"fn _NAME(a: &{path}) {{ match a {{ {' | '.join(variants)} => {{}} }} }}"
+    # Programs build and match these types exhaustively, so a new field or variant breaks them.
+    start = f"fn _NAME{scope.generics(node)}(a: &{scope.self_type})"
+    body = members(node, "body")
+    if body and not is_non_exhaustive(node):
+        if node.type == "enum_item":
+            variants = [f"{path}::{child_text(one, 'name')} {all_fields(one)}" for one in body]
+            yield f"{start} {{ match a {{ {' => {} '.join(variants)} => {{}} }} }}"
+        elif node.type == "struct_item" and all(is_public_field(one) for one in body):
+            yield f"{start} {{ let {path} {all_fields(node)} = a; }}"
     for member in members(node, "body"):
         name = f"{path}::{child_text(member, 'name')}"
         if node.type == "enum_item":

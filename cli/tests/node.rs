@@ -672,7 +672,6 @@ fn events() -> String {
         number,
         at: at(),
         event,
-        kind: (event == EventKind::Published).then_some(DatasetKind::Note),
         created: number == 41,
         agency: agency(1).id,
         agency_name: agency(1).name,
@@ -683,7 +682,10 @@ fn events() -> String {
     [event(41, EventKind::Published), event(42, EventKind::Withdrawn)].iter().fold(
         ": welcome\n\n".to_owned(),
         |stream, event| {
-            let json = serde_json::to_string(event).unwrap();
+            let mut more = dela_protocol::api::EventDetails::default();
+            more.kind = (event.event == EventKind::Published).then_some(DatasetKind::Note);
+            let json =
+                serde_json::to_string(&dela_protocol::api::Extended { base: event, more }).unwrap();
             format!("{stream}id: {}\ndata: {json}\n\n", event.number)
         },
     )

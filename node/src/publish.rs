@@ -55,6 +55,7 @@ mod words;
 pub use editions::{NewEdition, ReadFile};
 pub(crate) use editions::{UploadReport, earlier_with_findings, in_language};
 pub(crate) use linked::LinkedFile;
+pub(crate) use notes::NoteOutcome;
 pub use plan::UploadPolicy;
 pub(crate) use plan::{Held, Part, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;

@@ -51,7 +51,7 @@ pub use datasets::{
     NewDistribution, Proof, Provenance, Related, Relation, SearchPage, Sort,
 };
 pub use domain::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof, WhoseDomain};
-pub use events::{Event, EventKind, EventList};
+pub use events::{Event, EventDetails, EventKind, EventList};
 pub use extended::Extended;
 pub use federation::{AgencyStates, FederationReport};
 pub use files::{DatasetFiles, EditionReport, ImportFiles, SourceFiles, UploadNotices};
@@ -64,7 +64,9 @@ pub use insight::{
 pub use invitation::{InvitationText, Join, Moving, NewFederation};
 pub use links::{Link, LinkList, LinkState, LinksChange};
 pub use nodes::{KnownNode, NodeList};
-pub use notes::{NewNote, NoteList, NoteReport, NoteSummary, NoteView, Subject, SubjectKind};
+pub use notes::{
+    NewNote, NoteList, NoteReport, NoteSummary, NoteView, NoteWarnings, Subject, SubjectKind,
+};
 pub use peers::{CutOff, Peer, PeerList, Strike, Throttled};
 pub use policy::NodePolicy;
 pub use problem::Problem;

@@ -1,7 +1,9 @@
 //! `dela note`.
 
 use clap::{Args, Subcommand, ValueEnum};
-use dela_protocol::api::{ChangeKind, NewNote, NoteList, NoteReport, NoteSummary, NoteView};
+use dela_protocol::api::{
+    ChangeKind, NewNote, NoteList, NoteReport, NoteSummary, NoteView, NoteWarnings,
+};
 use dela_protocol::dcat::Text;
 use dela_protocol::note::{Benefit, NoteKind, RequestState};
 
@@ -372,7 +374,8 @@ fn send(
         return Ok(output.json(&answer.json)?);
     }
     let unknown_change = output.unknown(&answer.value, "change");
-    let NoteReport { id, note, change, similar, datasets, warnings } = answer.value;
+    let warnings = answer.extension::<NoteWarnings>().warnings;
+    let NoteReport { id, note, change, similar, datasets } = answer.value;
     for warning in &warnings {
         output.warning(&clean(&format!("{}; {}", warning.message, warning.remedy)));
     }

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use dela_protocol::api::{DatasetKind, EventKind};
+use dela_protocol::api::EventKind;
 
 use crate::args::Global;
 use crate::client::{Client, ClientError, Events, ServerEvent};
@@ -70,6 +70,9 @@ fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
     if output.is_json() {
         return Ok(output.json_line(&event.json)?);
     }
+    // A kind that this version does not know is shown as the node names it.
+    let fields: serde_json::Value = serde_json::from_str(&event.json).unwrap_or_default();
+    let kind = fields["kind"].as_str().filter(|kind| *kind != "dataset");
     let event = &event.event;
     let what = match event.event {
         EventKind::Published => "published",
@@ -78,13 +81,8 @@ fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
     let what = output.label(event, "event", what);
     let title = if event.title.is_empty() { &event.iri } else { &event.title };
     // The kind comes last, so that scripts find the other columns in the same place on each line.
-    let kind = match event.kind {
-        Some(DatasetKind::DataService) => "  [data service]",
-        Some(DatasetKind::DatasetSeries) => "  [dataset series]",
-        Some(DatasetKind::Catalogue) => "  [catalogue]",
-        Some(DatasetKind::Note) => "  [note]",
-        Some(DatasetKind::Dataset) | None => "",
-    };
+    let kind =
+        kind.map(|kind| format!("  [{}]", clean(kind).replace('_', " "))).unwrap_or_default();
     Ok(output.line(&format!(
         "{}  {:>6}  {what}  {}  {}  ({}){kind}",
         moment(event.at),

@@ -54,6 +54,5 @@ fn said(body: &[u8]) -> NoteReport {
         change: Some(ChangeKind::Created),
         similar: vec![wish().summary],
         datasets: Vec::new(),
-        warnings: Vec::new(),
     }
 }

@@ -93,17 +93,6 @@ pub enum ImportError {
         /// Where the next page is.
         next: String,
     },
-    /// It is one page of a catalogue, without a link to the next.
-    #[error("this is one page of several: {}", match total {
-        Some(total) => format!("it has {items} of the catalogue's {total} entries"),
-        None => "it refers to other pages".to_owned(),
-    })]
-    Incomplete {
-        /// How many entries it has.
-        items: u64,
-        /// How many entries the catalogue has, if the page states it.
-        total: Option<u64>,
-    },
     /// It is one page of a feed, and the others are elsewhere.
     #[error("this is one page of a feed: the next is {next}")]
     OnePageOfFeed {
@@ -141,7 +130,22 @@ pub enum ImportError {
     },
 }
 
+/// What to do about a file that is one page of several.
+const HINT_ONE_PAGE: &str = "import the URL of the first page instead of a file, which reads all \
+    pages; to import this page and withdraw nothing, add --add-only (?add_only=true); to make it the \
+    whole catalogue, add --allow-shrink (?allow_shrink=true)";
+
 impl ImportError {
+    /// The error for one page of a catalogue that has no link to the next, with `items` of the
+    /// `total` entries that it states.
+    fn incomplete(items: u64, total: Option<u64>) -> Self {
+        let sign = total.map_or_else(
+            || "it refers to other pages".to_owned(),
+            |total| format!("it has {items} of the catalogue's {total} entries"),
+        );
+        ParseError::new(None, format!("this is one page of several: {sign}"), HINT_ONE_PAGE).into()
+    }
+
     /// Returns the line in the file, where it is known.
     pub fn line(&self) -> Option<u64> {
         match self {
@@ -154,10 +158,7 @@ impl ImportError {
     pub fn hint(&self) -> &str {
         match self {
             Self::Parse(error) => &error.hint,
-            Self::OnePage { .. } | Self::Incomplete { .. } => {
-                "import the URL of the first page instead of a file, which reads all pages; to make \
-                 this page the whole catalogue, add --allow-shrink (?allow_shrink=true)"
-            }
+            Self::OnePage { .. } => HINT_ONE_PAGE,
             Self::OnePageOfFeed { .. } => {
                 "give the address of the feed instead of a file, and all pages are read"
             }

@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event as Message, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
-use dela_protocol::api::{Event, EventList, Problem};
+use dela_protocol::api::{Event, EventDetails, EventList, Extended, Problem};
 use futures::stream::{self, Stream};
 use tokio::sync::watch;
 
@@ -69,19 +69,29 @@ pub(super) async fn events(
     // Subscribed before looking, so that nothing falls in between.
     let live = app.index.live();
     let index = app.index.clone();
-    let first = blocking(move || match after {
-        None => {
-            let through = index.last_change()?;
-            Ok(Events { events: Vec::new(), through, more: false })
-        }
-        // The beginning, however much of it is kept.
-        Some(0) => index.events_after(index.first_change()?.saturating_sub(1), BATCH),
-        Some(after) => index.events_after(after, BATCH),
+    let (first, through, more) = blocking(move || {
+        let Events { events, through, more } = match after {
+            None => Events { events: Vec::new(), through: index.last_change()?, more: false },
+            // The beginning, however much of it is kept.
+            Some(0) => index.events_after(index.first_change()?.saturating_sub(1), BATCH)?,
+            Some(after) => index.events_after(after, BATCH)?,
+        };
+        index.with_details(events).map(|events| (events, through, more))
     })
     .await?;
-    let follower = Follower { app, live, through: first.through, more: first.more, _place: place };
+    let follower = Follower { app, live, through, more, _place: place };
     let messages = stream_of(first, follower);
     Ok(Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response())
+}
+
+/// An event with all its fields.
+type FullEvent = Extended<Event, EventDetails>;
+
+/// An [`EventList`] with all fields of its events.
+#[derive(Debug, serde::Serialize)]
+pub(super) struct FullEventList {
+    events: Vec<FullEvent>,
+    through: u64,
 }
 
 /// How many of the latest events are given unless asked otherwise, and at most:
@@ -108,13 +118,14 @@ const LATEST_MAX: usize = 100;
 pub(super) async fn latest(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<EventList>, Refusal> {
+) -> Result<Json<FullEventList>, Refusal> {
     let agency = parameters.one("agency")?;
     let limit = parameters.limit(LATEST, LATEST_MAX)?;
     parameters.finish()?;
     blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
-        app.index.latest_events(agency.as_ref(), limit)
+        let EventList { events, through } = app.index.latest_events(agency.as_ref(), limit)?;
+        app.index.with_details(events).map(|events| FullEventList { events, through })
     })
     .await
     .map(Json)
@@ -144,7 +155,7 @@ struct Follower {
 impl Follower {
     /// Returns the next events, waiting until there are some; `None` when the
     /// stream ends: the node stops, or the log is no longer kept that far back.
-    async fn next(&mut self) -> Option<Vec<Event>> {
+    async fn next(&mut self) -> Option<Vec<FullEvent>> {
         loop {
             if !self.more {
                 tokio::select! {
@@ -156,18 +167,24 @@ impl Follower {
                 }
             }
             let (index, through) = (self.app.index.clone(), self.through);
-            let found = blocking(move || index.events_after(through, BATCH)).await.ok()?;
-            self.through = found.through;
-            self.more = found.more;
-            if !found.events.is_empty() {
-                return Some(found.events);
+            let read = blocking(move || {
+                let Events { events, through, more } = index.events_after(through, BATCH)?;
+                index.with_details(events).map(|events| (events, through, more))
+            });
+            let events;
+            (events, self.through, self.more) = read.await.ok()?;
+            if !events.is_empty() {
+                return Some(events);
             }
         }
     }
 }
 
-fn stream_of(first: Events, follower: Follower) -> impl Stream<Item = Result<Message, Infallible>> {
-    let batches = stream::unfold((Some(first.events), follower), |(first, mut follower)| async {
+fn stream_of(
+    first: Vec<FullEvent>,
+    follower: Follower,
+) -> impl Stream<Item = Result<Message, Infallible>> {
+    let batches = stream::unfold((Some(first), follower), |(first, mut follower)| async {
         let events = match first {
             Some(events) => events,
             None => follower.next().await?,
@@ -177,7 +194,7 @@ fn stream_of(first: Events, follower: Follower) -> impl Stream<Item = Result<Mes
     futures::StreamExt::flatten(batches)
 }
 
-fn message(event: &Event) -> Message {
+fn message(event: &FullEvent) -> Message {
     let name = match event.event {
         dela_protocol::api::EventKind::Published => "published",
         dela_protocol::api::EventKind::Withdrawn => "withdrawn",

@@ -16,6 +16,7 @@ use super::datasets::{LIMIT, LIMIT_MAX, name};
 use super::error::{Problems, Refusal};
 use super::parameters::{Parameters, Segment, blocking, body, json, to_the_end, word};
 use crate::index::{Index, IndexError, NotesRequest, SearchRequest};
+use crate::publish::NoteOutcome;
 use crate::search::{Filters, Matching, Term};
 
 /// Returns the routes.
@@ -103,12 +104,12 @@ pub(super) async fn write(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<NoteReport>, Refusal> {
+) -> Result<Json<NoteOutcome>, Refusal> {
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let new: NewNote = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
     let publisher = app.publisher.clone();
-    let done = to_the_end(async move { publisher.note(new, dry_run).await }).await;
+    let done = to_the_end(async move { publisher.note_with_warnings(new, dry_run).await }).await;
     done.inspect(|report| about.is(report.id)).map(Json)
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use dela_protocol::api::{Event, EventKind, EventList};
+use dela_protocol::api::{Event, EventDetails, EventKind, EventList, Extended};
 use dela_protocol::dcat::Resource;
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::{RecordKind, Withdrawal};
@@ -95,6 +95,22 @@ impl Index {
         Ok(EventList { events, through })
     }
 
+    /// Adds to events the kind of record that each is about.
+    pub(crate) fn with_details(
+        &self,
+        events: Vec<Event>,
+    ) -> Result<Vec<Extended<Event, EventDetails>>, IndexError> {
+        let detailed = events.into_iter().map(|base| {
+            let mut more = EventDetails::default();
+            if base.event == EventKind::Published {
+                let record = self.parts.reader.newest(&base.id)?;
+                more.kind = record.and_then(|record| dataset_kind(record.kind()));
+            }
+            Ok(Extended { base, more })
+        });
+        detailed.collect()
+    }
+
     fn event(&self, change: &Change, created: bool) -> Result<Option<Event>, IndexError> {
         let record = self.parts.reader.newest(&change.entity)?;
         let (event, iri, title) = match &record {
@@ -117,7 +133,6 @@ impl Index {
             number: change.number,
             at: change.at,
             event,
-            kind: record.and_then(|record| dataset_kind(record.kind())),
             created: created && event == EventKind::Published,
             agency: change.agency,
             agency_name: self.profile(&change.agency)?.name,

@@ -7,7 +7,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose;
 use dela_catalogue::language::Language;
-use dela_protocol::api::{NewNote, NoteReport};
+use dela_protocol::api::{Extended, NewNote, NoteReport, NoteWarnings};
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::Note;
@@ -17,18 +17,32 @@ use super::{PublishError, Publisher, blocking, identity, plan, refused_form};
 use crate::clock::now;
 use crate::index::Index;
 
+/// The report of a note, with its warnings.
+pub(crate) type NoteOutcome = Extended<NoteReport, NoteWarnings>;
+
 impl Publisher {
     /// Signs a note, unless it is only to be told what would be signed.
     pub async fn note(&self, new: NewNote, dry_run: bool) -> Result<NoteReport, PublishError> {
+        Ok(self.note_with_warnings(new, dry_run).await?.base)
+    }
+
+    /// Like [`Self::note`], and also returns the warnings about the note.
+    pub(crate) async fn note_with_warnings(
+        &self,
+        new: NewNote,
+        dry_run: bool,
+    ) -> Result<NoteOutcome, PublishError> {
         let index = self.index.clone();
         let (mut report, description) = blocking(move || foresee(new, &index)).await?;
+        let mut more = NoteWarnings::default();
+        more.warnings.extend(identity::warning(&description, Language::English));
         if !dry_run && report.change.is_some() {
             let options = CheckOptions::default();
             let kind = RecordKind::Note;
             let published = self.publish_description(kind, description, options, None).await?;
             report.change = published.change;
         }
-        Ok(report)
+        Ok(Extended { base: report, more })
     }
 }
 
@@ -57,6 +71,5 @@ fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description),
     let statement = Statement::describe(RecordKind::Note, &description);
     let change = plan::change(&statement, index)?;
     let (similar, datasets) = index.resembling(&note)?;
-    let warnings = Vec::from_iter(identity::warning(&description, Language::English));
-    Ok((NoteReport { id, note, change, similar, datasets, warnings }, description))
+    Ok((NoteReport { id, note, change, similar, datasets }, description))
 }

@@ -1,6 +1,6 @@
 //! Filters on licences and formats that have no key of their own, and the kinds of events.
 
-use dela_protocol::api::{DatasetKind, EventList, SearchPage};
+use dela_protocol::api::{DatasetKind, Event, EventDetails, EventList, Extended, SearchPage};
 use serde_json::Value;
 
 use super::fixture::{Node, empty_node};
@@ -81,11 +81,14 @@ async fn facets_count_the_hits_of_a_filter_on_an_own_licence() {
 async fn events_state_the_kind_of_record() {
     let node = node().await;
     let answer = get(&node, "/api/v1/events/latest").await;
-    let events = answer.json::<EventList>().events;
-    let kind = |title: &str| events.iter().find(|event| event.title == title).unwrap().kind;
+    let events: Vec<Extended<Event, EventDetails>> =
+        serde_json::from_value(answer.json::<Value>()["events"].take()).unwrap();
+    let kind = |title: &str| events.iter().find(|event| event.title == title).unwrap().more.kind;
     assert_eq!(kind("Alfa"), Some(DatasetKind::Dataset));
     assert_eq!(kind("Katalog"), Some(DatasetKind::Catalogue));
-    let mut older: Value = answer.json();
-    older["events"][0].as_object_mut().unwrap().remove("kind").unwrap();
-    assert_eq!(serde_json::from_value::<EventList>(older).unwrap().events[0].kind, None);
+    assert_eq!(
+        answer.json::<EventList>().events.len(),
+        events.len(),
+        "as released clients read it"
+    );
 }

@@ -2,7 +2,8 @@
 
 use axum::http::StatusCode;
 use dela_protocol::api::{
-    ChangeKind, Finding, ImportReport, NoteList, NoteReport, Problem, PublishReport, Severity,
+    ChangeKind, Extended, Finding, ImportReport, NoteList, NoteReport, NoteWarnings, Problem,
+    PublishReport, Severity,
 };
 use serde_json::json;
 
@@ -54,10 +55,10 @@ async fn the_api_publishes_descriptions_and_notes_with_a_warning() {
 
     let body =
         json!({ "kind": "lesson", "title": [{ "text": "Råd" }], "text": [{ "text": TEXT }] });
-    let report: NoteReport =
+    let report: Extended<NoteReport, NoteWarnings> =
         write(&node, "POST", "/api/v1/notes", "application/json", &body.to_string()).await.json();
     assert_eq!(report.change, Some(ChangeKind::Created));
-    assert_warned(&report.warnings);
+    assert_warned(&report.more.warnings);
 }
 
 #[tokio::test]

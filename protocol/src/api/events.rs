@@ -17,10 +17,6 @@ pub struct Event {
     pub at: Timestamp,
     /// What happened.
     pub event: EventKind,
-    /// The kind of record. Absent for a withdrawal, which does not state the kind of the
-    /// record that it replaces.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub kind: Option<DatasetKind>,
     /// Whether it is new here: the log of changes, as far as it reaches back, has
     /// nothing earlier about it.
     #[serde(default)]
@@ -56,4 +52,15 @@ pub enum EventKind {
     Published,
     /// It was withdrawn.
     Withdrawn,
+}
+
+/// Further fields of an [`Event`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct EventDetails {
+    /// The kind of record. Absent for a withdrawal, which does not state the kind of the
+    /// record that it replaces.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub kind: Option<DatasetKind>,
 }

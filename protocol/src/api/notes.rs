@@ -186,6 +186,13 @@ pub struct NoteReport {
     /// Datasets that may have what a request or a question is about; at most 3.
     #[serde(default)]
     pub datasets: Vec<DatasetSummary>,
+}
+
+/// Further fields of a [`NoteReport`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct NoteWarnings {
     /// Problems that do not stop the note, such as a personal identity number in its text.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub warnings: Vec<Finding>,

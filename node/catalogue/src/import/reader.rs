@@ -100,19 +100,23 @@ pub(super) fn is_feed(page: &NamedGraphs) -> bool {
 /// Reads a document that is the whole catalogue, or is taken for it.
 pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
     let mut page = page(bytes, options)?;
-    let (error, noticed) = if let Some(next) = page.paging.next.take() {
-        (ImportError::OnePage { next: next.clone() }, Noticed::OnePage { next })
+    let (error, remark) = if let Some(next) = page.paging.next.take() {
+        (ImportError::OnePage { next: next.clone() }, Remark::new(Noticed::OnePage { next }, ""))
     } else {
         let (items, total) = (page.items(), page.paging.total);
         if !total.map_or_else(|| page.paging.has_other_pages(), |total| items < total) {
             return Ok(page);
         }
-        (ImportError::Incomplete { items, total }, Noticed::Incomplete { items, total })
+        let share = total.map(|total| format!("{items}/{total}")).unwrap_or_default();
+        (
+            ImportError::incomplete(items, total),
+            Remark::new(Noticed::OnePage { next: String::new() }, share),
+        )
     };
     if !options.is_whole {
         return Err(error);
     }
-    page.graph.warn_first(Remark::new(noticed, ""));
+    page.graph.warn_first(remark);
     Ok(page)
 }
 

@@ -59,26 +59,8 @@ pub enum Noticed {
     },
     /// A page was taken for the whole catalogue, as asked.
     OnePage {
-        /// Where the next page is.
+        /// Where the next page is; empty if the page has no link to it.
         next: String,
-    },
-    /// A page without a link to the next was read alone, as requested.
-    Incomplete {
-        /// How many entries it has.
-        items: u64,
-        /// How many entries the catalogue has, if the page states it.
-        total: Option<u64>,
-    },
-    /// CKAN packages or resources that are not public were left out.
-    NotPublic {
-        /// How many packages are private.
-        private: u64,
-        /// How many packages are drafts, or in another state before publication.
-        drafts: u64,
-        /// How many packages are deleted.
-        deleted: u64,
-        /// How many resources of public packages are private, drafts or deleted.
-        resources: u64,
     },
     /// An entry of a JSON catalogue has the IRI of one before it.
     SameIri,
@@ -90,7 +72,7 @@ pub enum Noticed {
     BoolAsText,
     /// A field of JSON has `null`.
     Null,
-    /// An entry of a JSON catalogue has nothing in it.
+    /// An entry of a JSON catalogue has nothing in it, or entries were left out as not public.
     EmptyDataset,
     /// An entry of DCAT-US has no identifier.
     NoIdentifier,
@@ -107,7 +89,24 @@ pub enum Noticed {
     },
 }
 
+/// The start of the subject of [`Remark::not_public`].
+const NOT_PUBLIC: &str = "private, draft and deleted packages, and resources that are not public: ";
+
 impl Remark {
+    /// Notes how many private, draft and deleted CKAN packages were left out, and how many
+    /// resources. [`Noticed`] is a released enum that cannot grow, so the counts are in the subject.
+    pub(crate) fn not_public(counts: [u64; 4]) -> Self {
+        let counts = counts.map(|count| count.to_string()).join(", ");
+        Self::new(Noticed::EmptyDataset, format!("{NOT_PUBLIC}{counts}"))
+    }
+
+    /// Returns the counts of a remark made by [`Self::not_public`].
+    pub(crate) fn not_public_counts(&self) -> Option<[u64; 4]> {
+        let counts = self.subject.strip_prefix(NOT_PUBLIC);
+        let counts = counts.filter(|_| self.what == Noticed::EmptyDataset)?.split(", ");
+        counts.map(|count| count.parse().ok()).collect::<Option<Vec<u64>>>()?.try_into().ok()
+    }
+
     /// Notices something about a subject. What it quotes of the file is cut to
     /// what a message can hold.
     pub(crate) fn new(mut what: Noticed, subject: impl Into<String>) -> Self {
@@ -122,8 +121,6 @@ impl Remark {
                 *text = shorten(core::mem::take(text));
             }
             Noticed::NamedGraphs { .. }
-            | Noticed::Incomplete { .. }
-            | Noticed::NotPublic { .. }
             | Noticed::IriRelative
             | Noticed::StrayText
             | Noticed::HalfCharacter
@@ -157,8 +154,7 @@ impl Remark {
             Noticed::HalfCharacter => "json-escape",
             Noticed::SameIri => "json-same-iri",
             Noticed::FeedInPart { .. } => "feed-in-part",
-            Noticed::OnePage { .. } | Noticed::Incomplete { .. } => "one-page",
-            Noticed::NotPublic { .. } => "ckan-not-public",
+            Noticed::OnePage { .. } => "one-page",
             Noticed::LanguageTag { .. } => "language-tag",
             Noticed::KeptAsJson | Noticed::NumberAsText | Noticed::BoolAsText => "json-value",
             Noticed::Null => "json-null",

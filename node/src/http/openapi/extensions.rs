@@ -2,8 +2,8 @@
 //! extend, so that the API description shows one object under its released name.
 
 use dela_protocol::api::{
-    EditionReport, HealthChecks, HealthReport, ImportFiles, ImportReport, Source, SourceFiles,
-    SourceReport, UploadNotices,
+    EditionReport, Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport,
+    NoteReport, NoteWarnings, Source, SourceFiles, SourceReport, UploadNotices,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, RefOr, Schema};
@@ -11,6 +11,8 @@ use utoipa::openapi::{Components, RefOr, Schema};
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
     extend::<EditionReport, UploadNotices>(components);
+    extend::<Event, EventDetails>(components);
+    extend::<NoteReport, NoteWarnings>(components);
     extend::<HealthReport, HealthChecks>(components);
     extend::<ImportReport, ImportFiles>(components);
     extend::<Source, SourceFiles>(components);

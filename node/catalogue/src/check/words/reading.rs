@@ -8,8 +8,21 @@ use crate::rdf::{Noticed, Remark, shorten};
 
 /// Says in a language what was noticed.
 pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding {
-    let Sentences { message, why, remedy } = sentences(remark, language);
     let whole = words("hela filen", "the whole file");
+    if let Some(counts) = remark.not_public_counts() {
+        let Sentences { message, why, remedy } = NOT_PUBLIC.sentences(language);
+        return Finding {
+            severity: Severity::Warning,
+            rule: "ckan-not-public".to_owned(),
+            subject: whole.text(language).to_owned(),
+            path: None,
+            line: None,
+            message: format!("{message}: {}", not_public(counts, language)),
+            why,
+            remedy,
+        };
+    }
+    let Sentences { message, why, remedy } = sentences(remark, language);
     let subject = if remark.subject.is_empty() { whole.text(language) } else { &remark.subject };
     Finding {
         severity: Severity::Warning,
@@ -34,9 +47,8 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         Noticed::StrayText => STRAY_TEXT,
         Noticed::HalfCharacter => HALF_CHARACTER,
         Noticed::FeedInPart { .. } => FEED_IN_PART,
+        Noticed::OnePage { next } if next.is_empty() => INCOMPLETE,
         Noticed::OnePage { .. } => ONE_PAGE,
-        Noticed::Incomplete { .. } => INCOMPLETE,
-        Noticed::NotPublic { .. } => NOT_PUBLIC,
         Noticed::SameIri => SAME_IRI,
         Noticed::LanguageTag { .. } => LANGUAGE_TAG,
         Noticed::KeptAsJson => KEPT_AS_JSON,
@@ -62,16 +74,10 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
         }
         Noticed::IriRelative => format!("<{subject}> {message}"),
         Noticed::StrayText | Noticed::HalfCharacter => format!("`{subject}` {message}"),
+        Noticed::OnePage { next } if next.is_empty() && subject.is_empty() => message,
+        Noticed::OnePage { next } if next.is_empty() => format!("{message}: {subject}"),
         Noticed::FeedInPart { sign: place } | Noticed::OnePage { next: place } => {
             format!("{message}: {place}")
-        }
-        Noticed::Incomplete { total: None, .. } => message,
-        Noticed::Incomplete { items, total: Some(total) } => format!("{message}: {items}/{total}"),
-        Noticed::NotPublic { private, drafts, deleted, resources } => {
-            format!(
-                "{message}: {}",
-                not_public([*private, *drafts, *deleted, *resources], language)
-            )
         }
         Noticed::IriScheme { scheme } => format!("{scheme}: {message}"),
         Noticed::LanguageTag { tag } => format!("`{tag}` {message}"),
@@ -93,7 +99,7 @@ fn sentences(remark: &Remark, language: Language) -> Sentences {
     said
 }
 
-/// Lists the counts of [`Noticed::NotPublic`] that are not zero.
+/// Lists the counts of [`Remark::not_public`] that are not zero.
 fn not_public(counts: [u64; 4], language: Language) -> String {
     let names = [
         [
@@ -402,8 +408,6 @@ mod tests {
             Noticed::HalfCharacter,
             Noticed::FeedInPart { sign: "https://a.example/x".to_owned() },
             Noticed::OnePage { next: "https://a.example/?page=2".to_owned() },
-            Noticed::Incomplete { items: 2, total: Some(3) },
-            Noticed::NotPublic { private: 2, drafts: 1, deleted: 0, resources: 3 },
             Noticed::SameIri,
             Noticed::LanguageTag { tag: "svenska!".to_owned() },
             Noticed::KeptAsJson,
@@ -423,7 +427,8 @@ mod tests {
         ];
         let whole = Remark::new(Noticed::NamedGraphs { triples: 7 }, "");
         let about = noticed.into_iter().map(|what| Remark::new(what, "ämnet"));
-        about.chain([whole]).collect()
+        let incomplete = Remark::new(Noticed::OnePage { next: String::new() }, "2/3");
+        about.chain([whole, incomplete, Remark::not_public([2, 1, 0, 3])]).collect()
     }
 
     #[test]

@@ -108,8 +108,8 @@ impl Reader {
     /// Returns all packages that were added.
     pub(in super::super) fn finish(self) -> Page {
         let mut graph = self.map.builder.finish();
-        if let Some(noticed) = self.left_out.noticed() {
-            graph.warn_first(Remark::new(noticed, ""));
+        if let Some(remark) = self.left_out.remark() {
+            graph.warn_first(remark);
         }
         Page { form: Form::Ckan, graph, left_out: NotCarried::default(), paging: Paging::default() }
     }

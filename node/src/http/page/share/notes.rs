@@ -25,6 +25,7 @@ use crate::http::health::SEES_SUBMISSIONS;
 use crate::http::parameters::to_the_end;
 use crate::inbox::{Letter, Outcome, Received};
 use crate::index::{Index, NotesRequest};
+use crate::publish::NoteOutcome;
 use crate::search::note_words;
 use dela_catalogue::language::{Language, Words};
 
@@ -162,7 +163,7 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
             _ => {
                 let own = (deed == "own").then(|| profile_iri(&app.index.own()));
                 let new = note_of(received.letter, own);
-                Some(Outcome::Published(app.publisher.note(new, false).await?.id))
+                Some(Outcome::Published(app.publisher.note_with_warnings(new, false).await?.id))
             }
         };
         let settled = tokio::task::spawn_blocking(move || {
@@ -210,11 +211,12 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
     let was_warned = fields.one("warned") == "yes";
     let publisher = app.publisher.clone();
     let done = to_the_end(async move {
-        let foreseen = publisher.note(new.clone(), true).await?;
-        if (is_known(&foreseen) && !is_meant) || (!foreseen.warnings.is_empty() && !was_warned) {
+        let foreseen = publisher.note_with_warnings(new.clone(), true).await?;
+        if (is_known(&foreseen) && !is_meant) || (!foreseen.more.warnings.is_empty() && !was_warned)
+        {
             return Ok::<_, Refusal>((foreseen, false));
         }
-        Ok((publisher.note(new, false).await?, true))
+        Ok((publisher.note_with_warnings(new, false).await?, true))
     });
     match done.await {
         Ok((report, true)) => go(language, &format!("/note/{}", report.id), [], ""),
@@ -275,7 +277,7 @@ fn write(
     index: &Index,
     sheet: &FormPage<'_>,
     fields: &Fields,
-    known: Option<&NoteReport>,
+    known: Option<&NoteOutcome>,
     why: Option<&str>,
 ) -> Result<Markup, Refusal> {
     let text = |words| sheet.text(words);
@@ -295,7 +297,7 @@ fn write(
             (sheet.secret_field())
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
-                @if !known.warnings.is_empty() {
+                @if !known.more.warnings.is_empty() {
                     input type="hidden" name="warned" value="yes";
                     (checked::identity_number(sheet.language()))
                 }

@@ -257,12 +257,12 @@ fn a_saved_search_must_have_as_many_packages_as_it_counts() {
     let both = import_file(&format!("{first}\n{second}"), None, false).unwrap();
     assert_eq!(titles(&both), ["a", "b", "c"]);
     let twice = import_file(&format!("{first}\n{first}"), None, false);
-    assert!(matches!(twice, Err(ImportError::Incomplete { .. })));
+    assert!(twice.unwrap_err().to_string().starts_with("this is one page of several"));
     let saved = Site::default().page(AT, "application/json", &first).harvest(AT);
     assert!(matches!(saved, Err(HarvestError::Half { came: 2, total: 3, .. })));
     let organization = json!({
         "is_organization": true, "package_count": 11, "packages": [package("a", "provby", "a", "b")],
     });
     let cut = import_file(&response(&organization), None, false);
-    assert_eq!(cut.unwrap_err(), ImportError::Incomplete { items: 1, total: Some(11) });
+    assert_eq!(cut.unwrap_err(), ImportError::incomplete(1, Some(11)));
 }

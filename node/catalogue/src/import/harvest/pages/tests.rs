@@ -89,7 +89,11 @@ fn a_page_without_a_next_link_can_still_be_one_of_several() {
     ] {
         let page = format!("{}<{AT}> {statements} .", datasets(0..1));
         let file = import_file(&page, None, false);
-        assert_eq!(matches!(file, Err(ImportError::Incomplete { .. })), !is_whole, "{statements}");
+        assert_eq!(
+            file.is_err_and(|error| error.to_string().starts_with("this is one page of several")),
+            !is_whole,
+            "{statements}"
+        );
         let harvest = Site::default().page(AT, "text/turtle", &page).harvest(AT);
         assert_eq!((file.is_ok(), harvest.is_ok()), (is_whole, is_whole), "{statements}");
     }

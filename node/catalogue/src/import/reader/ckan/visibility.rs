@@ -5,7 +5,7 @@
 //! Invariant: a value of `private` or `state` that is not known to mean "public" hides the entry.
 
 use super::super::json::{Kind, Value};
-use crate::rdf::Noticed;
+use crate::rdf::Remark;
 
 /// The strings that mean "no" in a boolean field.
 const FALSE: [&str; 9] = ["", "false", "f", "no", "n", "off", "0", "none", "null"];
@@ -91,13 +91,9 @@ impl LeftOut {
         self.private + self.drafts + self.deleted
     }
 
-    pub(super) fn noticed(&self) -> Option<Noticed> {
+    pub(super) fn remark(&self) -> Option<Remark> {
         let Self { private, drafts, deleted, resources } = *self;
-        (*self != Self::default()).then_some(Noticed::NotPublic {
-            private,
-            drafts,
-            deleted,
-            resources,
-        })
+        (*self != Self::default())
+            .then(|| Remark::not_public([private, drafts, deleted, resources]))
     }
 }
