@@ -47,7 +47,8 @@ const CATALOGUE: &str = "catalogue.ttl";
 const RESTORING: &str = "restoring";
 
 /// What others give back, what is made anew, and what would be untrue when it is restored.
-const LEFT_OUT: [&str; 12] = [
+const LEFT_OUT: [&str; 13] = [
+    folder::RELOAD_FAILED,
     folder::HTTP_ADDRESS,
     folder::STORE,
     folder::SEARCH,

@@ -42,7 +42,7 @@ pub(crate) fn warning(description: &Description, language: Language) -> Option<F
 }
 
 /// Returns the warnings for the entries of an import.
-pub(super) fn warnings(statements: &[Statement], language: Language) -> Vec<Finding> {
+pub(crate) fn warnings(statements: &[Statement], language: Language) -> Vec<Finding> {
     let descriptions = statements.iter().filter_map(|one| Description::decode(&one.body).ok());
     descriptions.filter_map(|one| warning(&one, language)).take(WARNINGS_MAX).collect()
 }

@@ -232,7 +232,17 @@ impl Attempt<'_> {
         if verdict.hold_new {
             share.retain(|entity| !is_new(entity));
         }
-        let planned = turn.plan(Arc::clone(&held), Arc::new(reading), part, self.dry_run).await?;
+        let reading = Arc::new(reading);
+        let mut planned =
+            turn.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
+        let language = CheckOptions::default().language;
+        let private = apart(move || Ok(identity::warnings(&reading.statements, language))).await?;
+        for warning in
+            private.iter().filter(|_| planned.report.created + planned.report.changed > 0)
+        {
+            tracing::warn!(source = id, entry = warning.subject, "{}", warning.message);
+        }
+        planned.report.warnings.splice(..0, private);
         for kept in &planned.files.kept_for_files {
             // Its grace period is over, so it stays due at every run without raising suspicion.
             let due = Missing { since: self.begun.started_at, answers: 1, agreed: true };

@@ -25,7 +25,8 @@ const RDF_EXTENSIONS: [&str; 9] =
     ["ttl", "turtle", "rdf", "owl", "rdfs", "jsonld", "nt", "nq", "trig"];
 
 /// Strings by which a catalogue is recognised even if it has a syntax error.
-const CATALOGUE_MARKS: [&str; 8] = [
+const CATALOGUE_MARKS: [&str; 9] = [
+    "\"dataset\"",
     "w3.org/ns/dcat",
     "rdf-syntax-ns",
     "@prefix",
@@ -64,7 +65,26 @@ impl<'a> DataFile<'a> {
         has_extension(self.path, &TABLE_EXTENSIONS)
     }
 
-    pub(super) fn looks_like_catalogue(&self) -> bool {
+    /// Returns whether a file that was not readable as a catalogue is data, and not a broken
+    /// catalogue. JSON and XML count as data only with a table or a privacy finding, so that a
+    /// damaged catalogue, or an error page saved as one, still fails the check.
+    pub(super) fn is_data(&self) -> bool {
+        if self.looks_like_catalogue() {
+            return false;
+        }
+        let has_name = Path::new(self.path).extension().is_some();
+        if has_name && !has_extension(self.path, &["json", "xml"]) {
+            return true;
+        }
+        let name = file_name(self.path);
+        let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
+        let is_json = self.bytes.trim_ascii_start().starts_with(b"[")
+            || self.bytes.trim_ascii_start().starts_with(b"{");
+        (is_json && tables.is_ok())
+            || !check_privacy(&self.bytes, name, &tables).findings.is_empty()
+    }
+
+    fn looks_like_catalogue(&self) -> bool {
         let head = String::from_utf8_lossy(self.bytes.get(..HEAD_BYTES).unwrap_or(&self.bytes));
         // Images and PDF files can have RDF as metadata.
         let is_text = !head.contains('\0') && !head.starts_with("%PDF") && !head.contains("<svg");

@@ -8,7 +8,7 @@ use dela_protocol::api::{
 };
 
 use crate::commands::import::show_files;
-use crate::output::{Column, Output, Table, count, moment, number};
+use crate::output::{Column, Output, Table, clean, count, moment, number};
 
 /// How many runs of a source are shown: what fits a screen; `--json` has all.
 const RUNS_SHOWN_MAX: usize = 10;
@@ -136,6 +136,12 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
     }
     if let Some(waiting) = &report.source.waiting {
         output.field("waiting", &self::waiting(waiting))?;
+    }
+    let warnings = report.report.iter().flat_map(|report| &report.warnings);
+    for found in
+        warnings.filter(|it| ["personal-identity-number", "ckan-not-public"].contains(&&*it.rule))
+    {
+        output.warning(&clean(&format!("{}: {}", found.subject, found.message)));
     }
     warn(&report.source, output);
     Ok(())
