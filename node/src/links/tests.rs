@@ -2,7 +2,6 @@
 
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;
-use dela_protocol::id::FileId;
 
 use super::entry::{Seen, Shared};
 use super::*;

@@ -23,7 +23,7 @@ use super::{Begun, SourceFault, Sources};
 use crate::clock::now;
 use crate::command::PublishRefused;
 use crate::publish::{
-    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw,
+    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw, identity,
     refuse_errors,
 };
 use crate::reader::NOT_STARTED_HINT;

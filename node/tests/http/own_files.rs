@@ -117,6 +117,13 @@ async fn an_add_only_import_withdraws_nothing() {
     let node = with_file().await;
     let report = import(&node, "add_only", &turtle("parker", "")).await;
     assert_eq!((report.created, report.withdrawn), (1, 0));
+    let page = turtle("leder", "")
+        + "<https://data.example.org/?page=1> a <http://www.w3.org/ns/hydra/core#PagedCollection> ; \
+           <http://www.w3.org/ns/hydra/core#nextPage> \"https://data.example.org/?page=2\" .";
+    let refused = write(&node, "POST", "/api/v1/imports", "text/turtle", &page).await;
+    assert!(refused.json::<Problem>().hint.unwrap().contains("--add-only"));
+    let report = import(&node, "add_only", &page).await;
+    assert_eq!((report.created, report.withdrawn, &*report.warnings[0].rule), (1, 0, "one-page"));
     assert_eq!(view(&node, "skolor").await.summary.id, id(&node, "skolor"));
 }
 

@@ -90,7 +90,8 @@ fn a_page_without_a_next_link_can_still_be_one_of_several() {
         let page = format!("{}<{AT}> {statements} .", datasets(0..1));
         let file = import_file(&page, None, false);
         assert_eq!(
-            file.is_err_and(|error| error.to_string().starts_with("this is one page of several")),
+            file.as_ref()
+                .is_err_and(|error| error.to_string().starts_with("this is one page of several")),
             !is_whole,
             "{statements}"
         );
