@@ -74,6 +74,10 @@ const RECORD_BYTES_MAX: u64 = 2 * dela_protocol::limits::RECORD_BYTES_MAX as u64
 /// sent, so that a refusal is heard and not drowned.
 const ASK_FIRST_BYTES: u64 = 1024 * 1024;
 
+/// The body of a POST or PUT that has none. It is sent with `Content-Length: 0`, whereas `()` is
+/// sent chunked, and a server that answers without reading it closes the connection.
+const EMPTY_BODY: &[u8] = &[];
+
 /// A client of one node.
 #[derive(Debug, Clone)]
 pub struct Client {

@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use ureq::http::{Method, Request, header};
 
-use super::{Answer, CheckOptions, Client, ClientError, ImportOptions, Withdrawing};
+use super::{Answer, CheckOptions, Client, ClientError, EMPTY_BODY, ImportOptions, Withdrawing};
 
 impl Client {
     /// `GET /api/v1/sources`: all sources.
@@ -128,11 +128,13 @@ impl Client {
     ) -> Result<Answer<T>, ClientError> {
         let token = self.token.find(self)?;
         let path: Vec<&str> = ["api", "v1"].iter().chain(path).copied().collect();
+        let needs_body = method == Method::POST || method == Method::PUT;
         let request = Request::builder()
             .method(method)
             .uri(self.node.url(&path, query))
             .header(header::ACCEPT, "application/json");
         let response = match body {
+            None if needs_body => self.send(request, EMPTY_BODY, Some(&token))?,
             None => self.send(request, (), Some(&token))?,
             Some(body) => {
                 let json = serde_json::to_vec(body).expect("what is sent has only texts");

@@ -7,7 +7,7 @@ use dela_protocol::id::FileId;
 use ureq::SendBody;
 use ureq::http::{Method, Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, PublishOptions, Upload};
+use super::{Answer, Client, ClientError, EMPTY_BODY, PublishOptions, Upload};
 
 /// A file on its way to a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,7 +44,7 @@ impl Client {
         let url = self.node.url(&["api", "v1", "uploads"], &[("blake3", &file.to_string())]);
         let token = self.token.find(self)?;
         let request = Request::post(url).header("upload-length", bytes);
-        let mut response = self.send(request, (), Some(&token))?;
+        let mut response = self.send(request, EMPTY_BODY, Some(&token))?;
         let told = |name| response.headers().get(name)?.to_str().ok();
         let place = told(header::LOCATION.as_str()).and_then(|place| place.rsplit('/').next());
         let offset = told("upload-offset").and_then(|offset| offset.parse().ok());

@@ -3,7 +3,7 @@
 //!
 //! What has come whole is shared by naming it, as `upload`, where a file would be sent.
 
-use axum::body::Body;
+use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
@@ -58,7 +58,11 @@ pub(super) async fn begin(
     State(app): State<App>,
     headers: HeaderMap,
     mut parameters: Parameters,
+    body: Body,
 ) -> Result<Response, Refusal> {
+    // Some clients send an empty chunked body. Unless its end is read, the server closes the
+    // connection on which they are about to send the file.
+    drop(to_bytes(body, 0).await);
     let file: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
     parameters.finish()?;
     let bytes = number(&headers, LENGTH).ok_or_else(|| {

@@ -142,3 +142,17 @@ async fn who_lies_about_a_file_changes_nothing() {
 fn endless() -> Body {
     Body::from_stream(stream::repeat_with(|| Ok::<_, std::io::Error>(Bytes::from_static(b"xyz"))))
 }
+
+#[tokio::test]
+async fn an_empty_chunked_body_is_read_to_its_end_so_that_the_connection_stays_open() {
+    let node = node();
+    let (ended, has_ended) = std::sync::mpsc::channel();
+    let body = stream::poll_fn(move |_| {
+        ended.send(()).unwrap();
+        std::task::Poll::Ready(None::<std::io::Result<Bytes>>)
+    });
+    let length = [("upload-length", "9")];
+    let begun = tus(&node, "POST", "/api/v1/uploads", &length, Body::from_stream(body)).await;
+    assert_eq!(begun.status, StatusCode::CREATED);
+    assert_eq!(has_ended.try_recv(), Ok(()));
+}
