@@ -108,7 +108,8 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
     };
     for (name, content, code, expected) in [
         ("case.xml", &b"<case>19121212-1212</case>"[..], 1, "1 personal identity number,"),
-        ("case.xml", b"<case>556036-0793</case>", 0, "no table"),
+        ("case.md", b"Case 556036-0793", 0, "0 rows in 1 column"),
+        ("case.pdf", b"%PDF-1.7", 0, "no table"),
         ("map.png", b"\x89PNG\r\n", 0, "cannot be checked"),
         ("beslut_121212-1212.pdf", b"%PDF-1.7", 1, "The name of the file"),
         ("cut.zip", b"PK\x03\x04", 1, "could not be fully checked"),
@@ -121,6 +122,9 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
     assert!(check("a.ttl", dataset).stdout.contains("[personal-identity-number]"));
     let broken = check("catalogue.xml", b"<rdf:RDF xmlns:dcat='http://www.w3.org/ns/dcat#'><");
     assert_eq!((broken.code, broken.stdout.as_str()), (1, ""), "it is still read as a catalogue");
+    let unclear = check("case.xml", b"<case>556036-0793</case>");
+    assert_eq!(unclear.code, 1, "it may be an error page that was saved as a catalogue");
+    assert!(unclear.stderr.contains("privacy check found nothing"), "{}", unclear.stderr);
 }
 
 #[test]

@@ -73,9 +73,13 @@ impl CheckArgs {
             let checked = Source::read(&self.file)
                 .and_then(|source| Ok((source.check(self.format, base, options)?, source)));
             let has_datasets = checked.as_ref().is_ok_and(|(report, _)| report.datasets > 0);
-            if let Some(data) = data.filter(|data| !has_datasets && data.is_data()) {
-                output.say("checked as a data file; use --format if it is a catalogue");
-                return data.check(output);
+            if let Some(data) = data.filter(|data| !has_datasets && !data.looks_like_catalogue()) {
+                if data.is_data() {
+                    output.say("checked as a data file; use --format if it is a catalogue");
+                    return data.check(output);
+                }
+                output
+                    .say("checked as a catalogue; as a data file, the privacy check found nothing");
             }
             let (mut report, source) = checked?;
             table::add_privacy_warnings(&source, &mut report, language);

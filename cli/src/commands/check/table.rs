@@ -69,9 +69,6 @@ impl<'a> DataFile<'a> {
     /// catalogue. JSON and XML count as data only with a table or a privacy finding, so that a
     /// damaged catalogue, or an error page saved as one, still fails the check.
     pub(super) fn is_data(&self) -> bool {
-        if self.looks_like_catalogue() {
-            return false;
-        }
         let has_name = Path::new(self.path).extension().is_some();
         if has_name && !has_extension(self.path, &["json", "xml"]) {
             return true;
@@ -84,7 +81,7 @@ impl<'a> DataFile<'a> {
             || !check_privacy(&self.bytes, name, &tables).findings.is_empty()
     }
 
-    fn looks_like_catalogue(&self) -> bool {
+    pub(super) fn looks_like_catalogue(&self) -> bool {
         let head = String::from_utf8_lossy(self.bytes.get(..HEAD_BYTES).unwrap_or(&self.bytes));
         // Images and PDF files can have RDF as metadata.
         let is_text = !head.contains('\0') && !head.starts_with("%PDF") && !head.contains("<svg");
