@@ -38,7 +38,8 @@ pub(super) async fn export_records(
     }
     let export = move || {
         // A catalogue may be larger than the memory that a request is allowed.
-        let mut file = tempfile::tempfile_in(app.publisher.files().folder())?;
+        let mut file = tempfile::tempfile_in(app.publisher.files().folder())
+            .or_else(|_| tempfile::tempfile())?;
         let (reader, federation) = (app.index.reader(), live.council.id());
         own_records::export(reader, app.index.own(), federation, BufWriter::new(&mut file))?;
         let bytes = file.stream_position()?;

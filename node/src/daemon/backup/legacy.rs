@@ -8,7 +8,7 @@ use std::error::Error;
 use std::fs;
 use std::path::Path;
 
-use dela_catalogue::import::{self, ImportOptions};
+use dela_catalogue::import::{self, ImportError, ImportOptions};
 use dela_catalogue::rdf::{self, Format};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::description::{Description, Node, Triple};
@@ -29,16 +29,12 @@ pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), 
             statements.extend(entries.map(|it| Statement::describe(it.kind, &it.description)));
         }
         // An agency may have notes and no datasets, which is no catalogue to the importer.
-        Err(_) if !statements.is_empty() && !has_datasets(&turtle) => {}
+        Err(ImportError::NoDatasets { .. }) if !statements.is_empty() => {}
         Err(error) => return Err(error.into()),
     }
     let mut records = Vec::new();
     own_records::write_unsigned(&statements, &mut records)?;
     Ok(durable::replace(to, &records)?)
-}
-
-fn has_datasets(turtle: &[u8]) -> bool {
-    String::from_utf8_lossy(turtle).contains("dcat:Dataset")
 }
 
 /// Returns the entries that an import leaves out.

@@ -102,7 +102,7 @@ fn from_store(
                     wait until it is ready"
             .into());
     }
-    let mut file = tempfile::tempfile_in(data)?;
+    let mut file = tempfile::tempfile_in(data).or_else(|_| tempfile::tempfile())?;
     own_records::export(&reader, agency, federation, BufWriter::new(&mut file))?;
     Ok(file)
 }
