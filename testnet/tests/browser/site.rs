@@ -115,7 +115,7 @@ impl Site {
 }
 
 /// The paths of the tasks of who is signed in.
-const TASKS: [&str; 11] = [
+const TASKS: [&str; 12] = [
     "/share",
     "/share/dataset",
     "/share/import",
@@ -124,6 +124,7 @@ const TASKS: [&str; 11] = [
     "/share/federation",
     "/share/links",
     "/share/health",
+    "/share/trash",
     "/share/access",
     "/share/notes",
     "/share/note",

@@ -159,9 +159,9 @@ pub(in crate::http::page) const WITHDRAW_TITLE: Words =
     words("Återkalla datamängden?", "Withdraw the dataset?");
 pub(in crate::http::page) const WITHDRAW_TEXT: Words = words(
     "Datamängden försvinner ur sökningen på alla noder. En återkallelse går inte att ta tillbaka, \
-     men du kan publicera datamängden på nytt. Era egna filer påverkas inte.",
+     men du kan publicera datamängden på nytt. Uppladdade filer flyttas till papperskorgen.",
     "The dataset disappears from the search on all nodes. A withdrawal cannot be taken back, but \
-     you can publish the dataset again. Your own files are not affected.",
+     you can publish the dataset again. Uploaded files move to the trash.",
 );
 pub(in crate::http::page) const WITHDRAW_UNDO: Words =
     words("Du kan ångra dig i 30 sekunder.", "You can undo this for 30 seconds.");
