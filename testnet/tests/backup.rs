@@ -145,7 +145,9 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
     let state = |client: &Client| {
         let status = client.status().unwrap().value;
         let records = [&dataset, &note].map(|id| client.record(id).unwrap());
-        (status.root, status.records, status.agency_name, records)
+        // Not `status.root`, which follows a publication with a short delay.
+        let head = client.agency(&status.agency.to_string()).unwrap().value.head.unwrap();
+        (head, status.records, status.agency_name, records)
     };
     let before = state(&scene.client);
     for is_running in [true, false] {
