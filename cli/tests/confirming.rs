@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 
 use crate::leaving::{changes, member};
 use crate::node::{FakeNode, TOKEN};
+use crate::trash::with_trash;
 
 /// Ways to run a command in which there is a terminal, but not on every stream.
 const REDIRECTED: [&str; 4] = [
@@ -64,4 +65,15 @@ fn a_script_without_a_terminal_is_not_asked() {
         .unwrap();
     assert_eq!(ended.status.code(), Some(0), "{ended:?}");
     assert!(changes(&node).contains(&"POST /api/v1/withdrawals".to_owned()));
+}
+
+#[test]
+fn emptying_the_trash_deletes_the_files_named_in_the_prompt() {
+    let deletions = ["DELETE /api/v1/trash/aaaa1111", "DELETE /api/v1/trash/bbbb2222"];
+    for (reply, expected) in [("no", &[][..]), ("yes", &deletions[..])] {
+        let node = FakeNode::answering(with_trash);
+        let shown = at_terminal(&node, "dela", "trash empty", reply);
+        assert!(shown.contains("with all editions: prover.csv, budget.csv"), "{shown}");
+        assert_eq!(changes(&node), expected, "{reply}");
+    }
 }

@@ -11,5 +11,6 @@ mod output;
 mod reference;
 mod stories;
 mod token;
+mod trash;
 mod unknown;
 mod uploads;

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{TrashedFile, UploadNotices};
+use dela_protocol::api::{TrashList, TrashedFile, UploadNotices};
 
 use super::federation::sure::SureArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::{Client, RestoreOptions};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Column, Output, Table, bytes, clean, count, moment, write_file};
+use crate::output::{Column, Output, Table, bytes, clean, count, moment, pages, write_file};
 
 /// List, restore or delete uploaded files that are no longer shared
 ///
@@ -199,22 +199,55 @@ impl SaveArgs {
 
 impl EmptyArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let doomed = match &self.file {
-            Some(file) => vec![clean(file).into_owned()],
-            None => client.trash()?.value.files.iter().map(name_of).collect(),
-        };
-        if !doomed.is_empty() {
-            let told = format!("delete for good, with all editions: {}", doomed.join(", "));
-            self.sure.ask(&[&told], None, output)?;
-        }
-        let answer = match &self.file {
-            Some(file) => client.delete_trashed(file)?,
-            None => client.empty_trash()?,
+        let (deleted, json) = if let Some(file) = &self.file {
+            self.confirm(&clean(file), output)?;
+            let answer = client.delete_trashed(file)?;
+            (answer.value.files.len(), answer.json)
+        } else {
+            self.delete_listed(client, output)?
         };
         if output.is_json() {
-            return Ok(output.json(&answer.json)?);
+            return Ok(output.json(&json)?);
         }
-        let deleted = u64::try_from(answer.value.files.len()).unwrap_or(u64::MAX);
+        let deleted = u64::try_from(deleted).unwrap_or(u64::MAX);
         Ok(output.done(&format!("Deleted {}", count(deleted, "file", "files")))?)
+    }
+
+    fn confirm(&self, names: &str, output: &mut Output) -> Result<(), Error> {
+        self.sure.ask(&[&format!("permanently delete, with all editions: {names}")], None, output)
+    }
+
+    /// Deletes the files that are in the trash now, by id, so that a file that arrives during the
+    /// prompt is kept. Returns how many were deleted, and a `TrashList` of them as JSON.
+    fn delete_listed(
+        &self,
+        client: &Client,
+        output: &mut Output,
+    ) -> Result<(usize, String), Error> {
+        let files = client.trash()?.value.files;
+        if !files.is_empty() {
+            self.confirm(&files.iter().map(name_of).collect::<Vec<_>>().join(", "), output)?;
+        }
+        let mut responses = Vec::new();
+        for file in &files {
+            match client.delete_trashed(&file.id) {
+                Ok(answer) => responses.push(answer.json),
+                // It was restored or deleted since it was listed.
+                Err(error) if error.status() == Some(404) => {
+                    output.warning(&format!("{} is no longer in the trash", name_of(file)));
+                }
+                Err(error) => {
+                    let progress = format!("deleted {} of {} files", responses.len(), files.len());
+                    let hint = format!("{progress}; `dela trash` lists the rest");
+                    return Err(Error::from(error).hint(hint));
+                }
+            }
+        }
+        let json = if responses.is_empty() {
+            serde_json::to_string(&TrashList::default())
+        } else {
+            pages::join(&responses, "files", None)
+        };
+        Ok((responses.len(), json.map_err(std::io::Error::from)?))
     }
 }

@@ -1,0 +1,83 @@
+//! `dela trash` against a mock node. Its prompts are tested in `confirming.rs`.
+
+use dela_protocol::api::TrashList;
+use serde_json::{Value, json};
+
+use crate::leaving::changes;
+use crate::node::{Canned, Ended, FakeNode, ID, Received, TOKEN};
+
+/// The files in the trash: id, name and reason.
+const FILES: [(&str, &str, &str); 2] =
+    [("aaaa1111", "prover.csv", "withdrawn"), ("bbbb2222", "budget.csv", "unlisted")];
+
+fn entry((id, name, reason): (&str, &str, &str)) -> Value {
+    json!({
+        "id": id, "name": name, "dataset": ID, "title": "Badvatten", "editions": ["02".repeat(32)],
+        "bytes": 25, "columns": [], "reason": reason, "trashed_at": "2026-03-01T08:30:00Z",
+    })
+}
+
+/// Responds as a node that has [`FILES`] in its trash.
+pub(crate) fn with_trash(request: &Received) -> Canned {
+    let line = request.line.split('?').next().unwrap_or_default();
+    if line == "GET /api/v1/trash" {
+        return Canned::json(&json!({"files": FILES.map(entry)}));
+    }
+    match FILES.into_iter().find(|(id, name, _)| line.contains(id) || line.contains(name)) {
+        Some(file) if line.starts_with("DELETE") => Canned::json(&json!({"files": [entry(file)]})),
+        _ => not_found(),
+    }
+}
+
+fn not_found() -> Canned {
+    Canned::problem(404, "not-found", "no such file in the trash", "`dela trash` lists them")
+}
+
+/// Starts a node with [`FILES`] in its trash that responds with `response` to one request.
+fn node_except(line: &'static str, response: fn() -> Canned) -> FakeNode {
+    FakeNode::answering(
+        move |request| {
+            if request.line == line { response() } else { with_trash(request) }
+        },
+    )
+}
+
+fn trash(node: &FakeNode, arguments: &[&str]) -> Ended {
+    node.dela(&[&["trash"], arguments, &["--token", TOKEN]].concat())
+}
+
+fn ids(json: &str) -> Vec<String> {
+    let list: TrashList = serde_json::from_str(json).unwrap();
+    list.files.into_iter().map(|file| file.id).collect()
+}
+
+#[test]
+fn empty_deletes_only_the_listed_files_and_returns_them_as_one_list() {
+    let node = FakeNode::answering(with_trash);
+    let json = trash(&node, &["empty", "--yes", "--json"]).done();
+    assert_eq!(serde_json::from_str::<Value>(&json).unwrap(), json!({"files": FILES.map(entry)}));
+    assert_eq!(changes(&node), ["DELETE /api/v1/trash/aaaa1111", "DELETE /api/v1/trash/bbbb2222"]);
+}
+
+#[test]
+fn empty_deletes_nothing_if_the_trash_was_empty_when_listed() {
+    let node = node_except("GET /api/v1/trash", || Canned::json(&TrashList::default()));
+    assert_eq!(trash(&node, &["empty", "--json"]).done(), "{\"files\":[]}\n");
+    assert_eq!(changes(&node), Vec::<String>::new());
+}
+
+#[test]
+fn empty_skips_a_file_that_has_left_the_trash() {
+    let node = node_except("DELETE /api/v1/trash/aaaa1111", not_found);
+    let ended = trash(&node, &["empty", "--yes", "--json"]);
+    assert!(ended.stderr.contains("prover.csv is no longer in the trash"), "{ended:?}");
+    assert_eq!(ids(&ended.done()), ["bbbb2222"]);
+}
+
+#[test]
+fn empty_reports_its_progress_when_a_deletion_fails() {
+    let failure = || Canned::problem(500, "internal", "disk error", "check the disk");
+    let ended = trash(&node_except("DELETE /api/v1/trash/bbbb2222", failure), &["empty", "--yes"]);
+    assert_eq!(ended.code, 1, "{ended:?}");
+    assert!(ended.stderr.contains("deleted 1 of 2 files"), "{ended:?}");
+}
