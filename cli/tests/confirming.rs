@@ -77,3 +77,35 @@ fn emptying_the_trash_deletes_the_files_named_in_the_prompt() {
         assert_eq!(changes(&node), expected, "{reply}");
     }
 }
+
+const REPUBLISHES: &str =
+    "restoring prover.csv publishes the withdrawn dataset \"Badvatten\" again";
+
+const RESTORES: [&str; 2] =
+    ["POST /api/v1/trash/aaaa1111/restore", "POST /api/v1/trash/bbbb2222/restore"];
+
+#[test]
+fn restoring_all_files_asks_before_it_republishes_a_withdrawn_dataset() {
+    for (reply, expected) in [("no", &[][..]), ("yes", &RESTORES[..])] {
+        let node = FakeNode::answering(with_trash);
+        let shown = at_terminal(&node, "LC_ALL=C dela > /dev/null", "trash restore --all", reply);
+        assert!(shown.contains(REPUBLISHES) && !shown.contains("budget.csv"), "{shown}");
+        assert_eq!(changes(&node), expected, "{reply}");
+    }
+}
+
+#[test]
+fn a_script_that_restores_all_files_gets_a_warning_instead_of_a_prompt() {
+    let node = FakeNode::answering(with_trash);
+    let ended = Command::new("setsid")
+        .args(["-w", env!("CARGO_BIN_EXE_dela"), "--node", &node.url])
+        .args(["trash", "restore", "--all", "--token", TOKEN])
+        .env("LC_ALL", "C")
+        .stdin(Stdio::null())
+        .output()
+        .unwrap();
+    assert_eq!(ended.status.code(), Some(0), "{ended:?}");
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert!(stderr.contains("warning:") && stderr.contains(REPUBLISHES), "{stderr}");
+    assert_eq!(changes(&node), RESTORES);
+}

@@ -1,10 +1,11 @@
 //! `dela trash` against a mock node. Its prompts are tested in `confirming.rs`.
 
-use dela_protocol::api::TrashList;
+use dela_protocol::api::{EditionReport, TrashList};
 use serde_json::{Value, json};
 
 use crate::leaving::changes;
 use crate::node::{Canned, Ended, FakeNode, ID, Received, TOKEN};
+use crate::uploads::report;
 
 /// The files in the trash: id, name and reason.
 const FILES: [(&str, &str, &str); 2] =
@@ -25,6 +26,9 @@ pub(crate) fn with_trash(request: &Received) -> Canned {
     }
     match FILES.into_iter().find(|(id, name, _)| line.contains(id) || line.contains(name)) {
         Some(file) if line.starts_with("DELETE") => Canned::json(&json!({"files": [entry(file)]})),
+        Some((_, name, _)) if line.ends_with("/restore") => {
+            Canned::json(&EditionReport { name: name.to_owned(), ..report() })
+        }
         _ => not_found(),
     }
 }
@@ -80,4 +84,13 @@ fn empty_reports_its_progress_when_a_deletion_fails() {
     let ended = trash(&node_except("DELETE /api/v1/trash/bbbb2222", failure), &["empty", "--yes"]);
     assert_eq!(ended.code, 1, "{ended:?}");
     assert!(ended.stderr.contains("deleted 1 of 2 files"), "{ended:?}");
+}
+
+#[test]
+fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
+    let node =
+        node_except("GET /api/v1/trash", || Canned::json(&json!({"files": [entry(FILES[1])]})));
+    let ended = trash(&node, &["restore", "--all"]);
+    assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{ended:?}");
+    assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
 }

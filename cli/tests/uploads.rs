@@ -15,7 +15,7 @@ const FILE: &str = "Badplats;Halt\nÅviken;12\n";
 /// How many bytes come before the line breaks.
 const ARRIVED: usize = 9;
 
-fn report() -> EditionReport {
+pub(crate) fn report() -> EditionReport {
     EditionReport {
         dataset: EntityId::from_bytes([1; 16]),
         name: "prover.csv".to_owned(),

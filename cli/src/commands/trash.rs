@@ -47,7 +47,7 @@ struct RestoreArgs {
     /// The file: its id in the trash, its name, or the hash of an edition
     #[arg(value_name = "FILE", required_unless_present = "all")]
     file: Option<String>,
-    /// Restore every file in the trash
+    /// Restore every file in the trash; asks first if that would republish withdrawn datasets
     #[arg(long, conflicts_with_all = ["file", "dataset", "name", "anyway"])]
     all: bool,
     /// Restore it to this dataset instead of its own
@@ -59,6 +59,8 @@ struct RestoreArgs {
     /// Share it even if it has privacy findings
     #[arg(long)]
     anyway: bool,
+    #[command(flatten)]
+    sure: SureArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -151,6 +153,7 @@ impl RestoreArgs {
         if files.is_empty() {
             output.say("the trash is empty");
         }
+        self.confirm_republishing(&files, output)?;
         for file in &files {
             if let Err(error) = self.restore(client, &file.id, output) {
                 output.warning(&format!("{} ({}) stays in the trash", name_of(file), file.id));
@@ -163,6 +166,25 @@ impl RestoreArgs {
             return Err(Error::refused(format!("{failed} not restored")));
         }
         Ok(())
+    }
+
+    /// Lists the files whose datasets were withdrawn, since restoring them undoes the withdrawal.
+    fn confirm_republishing(
+        &self,
+        files: &[TrashedFile],
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let describe = |file: &TrashedFile| {
+            let title =
+                file.title.as_ref().map(|title| format!(" \"{title}\"")).unwrap_or_default();
+            format!("restoring {} publishes the withdrawn dataset{title} again", name_of(file))
+        };
+        let withdrawn = files.iter().filter(|file| file.reason == "withdrawn");
+        let lines: Vec<String> = withdrawn.map(describe).collect();
+        if lines.is_empty() {
+            return Ok(());
+        }
+        self.sure.ask_or_warn(&lines.iter().map(String::as_str).collect::<Vec<_>>(), output)
     }
 
     fn restore(&self, client: &Client, file: &str, output: &mut Output) -> Result<(), Error> {

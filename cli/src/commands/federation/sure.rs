@@ -94,6 +94,21 @@ impl SureArgs {
         if is_sure { Ok(()) } else { Err(Error::refused("nothing was done")) }
     }
 
+    /// Asks for a yes at a terminal. If there is no prompt, prints the consequences as warnings.
+    pub(in crate::commands) fn ask_or_warn(
+        &self,
+        consequences: &[&str],
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        if self.terminal().is_some() {
+            return self.ask(consequences, None, output);
+        }
+        for line in consequences {
+            output.warning(line);
+        }
+        Ok(())
+    }
+
     /// Offers an optional step. Returns whether somebody at a terminal accepted it.
     pub(in crate::commands) fn offer(
         &self,
