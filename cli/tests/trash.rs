@@ -1,5 +1,7 @@
 //! `dela trash` against a mock node. Its prompts are tested in `confirming.rs`.
 
+use std::fs;
+
 use dela_protocol::api::{EditionReport, TrashList};
 use serde_json::{Value, json};
 
@@ -10,6 +12,8 @@ use crate::uploads::report;
 /// The files in the trash: id, name and reason.
 const FILES: [(&str, &str, &str); 2] =
     [("aaaa1111", "prover.csv", "withdrawn"), ("bbbb2222", "budget.csv", "unlisted")];
+
+const CONTENT: &str = "Badplats;Halt\nÅviken;12\n";
 
 fn entry((id, name, reason): (&str, &str, &str)) -> Value {
     json!({
@@ -29,7 +33,8 @@ pub(crate) fn with_trash(request: &Received) -> Canned {
         Some((_, name, _)) if line.ends_with("/restore") => {
             Canned::json(&EditionReport { name: name.to_owned(), ..report() })
         }
-        _ => not_found(),
+        Some(_) => Canned::new(200, "application/octet-stream", CONTENT),
+        None => not_found(),
     }
 }
 
@@ -93,4 +98,61 @@ fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
     let ended = trash(&node, &["restore", "--all"]);
     assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{ended:?}");
     assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
+}
+
+#[test]
+fn list_shows_each_file_with_its_reason_and_is_the_default() {
+    let node = FakeNode::answering(with_trash);
+    let table = trash(&node, &["list"]).done();
+    assert_eq!(table.lines().count(), 1 + FILES.len(), "{table}");
+    for (row, (id, name, reason)) in table.lines().skip(1).zip(FILES) {
+        let cells = [id, name, reason, "3fa4b21c Badvatten"];
+        assert!(cells.iter().all(|cell| row.contains(cell)), "{row}");
+    }
+    assert_eq!(trash(&node, &[]).done(), table);
+    assert_eq!(ids(&trash(&node, &["list", "--json"]).done()), ["aaaa1111", "bbbb2222"]);
+    assert_eq!(changes(&node), Vec::<String>::new());
+}
+
+#[test]
+fn restore_sends_the_new_dataset_and_name() {
+    let node = FakeNode::answering(with_trash);
+    let printed =
+        trash(&node, &["restore", "prover.csv", "--dataset", ID, "--name", "ny.csv"]).done();
+    assert!(printed.contains("Restored prover.csv"), "{printed}");
+    let expected = format!("POST /api/v1/trash/prover.csv/restore?dataset={ID}&name=ny.csv");
+    assert_eq!(changes(&node), [expected]);
+}
+
+#[test]
+fn restore_all_continues_after_a_failure_and_exits_with_1() {
+    let node = node_except("POST /api/v1/trash/aaaa1111/restore", not_found);
+    let ended = trash(&node, &["restore", "--all", "--yes"]);
+    assert_eq!(ended.code, 1, "{ended:?}");
+    assert!(ended.stdout.contains("Restored budget.csv"), "{ended:?}");
+    assert!(ended.stderr.contains("1 file was not restored"), "{ended:?}");
+}
+
+#[test]
+fn save_writes_a_new_file_and_never_overwrites_one() {
+    let node = FakeNode::answering(with_trash);
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("saved.csv");
+    let save = |file| trash(&node, &["save", file, path.to_str().unwrap()]);
+    assert_eq!(save("missing.csv").code, 1);
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+    save("prover.csv").done();
+    assert_eq!(fs::read_to_string(&path).unwrap(), CONTENT);
+    fs::write(&path, "edited").unwrap();
+    assert_eq!(save("prover.csv").code, 1);
+    assert_eq!(fs::read_to_string(&path).unwrap(), "edited");
+    assert_eq!(changes(&node), Vec::<String>::new());
+}
+
+#[test]
+fn empty_with_a_name_deletes_only_that_file() {
+    let node = FakeNode::answering(with_trash);
+    assert!(trash(&node, &["empty", "budget.csv", "--yes"]).done().contains("Deleted 1 file\n"));
+    assert_eq!(changes(&node), ["DELETE /api/v1/trash/budget.csv"]);
+    assert_eq!(trash(&node, &["empty", "missing.csv", "--yes"]).code, 1);
 }
