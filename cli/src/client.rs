@@ -5,14 +5,20 @@
 //! followed to another server: the token goes to the node and nowhere else.
 
 mod address;
+mod agencies;
+mod datasets;
 mod decode;
 mod error;
 mod events;
 mod federation;
+mod files;
 mod links;
 mod notes;
+mod publishing;
 mod rows;
 mod sources;
+mod statistics;
+mod status;
 mod token;
 mod tokens;
 mod trash;
@@ -22,29 +28,25 @@ mod uploads;
 use std::io::{self, Read};
 use std::time::Duration;
 
-use dela_protocol::api::{
-    AgencyInsightList, AgencyList, AgencySummary, CheckReport, DatasetQuality, DatasetView,
-    EditionReport, EventList, FederationReport, HealthReport, ImportReport, InsightReport,
-    NewDataset, NodeList, PeerList, Problem, Proof, PublishReport, QualityReport, SearchPage,
-    Status, TokenFile,
-};
-use dela_protocol::id::FileId;
+use dela_protocol::api::Problem;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use ureq::http::{Method, Request, Response, StatusCode, header};
+use ureq::http::{Method, Request, Response, header};
 use ureq::{Agent, AsSendBody, Body, RequestExt as _, SendBody};
 
 pub use address::NodeAddress;
+pub use datasets::{Rdf, SearchQuery};
 pub use decode::UnknownValue;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
+pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
 
-use crate::format::{InputFormat, OutputFormat, Profile};
+use crate::format::InputFormat;
 
 /// How long a node may take to accept a connection: across the world it is half
 /// a second.
@@ -65,10 +67,6 @@ const PAUSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The longest JSON answer read: a page of 100 datasets with descriptions in
 /// full is some 2 MiB, a proof with all its statements 1 MiB.
 const JSON_BYTES_MAX: u64 = 64 * 1024 * 1024;
-
-/// The longest signed record read: twice what the protocol allows, so that a
-/// node that breaks the rule is found out by whoever checks the record.
-const RECORD_BYTES_MAX: u64 = 2 * dela_protocol::limits::RECORD_BYTES_MAX as u64;
 
 /// From this length on, the node is asked whether it wants a body before it is
 /// sent, so that a refusal is heard and not drowned.
@@ -113,22 +111,6 @@ impl<T> Answer<T> {
     }
 }
 
-/// What to look for, as `GET /api/v1/datasets` takes it.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct SearchQuery {
-    /// The words; none finds everything.
-    pub words: String,
-    /// Filters: the name of a facet and a value. Several of one facet widen,
-    /// those of different facets narrow.
-    pub filters: Vec<(&'static str, String)>,
-    /// The order; the node's own where it is `None`.
-    pub sort: Option<&'static str>,
-    /// How many on a page.
-    pub limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
-    pub after: Option<String>,
-}
-
 /// RDF on its way to a node.
 pub struct Upload<'a> {
     /// The bytes.
@@ -152,99 +134,6 @@ impl core::fmt::Debug for Upload<'_> {
     }
 }
 
-/// How to check.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CheckOptions {
-    /// By whose rules.
-    pub profile: Profile,
-    /// The language to tell in what is found: `sv` or `en`.
-    pub language: &'static str,
-}
-
-impl CheckOptions {
-    /// Returns what to ask for; the node's own defaults need not be said.
-    fn query(self) -> Vec<(&'static str, &'static str)> {
-        let language = Some(self.language).filter(|language| *language != "en");
-        let language = language.map(|language| ("language", language));
-        self.profile.query().iter().copied().chain(language).collect()
-    }
-}
-
-/// How to import.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ImportOptions {
-    /// Only tell what would change.
-    pub dry_run: bool,
-    /// Also when much of the catalogue would be withdrawn.
-    pub allow_shrink: bool,
-    /// Not when a check finds errors.
-    pub strict: bool,
-    /// The language to tell in what is found: `sv` or `en`; the node's own where
-    /// it is `None`.
-    pub language: Option<&'static str>,
-}
-
-impl ImportOptions {
-    fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let flags = [
-            ("dry_run", self.dry_run),
-            ("allow_shrink", self.allow_shrink),
-            ("strict", self.strict),
-        ];
-        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true"));
-        flags.chain(self.language.map(|language| ("language", language))).collect()
-    }
-}
-
-/// What an import withdraws of the entries that its input lacks.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Withdrawing {
-    /// Nothing: the import only adds and changes.
-    Nothing,
-    /// All of them, except datasets that have uploaded files.
-    #[default]
-    WithoutFiles,
-    /// All of them. Uploaded files move to the trash.
-    All,
-}
-
-impl Withdrawing {
-    fn parameter(self) -> Option<(&'static str, &'static str)> {
-        match self {
-            Self::Nothing => Some(("add_only", "true")),
-            Self::WithoutFiles => None,
-            Self::All => Some(("withdraw_files", "true")),
-        }
-    }
-}
-
-/// How to publish one dataset.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct PublishOptions {
-    /// Not when a check finds errors.
-    pub strict: bool,
-    /// The language to tell in what is found: `sv` or `en`; the node's own where
-    /// it is `None`.
-    pub language: Option<&'static str>,
-}
-
-impl PublishOptions {
-    fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let strict = self.strict.then_some(("strict", "true"));
-        let language = self.language.map(|language| ("language", language));
-        strict.into_iter().chain(language).collect()
-    }
-}
-
-/// RDF on its way from a node.
-pub struct Rdf {
-    /// The bytes, as they come.
-    pub body: Box<dyn Read + Send>,
-    /// How many there are, if the node said so.
-    pub bytes: Option<u64>,
-}
-
 /// Reads from the node, and says so when that fails: whoever copies it on must
 /// not take it for a failure to write.
 struct Incoming<R> {
@@ -258,12 +147,6 @@ impl<R: Read> Read for Incoming<R> {
             let reason = plain(&ureq::Error::from(error));
             io::Error::other(ClientError::BrokenOff { node: self.node.clone(), reason })
         })
-    }
-}
-
-impl core::fmt::Debug for Rdf {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        f.debug_struct("Rdf").field("bytes", &self.bytes).finish_non_exhaustive()
     }
 }
 
@@ -299,301 +182,6 @@ impl Client {
     /// Returns the node's address.
     pub const fn node(&self) -> &NodeAddress {
         &self.node
-    }
-
-    /// `GET /api/v1/status`: how the node is.
-    pub fn status(&self) -> Result<Answer<Status>, ClientError> {
-        self.get(&["status"], &[])
-    }
-
-    /// `GET /api/v1/health`: how it is in each part that somebody looks after. Needs the
-    /// token.
-    pub fn health(&self, language: &str) -> Result<Answer<HealthReport>, ClientError> {
-        self.with_the_token(Method::GET, &["health"], &[("language", language)], None::<&()>)
-    }
-
-    /// `GET /api/v1/datasets`: searches.
-    pub fn search(&self, query: &SearchQuery) -> Result<Answer<SearchPage>, ClientError> {
-        let limit = query.limit.map(|limit| limit.to_string());
-        let mut parameters = Vec::new();
-        if !query.words.is_empty() {
-            parameters.push(("q", query.words.as_str()));
-        }
-        parameters.extend(query.filters.iter().map(|(name, value)| (*name, value.as_str())));
-        parameters.extend(query.sort.map(|sort| ("sort", sort)));
-        parameters.extend(limit.as_deref().map(|limit| ("limit", limit)));
-        parameters.extend(query.after.as_deref().map(|after| ("after", after)));
-        self.get(&["datasets"], &parameters)
-    }
-
-    /// `GET /api/v1/datasets?iri=`: the datasets with that IRI, seldom more
-    /// than one.
-    pub fn datasets_with_iri(&self, iri: &str) -> Result<Answer<SearchPage>, ClientError> {
-        self.get(&["datasets"], &[("iri", iri)])
-    }
-
-    /// `GET /api/v1/datasets/{id}`: one dataset, by its id or its beginning.
-    pub fn dataset(&self, id: &str) -> Result<Answer<DatasetView>, ClientError> {
-        self.get(&["datasets", id], &[])
-    }
-
-    /// `GET /api/v1/datasets/{id}/proof`: what proves who published it.
-    pub fn proof(&self, id: &str) -> Result<Answer<Proof>, ClientError> {
-        self.get(&["datasets", id, "proof"], &[])
-    }
-
-    /// `GET /api/v1/datasets/{id}/record`: the exact signed bytes.
-    pub fn record(&self, id: &str) -> Result<Vec<u8>, ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", id, "record"], &[]);
-        let request = Request::get(url).header(header::ACCEPT, "application/cose");
-        let mut response = self.send(request, (), None)?;
-        self.expect(&mut response, "application/cose")?;
-        let body = response.body_mut().with_config().limit(RECORD_BYTES_MAX);
-        body.read_to_vec().map_err(|error| self.broken_off(&error))
-    }
-
-    /// `GET /dataset/{id}.ttl` and its siblings: one dataset as RDF.
-    pub fn dataset_rdf(
-        &self,
-        id: &str,
-        format: OutputFormat,
-        profile: Profile,
-    ) -> Result<Rdf, ClientError> {
-        let file = format!("{id}.{}", format.extension());
-        self.rdf(&self.node.url(&["dataset", &file], profile.query()))
-    }
-
-    /// `GET /api/v1/agencies/{id}/catalogue`: a whole catalogue as RDF.
-    pub fn catalogue_rdf(
-        &self,
-        agency: &str,
-        format: OutputFormat,
-        profile: Profile,
-    ) -> Result<Rdf, ClientError> {
-        let path = ["api", "v1", "agencies", agency, "catalogue"];
-        let mut query = vec![("format", format.name())];
-        query.extend(profile.query());
-        self.rdf(&self.node.url(&path, &query))
-    }
-
-    /// `POST /api/v1/imports`: makes the agency's catalogue equal to a file.
-    pub fn import(
-        &self,
-        upload: Upload<'_>,
-        options: ImportOptions,
-    ) -> Result<Answer<ImportReport>, ClientError> {
-        self.import_with(upload, options, Withdrawing::default())
-    }
-
-    /// Like [`Self::import`], with a choice of what to withdraw.
-    pub fn import_with(
-        &self,
-        upload: Upload<'_>,
-        options: ImportOptions,
-        withdrawing: Withdrawing,
-    ) -> Result<Answer<ImportReport>, ClientError> {
-        let mut query = options.parameters();
-        query.extend(withdrawing.parameter());
-        self.post(&["imports"], query, upload, true)
-    }
-
-    /// `POST /api/v1/check`: tells what should be mended in a file.
-    pub fn check(
-        &self,
-        upload: Upload<'_>,
-        options: CheckOptions,
-    ) -> Result<Answer<CheckReport>, ClientError> {
-        self.post(&["check"], options.query(), upload, false)
-    }
-
-    /// `POST /api/v1/datasets`: publishes one dataset.
-    pub fn publish(
-        &self,
-        dataset: &NewDataset,
-        options: PublishOptions,
-    ) -> Result<Answer<PublishReport>, ClientError> {
-        self.publish_as(dataset, options, Vec::new())
-    }
-
-    fn publish_as(
-        &self,
-        dataset: &NewDataset,
-        options: PublishOptions,
-        mut query: Vec<(&str, &str)>,
-    ) -> Result<Answer<PublishReport>, ClientError> {
-        let json = serde_json::to_vec(dataset).expect("a new dataset has only texts");
-        let bytes = u64::try_from(json.len()).unwrap_or(u64::MAX);
-        let media_type = "application/json";
-        let body: &mut dyn Read = &mut json.as_slice();
-        query.extend(options.parameters());
-        let upload = Upload { body, bytes, media_type, format: None, base: None };
-        self.post(&["datasets"], query, upload, true)
-    }
-
-    /// `POST /api/v1/datasets`: publishes one dataset, described in RDF.
-    pub fn publish_rdf(
-        &self,
-        upload: Upload<'_>,
-        options: PublishOptions,
-    ) -> Result<Answer<PublishReport>, ClientError> {
-        self.post(&["datasets"], options.parameters(), upload, true)
-    }
-
-    /// `POST /api/v1/datasets/{id}/files`: shares a file of a dataset.
-    pub fn put<'a>(
-        &self,
-        dataset: &str,
-        name: &'a str,
-        anyway: bool,
-        language: Option<&'static str>,
-        upload: Upload<'a>,
-    ) -> Result<Answer<EditionReport>, ClientError> {
-        let mut query = vec![("name", name)];
-        query.extend(anyway.then_some(("anyway", "true")));
-        query.extend(language.map(|language| ("language", language)));
-        self.post(&["datasets", dataset, "files"], query, upload, true)
-    }
-
-    /// `GET /dataset/{id}/file/{name}`: the newest edition of a file.
-    pub fn file(&self, dataset: &str, name: &str) -> Result<Box<dyn Read>, ClientError> {
-        let url = self.node.url(&["dataset", dataset, "file", name], &[]);
-        let mut response = self.send(Request::get(url), (), None)?;
-        if response.status() != StatusCode::OK {
-            return Err(self.refusal(&mut response, None));
-        }
-        let body = response.into_body().into_reader();
-        Ok(Box::new(Incoming { body, node: self.node.to_string() }))
-    }
-
-    /// `DELETE /api/v1/datasets/{id}/files`: takes a file back.
-    pub fn take_back(&self, dataset: &str, name: &str) -> Result<(), ClientError> {
-        self.delete_files(dataset, &[("name", name)])
-    }
-
-    /// `DELETE /api/v1/datasets/{id}/files?edition=`: takes one edition of a file back.
-    pub fn take_back_edition(
-        &self,
-        dataset: &str,
-        name: &str,
-        edition: &FileId,
-    ) -> Result<(), ClientError> {
-        self.delete_files(dataset, &[("name", name), ("edition", &edition.to_string())])
-    }
-
-    fn delete_files(&self, dataset: &str, query: &[(&str, &str)]) -> Result<(), ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], query);
-        let token = self.token.find(self)?;
-        let mut response = self.send(Request::delete(url), (), Some(&token))?;
-        if response.status() == StatusCode::NO_CONTENT {
-            return Ok(());
-        }
-        Err(self.refusal(&mut response, Some(&token)))
-    }
-
-    /// `DELETE /api/v1/datasets/{id}`: withdraws one dataset.
-    pub fn withdraw(&self, id: &str, reason: &str) -> Result<Answer<PublishReport>, ClientError> {
-        let url = self.node.url(&["api", "v1", "datasets", id], &[("reason", reason)]);
-        let token = self.token.find(self)?;
-        let request = Request::delete(url).header(header::ACCEPT, "application/json");
-        let response = self.send(request, (), Some(&token))?;
-        self.read(response, Some(&token))
-    }
-
-    /// `POST /api/v1/withdrawals`: withdraws everything, but what a source keeps.
-    pub fn withdraw_all(&self, dry_run: bool) -> Result<Answer<ImportReport>, ClientError> {
-        let dry_run = dry_run.then_some(("dry_run", "true"));
-        self.with_the_token(Method::POST, &["withdrawals"], dry_run.as_slice(), None::<&()>)
-    }
-
-    /// `GET /api/v1/agencies`: who takes part.
-    pub fn agencies(&self, after: Option<&str>) -> Result<Answer<AgencyList>, ClientError> {
-        let after = after.map(|after| ("after", after));
-        let parameters: Vec<_> = [("limit", "100")].into_iter().chain(after).collect();
-        self.get(&["agencies"], &parameters)
-    }
-
-    /// `GET /api/v1/agencies/{id}`: one agency.
-    pub fn agency(&self, id: &str) -> Result<Answer<AgencySummary>, ClientError> {
-        self.get(&["agencies", id], &[])
-    }
-
-    /// `GET /api/v1/quality`: what one agency's descriptions score, or all.
-    pub fn quality(
-        &self,
-        agency: Option<&str>,
-        language: &str,
-    ) -> Result<Answer<QualityReport>, ClientError> {
-        let agency = agency.map(|id| ("agency", id));
-        let parameters: Vec<_> = [("language", language)].into_iter().chain(agency).collect();
-        self.get(&["quality"], &parameters)
-    }
-
-    /// `GET /api/v1/insight`: what one agency offers, counted, or all.
-    pub fn insight(
-        &self,
-        agency: Option<&str>,
-        language: &str,
-    ) -> Result<Answer<InsightReport>, ClientError> {
-        let agency = agency.map(|id| ("agency", id));
-        let parameters: Vec<_> = [("language", language)].into_iter().chain(agency).collect();
-        self.get(&["insight"], &parameters)
-    }
-
-    /// `GET /api/v1/insight/agencies`: the same of each agency, side by side.
-    pub fn insight_of_agencies(
-        &self,
-        after: Option<&str>,
-    ) -> Result<Answer<AgencyInsightList>, ClientError> {
-        let after = after.map(|after| ("after", after));
-        let parameters: Vec<_> = [("limit", "100")].into_iter().chain(after).collect();
-        self.get(&["insight", "agencies"], &parameters)
-    }
-
-    /// `GET /api/v1/federation`: how the federation is.
-    pub fn federation(&self) -> Result<Answer<FederationReport>, ClientError> {
-        self.get(&["federation"], &[])
-    }
-
-    /// `GET /api/v1/events/latest`: what happened last.
-    pub fn latest_events(&self, agency: Option<&str>) -> Result<Answer<EventList>, ClientError> {
-        let parameters: Vec<_> = agency.map(|id| ("agency", id)).into_iter().collect();
-        self.get(&["events", "latest"], &parameters)
-    }
-
-    /// `GET /api/v1/datasets/{id}/quality`: what one dataset scores.
-    pub fn dataset_quality(
-        &self,
-        id: &str,
-        language: &str,
-    ) -> Result<Answer<DatasetQuality>, ClientError> {
-        self.get(&["datasets", id, "quality"], &[("language", language)])
-    }
-
-    /// `GET /api/v1/peers`: whom the node is connected to.
-    pub fn peers(&self) -> Result<Answer<PeerList>, ClientError> {
-        self.get(&["peers"], &[])
-    }
-
-    /// `GET /api/v1/nodes`: which nodes it knows of.
-    pub fn nodes(&self) -> Result<Answer<NodeList>, ClientError> {
-        self.get(&["nodes"], &[])
-    }
-
-    /// `GET /api/v1/events`: what happens from now on, or after a number.
-    pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
-        let after = after.map(|after| after.to_string());
-        let parameters: Vec<_> =
-            after.as_deref().map(|after| ("after", after)).into_iter().collect();
-        let url = self.node.url(&["api", "v1", "events"], &parameters);
-        let request = Request::get(url).header(header::ACCEPT, "text/event-stream");
-        let mut response = self.send(request, (), None)?;
-        self.expect(&mut response, "text/event-stream")?;
-        Ok(Events::new(response.into_body().into_reader()))
-    }
-
-    /// `GET /api/v1/token-file`: where the token lies on this machine.
-    pub fn token_file(&self) -> Result<Answer<TokenFile>, ClientError> {
-        self.get(&["token-file"], &[])
     }
 
     fn get<T: DeserializeOwned + Serialize>(
@@ -639,17 +227,6 @@ impl Client {
         let body = SendBody::from_reader(body);
         let response = self.send(request, body, token.as_ref())?;
         self.read(response, token.as_ref())
-    }
-
-    fn rdf(&self, url: &str) -> Result<Rdf, ClientError> {
-        let mut response = self.send(Request::get(url), (), None)?;
-        if response.status() != StatusCode::OK || media_type(&response) == "text/html" {
-            return Err(self.refusal(&mut response, None));
-        }
-        let body = response.into_body();
-        let bytes = body.content_length();
-        let body = Incoming { body: body.into_reader(), node: self.node.to_string() };
-        Ok(Rdf { body: Box::new(body), bytes })
     }
 
     fn send(

@@ -5,9 +5,11 @@
 
 use std::io::{BufRead as _, BufReader, Read};
 
-use dela_protocol::api::Event;
+use dela_protocol::api::{Event, EventList};
+use ureq::http::{Request, header};
 
 use super::decode::{UnknownValue, decode};
+use super::{Answer, Client, ClientError};
 
 /// The longest line of a stream: an event is some 500 bytes, and its title is
 /// bounded by the 512 KiB a record may have.
@@ -107,6 +109,26 @@ impl Iterator for Events {
                 next => return Some(next.map(|(event, _)| event)),
             }
         }
+    }
+}
+
+impl Client {
+    /// `GET /api/v1/events/latest`: what happened last.
+    pub fn latest_events(&self, agency: Option<&str>) -> Result<Answer<EventList>, ClientError> {
+        let parameters: Vec<_> = agency.map(|id| ("agency", id)).into_iter().collect();
+        self.get(&["events", "latest"], &parameters)
+    }
+
+    /// `GET /api/v1/events`: what happens from now on, or after a number.
+    pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
+        let after = after.map(|after| after.to_string());
+        let parameters: Vec<_> =
+            after.as_deref().map(|after| ("after", after)).into_iter().collect();
+        let url = self.node.url(&["api", "v1", "events"], &parameters);
+        let request = Request::get(url).header(header::ACCEPT, "text/event-stream");
+        let mut response = self.send(request, (), None)?;
+        self.expect(&mut response, "text/event-stream")?;
+        Ok(Events::new(response.into_body().into_reader()))
     }
 }
 

@@ -1,0 +1,120 @@
+//! Client methods that search, read and export datasets.
+
+use std::io::Read;
+
+use dela_protocol::api::{DatasetView, Proof, SearchPage};
+use ureq::http::{Request, StatusCode, header};
+
+use super::{Answer, Client, ClientError, Incoming, media_type};
+use crate::format::{OutputFormat, Profile};
+
+/// The longest signed record read: twice what the protocol allows, so that a
+/// node that breaks the rule is found out by whoever checks the record.
+const RECORD_BYTES_MAX: u64 = 2 * dela_protocol::limits::RECORD_BYTES_MAX as u64;
+
+/// What to look for, as `GET /api/v1/datasets` takes it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SearchQuery {
+    /// The words; none finds everything.
+    pub words: String,
+    /// Filters: the name of a facet and a value. Several of one facet widen,
+    /// those of different facets narrow.
+    pub filters: Vec<(&'static str, String)>,
+    /// The order; the node's own where it is `None`.
+    pub sort: Option<&'static str>,
+    /// How many on a page.
+    pub limit: Option<usize>,
+    /// Where to go on: `next` of the page before.
+    pub after: Option<String>,
+}
+
+/// RDF on its way from a node.
+pub struct Rdf {
+    /// The bytes, as they come.
+    pub body: Box<dyn Read + Send>,
+    /// How many there are, if the node said so.
+    pub bytes: Option<u64>,
+}
+
+impl core::fmt::Debug for Rdf {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Rdf").field("bytes", &self.bytes).finish_non_exhaustive()
+    }
+}
+
+impl Client {
+    /// `GET /api/v1/datasets`: searches.
+    pub fn search(&self, query: &SearchQuery) -> Result<Answer<SearchPage>, ClientError> {
+        let limit = query.limit.map(|limit| limit.to_string());
+        let mut parameters = Vec::new();
+        if !query.words.is_empty() {
+            parameters.push(("q", query.words.as_str()));
+        }
+        parameters.extend(query.filters.iter().map(|(name, value)| (*name, value.as_str())));
+        parameters.extend(query.sort.map(|sort| ("sort", sort)));
+        parameters.extend(limit.as_deref().map(|limit| ("limit", limit)));
+        parameters.extend(query.after.as_deref().map(|after| ("after", after)));
+        self.get(&["datasets"], &parameters)
+    }
+
+    /// `GET /api/v1/datasets?iri=`: the datasets with that IRI, seldom more
+    /// than one.
+    pub fn datasets_with_iri(&self, iri: &str) -> Result<Answer<SearchPage>, ClientError> {
+        self.get(&["datasets"], &[("iri", iri)])
+    }
+
+    /// `GET /api/v1/datasets/{id}`: one dataset, by its id or its beginning.
+    pub fn dataset(&self, id: &str) -> Result<Answer<DatasetView>, ClientError> {
+        self.get(&["datasets", id], &[])
+    }
+
+    /// `GET /api/v1/datasets/{id}/proof`: what proves who published it.
+    pub fn proof(&self, id: &str) -> Result<Answer<Proof>, ClientError> {
+        self.get(&["datasets", id, "proof"], &[])
+    }
+
+    /// `GET /api/v1/datasets/{id}/record`: the exact signed bytes.
+    pub fn record(&self, id: &str) -> Result<Vec<u8>, ClientError> {
+        let url = self.node.url(&["api", "v1", "datasets", id, "record"], &[]);
+        let request = Request::get(url).header(header::ACCEPT, "application/cose");
+        let mut response = self.send(request, (), None)?;
+        self.expect(&mut response, "application/cose")?;
+        let body = response.body_mut().with_config().limit(RECORD_BYTES_MAX);
+        body.read_to_vec().map_err(|error| self.broken_off(&error))
+    }
+
+    /// `GET /dataset/{id}.ttl` and its siblings: one dataset as RDF.
+    pub fn dataset_rdf(
+        &self,
+        id: &str,
+        format: OutputFormat,
+        profile: Profile,
+    ) -> Result<Rdf, ClientError> {
+        let file = format!("{id}.{}", format.extension());
+        self.rdf(&self.node.url(&["dataset", &file], profile.query()))
+    }
+
+    /// `GET /api/v1/agencies/{id}/catalogue`: a whole catalogue as RDF.
+    pub fn catalogue_rdf(
+        &self,
+        agency: &str,
+        format: OutputFormat,
+        profile: Profile,
+    ) -> Result<Rdf, ClientError> {
+        let path = ["api", "v1", "agencies", agency, "catalogue"];
+        let mut query = vec![("format", format.name())];
+        query.extend(profile.query());
+        self.rdf(&self.node.url(&path, &query))
+    }
+
+    fn rdf(&self, url: &str) -> Result<Rdf, ClientError> {
+        let mut response = self.send(Request::get(url), (), None)?;
+        if response.status() != StatusCode::OK || media_type(&response) == "text/html" {
+            return Err(self.refusal(&mut response, None));
+        }
+        let body = response.into_body();
+        let bytes = body.content_length();
+        let body = Incoming { body: body.into_reader(), node: self.node.to_string() };
+        Ok(Rdf { body: Box::new(body), bytes })
+    }
+}

@@ -1,0 +1,62 @@
+//! Client methods that share, download and remove the files of a dataset.
+
+use std::io::Read;
+
+use dela_protocol::api::EditionReport;
+use dela_protocol::id::FileId;
+use ureq::http::{Request, StatusCode};
+
+use super::{Answer, Client, ClientError, Incoming, Upload};
+
+impl Client {
+    /// `POST /api/v1/datasets/{id}/files`: shares a file of a dataset.
+    pub fn put<'a>(
+        &self,
+        dataset: &str,
+        name: &'a str,
+        anyway: bool,
+        language: Option<&'static str>,
+        upload: Upload<'a>,
+    ) -> Result<Answer<EditionReport>, ClientError> {
+        let mut query = vec![("name", name)];
+        query.extend(anyway.then_some(("anyway", "true")));
+        query.extend(language.map(|language| ("language", language)));
+        self.post(&["datasets", dataset, "files"], query, upload, true)
+    }
+
+    /// `GET /dataset/{id}/file/{name}`: the newest edition of a file.
+    pub fn file(&self, dataset: &str, name: &str) -> Result<Box<dyn Read>, ClientError> {
+        let url = self.node.url(&["dataset", dataset, "file", name], &[]);
+        let mut response = self.send(Request::get(url), (), None)?;
+        if response.status() != StatusCode::OK {
+            return Err(self.refusal(&mut response, None));
+        }
+        let body = response.into_body().into_reader();
+        Ok(Box::new(Incoming { body, node: self.node.to_string() }))
+    }
+
+    /// `DELETE /api/v1/datasets/{id}/files`: takes a file back.
+    pub fn take_back(&self, dataset: &str, name: &str) -> Result<(), ClientError> {
+        self.delete_files(dataset, &[("name", name)])
+    }
+
+    /// `DELETE /api/v1/datasets/{id}/files?edition=`: takes one edition of a file back.
+    pub fn take_back_edition(
+        &self,
+        dataset: &str,
+        name: &str,
+        edition: &FileId,
+    ) -> Result<(), ClientError> {
+        self.delete_files(dataset, &[("name", name), ("edition", &edition.to_string())])
+    }
+
+    fn delete_files(&self, dataset: &str, query: &[(&str, &str)]) -> Result<(), ClientError> {
+        let url = self.node.url(&["api", "v1", "datasets", dataset, "files"], query);
+        let token = self.token.find(self)?;
+        let mut response = self.send(Request::delete(url), (), Some(&token))?;
+        if response.status() == StatusCode::NO_CONTENT {
+            return Ok(());
+        }
+        Err(self.refusal(&mut response, Some(&token)))
+    }
+}

@@ -1,0 +1,34 @@
+//! Client methods that read the node's status, health and peers, and the path of its token file.
+
+use dela_protocol::api::{HealthReport, NodeList, PeerList, Status, TokenFile};
+use ureq::http::Method;
+
+use super::{Answer, Client, ClientError};
+
+impl Client {
+    /// `GET /api/v1/status`: how the node is.
+    pub fn status(&self) -> Result<Answer<Status>, ClientError> {
+        self.get(&["status"], &[])
+    }
+
+    /// `GET /api/v1/health`: how it is in each part that somebody looks after. Needs the
+    /// token.
+    pub fn health(&self, language: &str) -> Result<Answer<HealthReport>, ClientError> {
+        self.with_the_token(Method::GET, &["health"], &[("language", language)], None::<&()>)
+    }
+
+    /// `GET /api/v1/peers`: whom the node is connected to.
+    pub fn peers(&self) -> Result<Answer<PeerList>, ClientError> {
+        self.get(&["peers"], &[])
+    }
+
+    /// `GET /api/v1/nodes`: which nodes it knows of.
+    pub fn nodes(&self) -> Result<Answer<NodeList>, ClientError> {
+        self.get(&["nodes"], &[])
+    }
+
+    /// `GET /api/v1/token-file`: where the token lies on this machine.
+    pub fn token_file(&self) -> Result<Answer<TokenFile>, ClientError> {
+        self.get(&["token-file"], &[])
+    }
+}
