@@ -8,6 +8,8 @@ use core::fmt::Write as _;
 use core::str::FromStr;
 use std::net::{IpAddr, Ipv6Addr};
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 /// The base URL of a node: scheme, host and port, and a path where the node is
 /// served below one.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,28 +52,20 @@ impl NodeAddress {
         let mut url = self.base.clone();
         for segment in path {
             url.push('/');
-            encode(&mut url, segment);
+            url.extend(utf8_percent_encode(segment, ESCAPED));
         }
         for (index, (name, value)) in query.iter().enumerate() {
             url.push(if index == 0 { '?' } else { '&' });
-            encode(&mut url, name);
+            url.extend(utf8_percent_encode(name, ESCAPED));
             url.push('=');
-            encode(&mut url, value);
+            url.extend(utf8_percent_encode(value, ESCAPED));
         }
         url
     }
 }
 
-/// Percent-encodes all but the unreserved characters of RFC 3986.
-fn encode(url: &mut String, text: &str) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            url.push(char::from(byte));
-        } else {
-            write!(url, "%{byte:02X}").expect("a String takes all that is written");
-        }
-    }
-}
+/// The characters to percent-encode: all but the unreserved characters of RFC 3986.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 impl fmt::Display for NodeAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -220,6 +214,17 @@ mod tests {
         }
         for text in ["http://10.0.0.1", "https://localhost.example.org"] {
             assert!(!text.parse::<NodeAddress>().unwrap().is_loopback(), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_unreserved_characters_are_left_unencoded() {
+        let node: NodeAddress = "localhost".parse().unwrap();
+        for byte in 0..=0x7f_u8 {
+            let text = char::from(byte).to_string();
+            let is_unreserved = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+            let expected = if is_unreserved { text.clone() } else { format!("%{byte:02X}") };
+            assert_eq!(node.url(&[&text], &[]), format!("http://localhost/{expected}"));
         }
     }
 
