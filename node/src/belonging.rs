@@ -1,9 +1,9 @@
-//! Which federation a node takes part in: where its data folder is at home, and
-//! the papers by which agencies found a federation, are invited and apply.
+//! Federation membership: the federation that a data folder belongs to, and the cards, charters and
+//! invitations with which agencies found a federation, invite others and apply.
 //!
-//! Invariant: what an agency signs is worth nothing in another federation, so a
-//! folder is at home in one. A changed setting never moves it; it moves when
-//! somebody says so ([`moving`]).
+//! Invariant: an agency's signatures are valid in one federation only, so a data folder belongs to
+//! exactly one. Changing a setting never moves the folder to another federation; that takes an
+//! explicit command ([`moving`]).
 
 use std::fs;
 use std::io;
@@ -35,8 +35,8 @@ const FILE_NAME: &str = "federation";
 pub enum BelongingError {
     /// The folder belongs elsewhere.
     #[error(
-        "the data folder {folder} belongs to the federation {begun}, and `federation` is {asked}: \
-         leave the setting out, or use another folder"
+        "the data folder {folder} belongs to the federation {begun}, but `federation` is set to \
+         {asked}: remove the setting, or use another folder"
     )]
     Elsewhere {
         /// The folder.
@@ -56,12 +56,14 @@ pub enum BelongingError {
     },
     /// Peers, and nobody has said of what.
     #[error(
-        "peers are given, and not the federation that they belong to: begin with `delad join \
-         INVITATION`, which `dela federation invite` prints at one of them, or give --federation"
+        "peers are configured, but their federation is not: run `delad join INVITATION` with an \
+         invitation from `dela federation invite` on one of them, or pass --federation"
     )]
     PeersOfWhat,
     /// A text that is no card.
-    #[error("{found} is no card: it begins with dela-card:, and `delad card` prints one")]
+    #[error(
+        "{found} is not an agency card: a card begins with dela-card:, and `delad card` prints one"
+    )]
     NoCard {
         /// The beginning of the text.
         found: String,
@@ -71,14 +73,15 @@ pub enum BelongingError {
     Card(#[from] CardError),
     /// A text that is no invitation.
     #[error(
-        "{found} is no invitation: it begins with dela:, and `dela federation invite` prints one"
+        "{found} is not an invitation: an invitation begins with dela:, and `dela federation \
+         invite` prints one"
     )]
     NoInvitation {
         /// The beginning of the text.
         found: String,
     },
     /// An address in an invitation that cannot be dialled.
-    #[error("the invitation: {0}")]
+    #[error("invalid invitation: {0}")]
     Address(#[from] NetworkError),
     /// The charter of a federation that is founded.
     #[error(transparent)]
@@ -88,26 +91,26 @@ pub enum BelongingError {
     Store(#[from] StoreError),
     /// A part of an invitation.
     #[error(
-        "the federation's id in this invitation has {digits} digits, where it has 64: it was cut on \
-         its way, so ask for the whole line again"
+        "the federation id in this invitation has {digits} digits instead of 64: the invitation \
+         was truncated, so ask the sender for the whole line"
     )]
     CutInvitation {
         /// How many are left.
         digits: usize,
     },
     /// The folder is there already.
-    #[error("this node belongs to {0} already")]
+    #[error("this node already belongs to {0}")]
     There(Belonging),
     /// It has still to publish here what it brought.
     #[error(
-        "what the agency published in {0} is not published here yet, and would be left behind: \
-         `dela status` says what the node waits for; it can go back to {0}"
+        "the agency's records from {0} have not been republished here yet and would be left \
+         behind: run `dela status` to see why, or return to {0}"
     )]
     Carrying(Belonging),
     /// A setting says that it stays.
     #[error(
-        "the setting `federation` is {0}, and would keep the node from starting elsewhere: take it \
-         out of delad.toml, of the environment and of the command that starts delad"
+        "the setting `federation` is {0}, which would prevent the node from starting in another \
+         federation: remove it from delad.toml, the environment and the delad command line"
     )]
     Set(String),
 }

@@ -1,9 +1,11 @@
-//! Files of other agencies: fetched from whoever has them when somebody asks, and kept
-//! within a budget, so that the address of a file works at every node.
+//! The cache of other agencies' files. A file is downloaded on demand from any peer that has it and
+//! cached within a size limit, so that its URL works on every node.
 //!
-//! Invariants: a copy is asked for by the hash that its agency has signed, and each piece is
-//! checked before it is written; a file is downloaded once, however many visitors wait for it;
-//! and a copy whose edition was withdrawn is removed.
+//! Invariants:
+//! - A file is requested by the hash that its agency signed, and each piece is verified before it
+//!   is written.
+//! - Concurrent requests for a file share one download.
+//! - A cached file is removed when its edition is withdrawn.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,16 +69,16 @@ const CHANGES_MAX: usize = 1_000;
 #[derive(Debug, thiserror::Error)]
 pub enum NotFetched {
     /// Nobody has it.
-    #[error("none of the {0} nodes that are connected has the file now")]
+    #[error("none of the {0} connected nodes has the file at the moment")]
     Nowhere(usize),
     /// The download takes longer than a visitor waits, and goes on.
-    #[error("the file is on its way here")]
+    #[error("the file is still being downloaded to this node")]
     Coming,
     /// Its agency does not share it any more.
-    #[error("the agency has just taken the file back")]
+    #[error("the agency has just removed the file")]
     TakenBack,
     /// It cannot be kept.
-    #[error("the file cannot be kept here: {0}")]
+    #[error("cannot cache the file on this node: {0}")]
     Disk(#[from] std::io::Error),
     /// The node is stopping.
     #[error("the node is stopping")]
@@ -279,7 +281,10 @@ impl Copies {
             return Ok(false);
         };
         let Some(leaves) = Leaves::read(&leaves, &file, edition.bytes) else {
-            tracing::debug!(%node, %file, "a node has other pieces of a file than its agency");
+            tracing::debug!(
+                %node, %file,
+                "a peer sent piece hashes that do not match the signed file"
+            );
             return Ok(false);
         };
         let count = u32::try_from(pieces::count(edition.bytes)).unwrap_or(u32::MAX);
@@ -342,7 +347,7 @@ impl Copies {
             let copies = self.clone();
             let looked = blocking(move || copies.look(since)).await;
             let is_sure = looked.unwrap_or_else(|error| {
-                tracing::debug!(%error, "the copies were not looked through");
+                tracing::debug!(%error, "could not check the cached files for withdrawn editions");
                 false
             });
             let has_same_rules = |live: &Live| {

@@ -1,9 +1,8 @@
-//! The council, for this node's people: what it has decided, and motions and
-//! votes by the agency's own seat.
+//! The council service: reports the council's decisions, and creates motions and votes.
 //!
-//! Invariant: nothing is signed that would not count: a motion or vote is
-//! written with what this node knows, signed with the council key, and handed to
-//! the driver, which takes it in as it would from anybody.
+//! Invariant: only acts that would count are signed. A motion or vote is built from this node's
+//! current state, signed with the council key and passed to the driver, which validates it like any
+//! other.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -51,13 +50,13 @@ pub enum CouncilError {
     #[error("this federation is open: it has no council, and every agency belongs to it")]
     Open,
     /// A charter that is not known or not in force yet.
-    #[error("the federation is not founded yet: {missing} of its founders have still to sign")]
+    #[error("the federation is not founded yet: {missing} of its founders have not signed")]
     NotFounded {
         /// How many.
         missing: usize,
     },
     /// Nothing is known of the federation but its id.
-    #[error("the charter of the federation has not come yet: no node that knows it was reached")]
+    #[error("the federation's charter has not arrived yet: no node that has it could be reached")]
     Unknown,
     /// The agency has no seat.
     #[error("this node's agency has no seat on the council")]
@@ -66,7 +65,7 @@ pub enum CouncilError {
     #[error(
         "{} {what} has an id that begins with \"{found}\"{}",
         if *matches == 0 { "no".to_owned() } else { format!("more than one ({matches})") },
-        if *matches == 0 { "" } else { ": give more of it" }
+        if *matches == 0 { "" } else { ": give a longer prefix" }
     )]
     Ambiguous {
         /// What was looked for.
@@ -78,53 +77,53 @@ pub enum CouncilError {
     },
     /// An amendment that leaves out what holds.
     #[error(
-        "it would end what was decided since it was written, or what it leaves out: {0}. Move it \
-         anew, and that is carried on"
+        "the amendment would undo decisions that it omits or that were made after it was written: \
+         {0}; propose it again to keep them"
     )]
     Ends(String),
     /// Two votes of one seat for different charters in one place.
     #[error(
-        "this seat has voted for the amendment {0} already, which can pass yet: should both come \
-         to have enough votes, nodes would follow one or the other, and people have to sort it out"
+        "this seat has already voted for the amendment {0}, which can still pass: if both pass, \
+         nodes could follow different charters, which must be resolved manually"
     )]
     VotedOther(String),
     /// A vote against what the seat is for.
-    #[error("this seat is for it, and that is not taken back")]
+    #[error("this seat has already voted for the motion, and that vote cannot be retracted")]
     VotedFor,
     /// A vote against the charter by which a federation is founded.
-    #[error("the first charter is signed or not: it has no votes against it")]
+    #[error("the first charter cannot be voted against: a founder either signs it or does not")]
     OnlySigned,
     /// A motion for what is so already.
-    #[error("{0} is {1} already")]
+    #[error("{0} is already {1}")]
     SoAlready(String, &'static str),
     /// An agency that is to go on with its own work.
-    #[error("{0} cannot succeed itself")]
+    #[error("{0} cannot be its own successor")]
     OwnSuccessor(AgencyId),
     /// The agency was never admitted.
-    #[error("{0} is no member")]
+    #[error("{0} is not a member")]
     NotMember(String),
     /// Records that are to be kept, of an agency that has none here.
-    #[error("{0} has published nothing that this node holds, so there is nothing to keep")]
+    #[error("this node holds no records from {0}, so there is nothing to keep")]
     NothingToKeep(AgencyId),
     /// Who is to be a member again and founded the federation, or has resigned.
     #[error(
-        "{0} was a founder or has resigned, and can be admitted by a new card alone: `dela \
-         federation card` at its node prints one, and `admit --card FILE` takes it"
+        "{0} was a founder or has resigned, and needs a new agency card to be admitted: run `dela \
+         federation card` on its node, and pass the result to `admit --card FILE`"
     )]
     NewCardNeeded(String),
     /// The agency is no member, or alone.
-    #[error("there is nothing to resign from: {0}")]
+    #[error("cannot resign: {0}")]
     NothingToLeave(&'static str),
     /// Nobody else sits on the council.
     #[error(
-        "nobody else sits on the council, and without it nobody can ever be admitted or expelled: \
-         amend it first to give others a seat"
+        "this agency has the only council seat, and without it no agency could be admitted or \
+         expelled: first amend the charter to give another agency a seat"
     )]
     LastSeat,
     /// The council key is not the one by which the agency was admitted.
     #[error(
-        "the council key of this node is not the one on the card by which its agency was admitted: \
-         ask a seat on the council to revoke the membership"
+        "this node's council key does not match the card with which its agency was admitted: ask \
+         a council member to revoke the membership"
     )]
     OtherKey,
     /// A card that cannot be used.
@@ -140,10 +139,12 @@ pub enum CouncilError {
     #[error(transparent)]
     Charter(#[from] CharterError),
     /// A text that is no public key.
-    #[error("\"{0}\" is no public key: 64 hexadecimal digits, as `delad recovery key` prints them")]
+    #[error(
+        "\"{0}\" is not a public key: expected 64 hexadecimal digits from `delad recovery key`"
+    )]
     NotAKey(String),
     /// A threshold for keys that are not given.
-    #[error("a recovery threshold without recovery keys: give all the keys again with it")]
+    #[error("a recovery threshold needs recovery keys: give all the keys again with it")]
     ThresholdAlone,
     /// A motion that nobody would read.
     #[error(transparent)]
@@ -152,15 +153,13 @@ pub enum CouncilError {
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// The file of the policy.
-    #[error("it is in force until the node stops, and cannot be kept: {0}")]
+    #[error("the change applies until the node stops, but could not be saved: {0}")]
     Policy(#[from] PolicyFileError),
     /// An entry that is to be hidden without saying why.
-    #[error(
-        "say why it is hidden, in at most {REASON_BYTES_MAX} bytes: whoever asks for it is told"
-    )]
+    #[error("give a reason of at most {REASON_BYTES_MAX} bytes: it is shown in place of the entry")]
     NoReason,
     /// More entries than anybody has judged.
-    #[error("{HIDDEN_MAX} entries are hidden already: show some again, or block their agency")]
+    #[error("{HIDDEN_MAX} entries are already hidden: unhide some, or block their agency")]
     HidesTooMany,
     /// The entry that is to be hidden or shown.
     #[error(transparent)]
@@ -540,7 +539,7 @@ impl Council {
         let card = self.card_of(federation, text, |_| true)?;
         let (agency, name) = (card.id(), card.statement().name.clone());
         if federation.member(&agency).is_some() {
-            return Err(CouncilError::SoAlready(name, "or was a member"));
+            return Err(CouncilError::SoAlready(name, "a current or former member"));
         }
         if federation.refusal(&agency).is_some() {
             return Err(CouncilError::SoAlready(name, "refused"));
@@ -593,11 +592,7 @@ impl Council {
         let mut cards: Vec<&Card> = applications.iter().map(|(card, _)| card).collect();
         cards.extend(federation.members().map(|(_, member)| &member.card));
         cards.retain(|card| is_meant(card));
-        let id = one_of(
-            "agency that applies or is a member",
-            text,
-            cards.iter().map(|card| card.id()).collect(),
-        )?;
+        let id = one_of("applicant or member", text, cards.iter().map(|card| card.id()).collect())?;
         let card = cards.into_iter().find(|card| card.id() == id).cloned();
         card.ok_or_else(|| CouncilError::NotMember(text.to_owned()))
     }

@@ -1,17 +1,16 @@
-//! Counting how data are used at this node: what is opened, fetched and asked, and what people
-//! search for in vain.
+//! Usage counts: page views, downloads, table queries and searches without results on this node.
 //!
-//! `http` says what is a use; here it is added up, by day for the node and by month for each
-//! dataset. When a month is over the agency signs its sums
-//! ([`Publisher::put_counts`](crate::publish::Publisher)), and the file forgets them.
+//! `http` decides which requests count as a use. This module adds them up, per day for the node and
+//! per month for each dataset. When a month ends, the agency signs its totals
+//! ([`Publisher::put_counts`](crate::publish::Publisher)) and they are removed from the file.
 //!
 //! Invariants:
-//! - What is written are sums, and words that no single person has asked for
-//!   (`searches`). Nothing of who asked is written, and what is known of it for a day is in
-//!   memory alone (`visitors`).
-//! - Whoever asks again is not counted again that day, so that nobody makes a dataset look
-//!   popular by himself.
-//! - A node that is killed loses the last `PERIOD`.
+//! - Only totals, and search terms used by several people (`searches`), are written to disk.
+//!   Nothing that identifies a visitor is written; the data for deduplication stays in memory for
+//!   one day (`visitors`).
+//! - A repeated request from a visitor counts once a day, so that one person cannot make a dataset
+//!   look popular.
+//! - If the node is killed, it loses the counts of the last `PERIOD`.
 
 use core::net::IpAddr;
 use core::time::Duration;
@@ -154,7 +153,7 @@ impl Counting {
                 Kept::default()
             }
             Err(error) => {
-                tracing::warn!(%error, file = %file.display(), "what was counted cannot be read");
+                tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
                 Kept::default()
             }
         };
@@ -247,7 +246,7 @@ impl Counting {
             sealed::seal(FORM, &state.kept)
         };
         if let Err(error) = sealed.and_then(|text| durable::replace_private(file, &text)) {
-            tracing::warn!(%error, "what was counted could not be written");
+            tracing::warn!(%error, "could not save the usage counts");
             self.state().is_changed = true;
         }
     }
@@ -266,7 +265,7 @@ impl Counting {
                     Ok(()) => self.forget(&month),
                     Err(error) => {
                         // The agency waits for its own catalogue, or to be admitted.
-                        tracing::debug!(%error, month, "counts are signed later");
+                        tracing::debug!(%error, month, "could not sign usage counts; will retry");
                         break;
                     }
                 }

@@ -1,13 +1,12 @@
-//! Whose a domain is: whether the domain that an agency says is its own says so
-//! too.
+//! Domain verification: checks that the domain on an agency's card confirms the agency.
 //!
-//! An agency signs for a domain on its card. The domain agrees by a document at
-//! `https://<domain>/.well-known/dela.json` (RFC 8615), or by a text in its DNS at
-//! `_dela.<domain>`. Either is enough: who can place one has the domain.
+//! An agency claims a domain on its signed card. The domain confirms the claim with a document at
+//! `https://<domain>/.well-known/dela.json` (RFC 8615), or with a DNS TXT record at
+//! `_dela.<domain>`. Either is sufficient, because both require control of the domain.
 //!
-//! Invariants: a check is made when somebody asks for it, by this node for itself,
-//! and is shown with its date. It is never an input to replication or to what
-//! counts as decided: nodes that see the web differently would come apart.
+//! Invariants: each node runs its own checks, on request, and shows each result with its date. A
+//! result never affects replication or council decisions, because nodes with different views of the
+//! web would diverge.
 
 use core::time::Duration;
 use std::collections::BTreeMap;
@@ -51,10 +50,10 @@ const TEXT_PREFIX: &str = "dela-agency=";
 #[derive(Debug, thiserror::Error)]
 pub enum DomainError {
     /// An agency whose card names none.
-    #[error("{0} names no domain on its card")]
+    #[error("{0} has no domain on its agency card")]
     None(String),
     /// Something that is no domain.
-    #[error("{0} is no domain: it looks like exempelby.example")]
+    #[error("{0} is not a domain name: expected a name like exempelby.example")]
     Malformed(String),
 }
 
@@ -128,7 +127,10 @@ impl Domains {
         let Some(file) = &self.file else { return };
         let written = serde_json::to_vec(&*checks).map_err(std::io::Error::from);
         if let Err(error) = written.and_then(|bytes| crate::durable::replace(file, &bytes)) {
-            tracing::warn!(file = %file.display(), %error, "what a domain said is not kept");
+            tracing::warn!(
+                file = %file.display(), %error,
+                "could not save the result of a domain check"
+            );
         }
     }
 }
@@ -161,19 +163,27 @@ fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
     let request = Request { address, accept, bytes_max: BYTES_MAX, known: None };
     let document = match web.get(&request) {
         Ok(Answer::Found(document)) => document,
-        Ok(Answer::NotModified) => return answer(DomainOutcome::Failed, "nothing was sent"),
+        Ok(Answer::NotModified) => {
+            return answer(DomainOutcome::Failed, "the server sent no document");
+        }
         Err(FetchError::Status { status: 404 | 410, .. }) => {
-            return answer(DomainOutcome::Missing, &format!("there is nothing at {address}"));
+            return answer(DomainOutcome::Missing, &format!("no document was found at {address}"));
         }
         Err(error) => return answer(DomainOutcome::Failed, &error.to_string()),
     };
     if !document.address.starts_with("https://") {
-        let reason = format!("{address} leads to {}, which anybody could fake", document.address);
+        let reason = format!(
+            "{address} redirects to {}, which is not https and could be forged",
+            document.address
+        );
         return answer(DomainOutcome::Failed, &reason);
     }
     match serde_json::from_slice::<DomainProof>(&document.body) {
         Ok(proof) => judge(&proof.agencies, agency, address),
-        Err(error) => answer(DomainOutcome::Failed, &format!("{address} holds no proof: {error}")),
+        Err(error) => answer(
+            DomainOutcome::Failed,
+            &format!("{address} is not a valid domain proof: {error}"),
+        ),
     }
 }
 
@@ -189,7 +199,7 @@ fn ask_dns(names: &impl Names, host: &str, agency: AgencyId) -> DomainAnswer {
         .map(|id| id.trim().to_owned())
         .collect();
     if named.is_empty() {
-        let reason = format!("there is no text at {name} that begins with {TEXT_PREFIX}");
+        let reason = format!("{name} has no TXT record that begins with {TEXT_PREFIX}");
         return answer(DomainOutcome::Missing, &reason);
     }
     judge(&named, agency, &name)
@@ -200,7 +210,7 @@ fn judge(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer {
         return answer(DomainOutcome::Confirmed, "");
     }
     let first: String = named.first().map(|id| id.chars().take(8).collect()).unwrap_or_default();
-    answer(DomainOutcome::Other, &format!("{place} names other agencies: {first}…"))
+    answer(DomainOutcome::Other, &format!("{place} lists only other agencies: {first}…"))
 }
 
 fn answer(outcome: DomainOutcome, detail: &str) -> DomainAnswer {

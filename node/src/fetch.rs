@@ -1,4 +1,4 @@
-//! The web, for readers of catalogues: [`dela_catalogue::fetch`] over HTTP.
+//! The outbound HTTP client, with SSRF protection: implements [`dela_catalogue::fetch`].
 
 #[doc(hidden)]
 pub use crate::deprecated::fetch::*;

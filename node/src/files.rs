@@ -1,10 +1,10 @@
-//! The bytes of files that agencies share, in the folder `files`, and the tables in them.
+//! Content-addressed storage for shared files and their parsed tables, in the folder `files`.
 //!
-//! A file lies under the hash of its bytes. Beside it are what a reader made of it, with
-//! `.tables` at the end of the name, and the hashes of its pieces, with `.pieces`; beside a
-//! copy is where it is named, with `.of`.
+//! A file is stored under the hash of its content. Next to it are the parser's output (`.tables`)
+//! and the hashes of its pieces (`.pieces`). A cached file also has a reference to the dataset that
+//! names it (`.of`).
 //!
-//! Invariants: a file is written whole, also across a crash; it is verified against its hash
+//! Invariants: a file is written atomically, even across a crash; it is verified against its hash
 //! before it is served; and it is parsed by a separate process before it is stored.
 
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
-//! How the node is in each part that somebody has to look after, with what to do: for
-//! `dela doctor`, the page behind the sign-in and the metrics.
+//! Health checks, each with a hint on how to fix it, for `dela doctor`, the admin UI and the
+//! metrics.
 //!
-//! Invariant: nothing is called good that the node cannot know.
+//! Invariant: a check never reports a good state that the node cannot verify.
 
 use core::time::Duration;
 use std::fs;
@@ -54,7 +54,7 @@ impl DataFolder {
         let path = self.0.join(folder::RELOAD_FAILED);
         let noted = if has_succeeded { fs::remove_file(path) } else { fs::write(path, "") };
         if let Some(error) = noted.err().filter(|error| error.kind() != ErrorKind::NotFound) {
-            tracing::warn!(%error, "cannot record the outcome of loading the settings");
+            tracing::warn!(%error, "could not record the result of reloading the settings");
         }
     }
 
@@ -136,7 +136,7 @@ impl Examined<'_> {
                 say.of(
                     "Noden väntar på att en annan nod bekräftar organisationens katalog. Till dess \
                      publicerar den inget.",
-                    "The node waits for another one to confirm its agency's catalogue, and \
+                    "The node is waiting for a peer to confirm the agency's catalogue, and \
                      publishes nothing until then.",
                 ),
             ),
@@ -144,14 +144,14 @@ impl Examined<'_> {
                 HealthState::Bad,
                 say.of(
                     "Noden hämtar tillbaka organisationens egen katalog.",
-                    "The node is fetching back its agency's own catalogue.",
+                    "The node is recovering the agency's own catalogue.",
                 ),
             ),
             NodeState::Impaired => (
                 HealthState::Bad,
                 say.of(
                     "Något hindrar noden från att göra allt den ska; se nedan.",
-                    "Something keeps the node from doing all that it should; see below.",
+                    "The node is not fully operational; see the checks below.",
                 ),
             ),
         };
@@ -181,11 +181,11 @@ impl Examined<'_> {
         if self.peers.is_empty() {
             let text = say.of(
                 "Ingen annan nod är ansluten att jämföra klockan med.",
-                "No other node is connected to compare the clock with.",
+                "The clock cannot be checked, because no other node is connected.",
             );
             return (HealthState::Unknown, text, None);
         }
-        let text = say.of("Klockan går rätt.", "The clock is right.");
+        let text = say.of("Klockan går rätt.", "The clock is correct.");
         (HealthState::Good, text, None)
     }
 
@@ -207,8 +207,8 @@ impl Examined<'_> {
         }
         let Some((free, total)) = self.folder.space() else {
             let text = say.of(
-                "Systemet säger inte hur full disken är.",
-                "The system does not say how full the disk is.",
+                "Det går inte att ta reda på hur mycket diskutrymme som är ledigt.",
+                "The operating system does not report the free disk space.",
             );
             return (HealthState::Unknown, text, None);
         };
@@ -223,7 +223,7 @@ impl Examined<'_> {
         }
         let hint = say.of(
             "Gör plats i tid: när disken är full tar noden inte in något nytt.",
-            "Make room in time: on a full disk the node takes in nothing new.",
+            "Free up disk space soon: the node accepts no new records when the disk is full.",
         );
         (HealthState::Warning, text, Some(hint))
     }
@@ -251,14 +251,14 @@ impl Examined<'_> {
             let hint = say.of(
                 "Ange en nod med `peers` i inställningarna, eller gå med i en federation med \
                  `dela federation join`.",
-                "Name a node as `peers` in the settings, or join a federation with `dela \
+                "Add a node to `peers` in the settings, or join a federation with `dela \
                  federation join`.",
             );
             return (HealthState::Warning, text, Some(hint));
         }
         let count = self.peers.len();
-        let text = say
-            .of(format!("Anslutna noder: {count}."), format!("Nodes that are connected: {count}."));
+        let text =
+            say.of(format!("Anslutna noder: {count}."), format!("Connected nodes: {count}."));
         (HealthState::Good, text, None)
     }
 
@@ -267,21 +267,21 @@ impl Examined<'_> {
         if inbound > 0 {
             let text = say.of(
                 format!("Andra noder når den här ({inbound} har anslutit själva)."),
-                format!("Other nodes reach this one ({inbound} connected by themselves)."),
+                format!("Other nodes can reach this node (inbound connections: {inbound})."),
             );
             return (HealthState::Good, text, None);
         }
         let text = say.of(
             "Ingen ansluten nod har nått den här utifrån. Den deltar ändå, så länge den själv når \
              någon.",
-            "No connected node has reached this one from outside. It takes part all the same, as \
-             long as it reaches one itself.",
+            "This node has no inbound connections. It still takes part as long as it can connect \
+             to another node.",
         );
         let hint = say.of(
             "Om andra ska nå den: släpp in porten i `listen` genom brandväggen och ange adressen \
              som `external_addresses`.",
-            "If others are to reach it: let the port in `listen` through the firewall, and give \
-             the address as `external_addresses`.",
+            "To accept inbound connections, open the `listen` port in the firewall and add the \
+             public address to `external_addresses`.",
         );
         (HealthState::Unknown, text, Some(hint))
     }
@@ -302,21 +302,35 @@ impl Examined<'_> {
         if since > 0 {
             let ago = ago.unwrap_or_default();
             let text = say.of(
-                format!("{since} av {} anslutna noder har det senaste vi publicerat; en bekräftade det för {ago} sedan.", self.peers.len()),
-                format!("{since} of {} connected nodes have the newest we published; one confirmed it {ago} ago.", self.peers.len()),
+                format!(
+                    "{since} av {} anslutna noder har det senaste vi publicerat; en \
+                     bekräftade det för {ago} sedan.",
+                    self.peers.len()
+                ),
+                format!(
+                    "{since} of {} connected nodes have the agency's latest records; the \
+                     last confirmation was {ago} ago.",
+                    self.peers.len()
+                ),
             );
             return (HealthState::Good, text, None);
         }
         let text = match ago {
             Some(ago) => say.of(
-                format!("Ingen nod har bekräftat det senaste vi publicerat. Vad som fanns dessförinnan bekräftades för {ago} sedan."),
-                format!("No node has confirmed the newest we published. What there was before was confirmed {ago} ago."),
+                format!(
+                    "Ingen nod har bekräftat det senaste vi publicerat. En tidigare version \
+                     bekräftades för {ago} sedan."
+                ),
+                format!(
+                    "No node has confirmed the agency's latest records. An earlier version was \
+                     confirmed {ago} ago."
+                ),
             ),
             None => say.of(
-                "Ingen ansluten nod är känd för att ha organisationens katalog: försvinner den här \
-                 maskinen kan katalogen gå förlorad.",
-                "No connected node is known to have the agency's catalogue: without this machine \
-                 it may be lost.",
+                "Ingen ansluten nod har bekräftat att den har organisationens katalog: försvinner \
+                 den här maskinen kan katalogen gå förlorad.",
+                "No connected node is known to have the agency's catalogue, so it may be lost if \
+                 this machine fails.",
             ),
         };
         if now.since(published) < CONFIRMED_WITHIN {
@@ -324,7 +338,7 @@ impl Examined<'_> {
         }
         let hint = say.of(
             "Se till att noden är ansluten till andra. `dela peers` visar vilka.",
-            "See that the node is connected to others. `dela peers` shows which.",
+            "Make sure that the node is connected to other nodes. `dela peers` lists them.",
         );
         (HealthState::Warning, text, Some(hint))
     }
@@ -340,14 +354,14 @@ impl Examined<'_> {
             (total, 0) => {
                 let text = say.of(
                     format!("Källor som läses som de ska: {total}."),
-                    format!("Sources that are read as they should: {total}."),
+                    format!("Sources harvested without problems: {total}."),
                 );
                 (HealthState::Good, text, None)
             }
             (total, ill) => {
                 let text = say.of(
                     format!("{ill} av {total} källor behöver ses till."),
-                    format!("{ill} of {total} sources need a look."),
+                    format!("{ill} of {total} sources need attention."),
                 );
                 (HealthState::Warning, text, look)
             }
@@ -370,12 +384,12 @@ impl Examined<'_> {
             return (HealthState::Good, format!("{encrypted} {text}"), None);
         }
         let text = say.of(
-            "Går de förlorade är organisationen det också.",
-            "If they are lost, so is the agency.",
+            "Om de går förlorade kan organisationen inte återställas.",
+            "The agency cannot be recovered if they are lost.",
         );
         let hint = say.of(
             "Gör återställningsnycklar med `delad recovery`, och lämna dem till kollegor.",
-            "Make recovery keys with `delad recovery`, and give them to colleagues.",
+            "Create recovery keys with `delad recovery`, and give them to colleagues.",
         );
         (HealthState::Warning, format!("{encrypted} {text}"), Some(hint))
     }
@@ -384,7 +398,8 @@ impl Examined<'_> {
         let hint = || {
             let text = say.of(
                 "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
-                "Run `delad backup FILE`, best every night, and keep the file on another machine.",
+                "Run `delad backup FILE`, preferably every night, and keep the file on another \
+                 machine.",
             );
             Some(text)
         };
@@ -431,29 +446,35 @@ impl Examined<'_> {
             ),
         );
         let hint = say.of(
-            "Uppgradera när det passar: versioner bredvid varandra förstår varandra.",
-            "Upgrade when it suits you: neighbouring versions understand each other.",
+            "Uppgradera när det passar: närliggande versioner fungerar tillsammans.",
+            "Upgrade when convenient: consecutive versions are compatible.",
         );
         (HealthState::Warning, text, Some(hint))
     }
 
     fn questions(&self, say: Say, now: Timestamp) -> Found {
         let Some(first) = self.asked.first() else {
-            let text = say.of("Ingen väntar på svar.", "Nobody waits for an answer.");
+            let text = say.of("Ingen väntar på svar.", "No questions are waiting for a reply.");
             return (HealthState::Good, text, None);
         };
         let (asked, days) =
             (self.asked.len(), now.as_millis().saturating_sub(first.as_millis()) / 1_000 / DAY);
         let text = say.of(
-            format!("{asked} väntar på organisationens svar, den första sedan {days} dagar."),
-            format!("Waiting for the agency's answer: {asked}, the first for {days} days."),
+            format!(
+                "{asked} väntar på organisationens svar; den äldsta har väntat i {days} dagar."
+            ),
+            format!(
+                "Questions waiting for the agency's reply: {asked}. The oldest has waited {days} \
+                 days."
+            ),
         );
         if days < ANSWERED_WITHIN_DAYS {
             return (HealthState::Good, text, None);
         }
         let hint = say.of(
             "Se Frågor och erfarenheter under Dela data; att ni undersöker saken är också ett svar.",
-            "See Questions and experience under Share data; that you look into it is an answer too.",
+            "See Questions and notes under Share data. Replying that you are looking into it \
+             also counts.",
         );
         (HealthState::Warning, text, Some(hint))
     }
@@ -463,17 +484,23 @@ impl Examined<'_> {
         if awaiting == 0 {
             let text = say.of(
                 "Inget väntar på organisationens röst.",
-                "Nothing waits for the agency's vote.",
+                "No motions are waiting for the agency's vote.",
             );
             return (HealthState::Good, text, None);
         }
         let text = say.of(
-            format!("{awaiting} förslag väntar på organisationens röst; {applications} organisationer ansöker."),
-            format!("Motions that wait for the agency's vote: {awaiting}. Agencies that apply: {applications}."),
+            format!(
+                "{awaiting} förslag väntar på organisationens röst; {applications} \
+                 organisationer ansöker."
+            ),
+            format!(
+                "Motions waiting for the agency's vote: {awaiting}. Membership applications: \
+                 {applications}."
+            ),
         );
         let hint = say.of(
             "Se `dela federation motions`, eller sidan Federationen under Dela data.",
-            "See `dela federation motions`, or the page Federation under Share data.",
+            "See `dela federation motions`, or the Federation page under Share data.",
         );
         (HealthState::Warning, text, Some(hint))
     }

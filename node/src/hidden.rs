@@ -1,9 +1,9 @@
-//! Single entries that the operator of this node hides: held and passed on as all others,
-//! and shown to nobody here.
+//! The list of entries that the operator has hidden. They are stored and replicated like other
+//! entries, but this node does not display them.
 //!
-//! Invariants: whoever asks for one is told why it is hidden. What is hidden stands in a
-//! file, and a file that cannot be read keeps the node from starting: nothing comes back by
-//! a mistake.
+//! Invariants: a request for a hidden entry returns the reason why it is hidden. The list is stored
+//! in a file, and the node refuses to start if that file is unreadable, so that no entry reappears
+//! by accident.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,8 +31,7 @@ impl Hidden {
     ///
     /// When the file holds something else.
     pub fn open(folder: &Path) -> Result<Self, PolicyFileError> {
-        let list: HiddenList =
-            policy::read_list(folder.join(FILE_NAME), "to show all entries again")?;
+        let list: HiddenList = policy::read_list(folder.join(FILE_NAME), "to unhide all entries")?;
         let hidden = Self::default();
         hidden.replace(&list);
         Ok(hidden)

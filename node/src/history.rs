@@ -1,15 +1,15 @@
-//! How the catalogues were, day by day.
+//! Daily statistics about the catalogues, for trends.
 //!
-//! The index knows only what is. What was at the end of each day is kept in a
-//! file of the data folder, one line of JSON for each agency, and for the
-//! federation, on each day on which something had changed. It cannot be had
-//! from peers, but nothing depends on it: without the file the trend begins
-//! anew.
+//! The index holds only the current state. The state at the end of each day is stored in a file in
+//! the data folder, as one line of JSON per agency and one for the federation, for each day with a
+//! change. The file cannot be recovered from peers, but nothing depends on it: if it is lost, the
+//! trend starts again.
 //!
-//! Invariants: a later line for a day replaces an earlier one, so that a line
-//! that was cut off by a crash is the only one lost; lines that were replaced are
-//! dropped before they are more than those that count; and lines of earlier
-//! versions, which say less, are read.
+//! Invariants:
+//! - A later line for a day replaces an earlier one, so a crash loses only the line that it
+//!   truncated.
+//! - Replaced lines are removed before they outnumber the current ones.
+//! - Lines written by earlier versions, which have fewer fields, can be read.
 
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
@@ -126,7 +126,7 @@ impl History {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => {
-                tracing::warn!(%error, file = %file.display(), "the history cannot be read");
+                tracing::warn!(%error, file = %file.display(), "could not read the history file");
                 Vec::new()
             }
         };
@@ -140,7 +140,9 @@ impl History {
                     reached = counted.or(reached);
                     put(days.entry(agency).or_default(), point);
                 }
-                Err(error) => tracing::warn!(%error, "left out a line of the history"),
+                Err(error) => {
+                    tracing::warn!(%error, "skipped an unreadable line in the history file")
+                }
             }
         }
         bound(&mut days);

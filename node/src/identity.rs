@@ -1,18 +1,19 @@
-//! Who this node is: the keys and the inception statement in its data folder.
+//! The identity of the node and its agency: the keys and signed statements in the data folder.
 //!
-//! `node.key` names the node on the network and can be replaced. `agency.key`
-//! signs for the agency, `agency-next.key` is the key that is to follow it, and
-//! `inception.cose` is the statement whose hash is the agency's id.
-//! `rotation-1.cose` and those after it state that the next key was put in its
-//! place; the key before is not kept, since with it and the present one a thief could
-//! state another key in the place of the present one.
-//! `council.key` votes for the agency where it has a seat on the council of its
-//! federation. `token` lets clients write. The keys that speak for the agency may be
-//! encrypted ([`crate::key_file`]); `node.key`, which can be replaced, never is.
+//! - `node.key` identifies the node on the network and can be replaced.
+//! - `agency.key` signs for the agency, and `agency-next.key` will succeed it.
+//! - `inception.cose` is the statement whose hash is the agency's id.
+//! - `rotation-1.cose` and its successors each record a key rotation. The previous key is not kept,
+//!   because a thief who had both it and the current key could sign a different rotation.
+//! - `council.key` signs the agency's votes if it has a seat on the federation's council.
+//! - `token` gives API clients write access.
 //!
-//! Invariant: nothing here is ever overwritten but by the same key in another form,
-//! and secrets are readable by their owner alone. A folder with half an identity is
-//! an error that says what to restore, never a new identity.
+//! The keys that sign for the agency can be encrypted ([`crate::key_file`]). `node.key` is
+//! replaceable and is never encrypted.
+//!
+//! Invariant: a file is overwritten only by the same key in another encoding, and secrets are
+//! readable only by their owner. An incomplete identity causes an error that names the file to
+//! restore; it never causes a new identity to be created.
 
 use std::fs;
 use std::io;
@@ -68,7 +69,7 @@ pub enum IdentityError {
         source: io::Error,
     },
     /// A file that holds something else.
-    #[error("{path} does not hold {what}; restore it from a backup")]
+    #[error("{path} does not contain {what}; restore it from a backup")]
     Content {
         /// The file.
         path: PathBuf,
@@ -83,8 +84,8 @@ pub enum IdentityError {
     Recovery(#[from] RecoveryKeysError),
     /// Part of the identity is missing.
     #[error(
-        "{missing} is missing beside the rest of the agency's identity; restore it from a backup \
-         (a new one would be another agency)"
+        "{missing} is missing, but the rest of the agency's identity exists; restore it from a \
+         backup (a new identity would be a different agency)"
     )]
     Incomplete {
         /// The missing file.
@@ -92,8 +93,8 @@ pub enum IdentityError {
     },
     /// A statement about the agency's keys that does not hold.
     #[error(
-        "{path} does not hold: {source}. Restore it from a backup; where it was made by an earlier \
-         version of Dela, begin with another folder"
+        "{path} is invalid: {source}; restore it from a backup, or use a new data folder if an \
+         earlier version of Dela created it"
     )]
     Statement {
         /// The file.
@@ -102,7 +103,7 @@ pub enum IdentityError {
         source: AgencyError,
     },
     /// The key is not the one the agency signs with.
-    #[error("{path} is not the key that the agency began with; restore it from a backup")]
+    #[error("{path} is not the agency's signing key; restore it from a backup")]
     OtherKey {
         /// The file.
         path: PathBuf,

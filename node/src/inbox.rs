@@ -1,16 +1,15 @@
-//! What the public asks and tells on the page of this node, until somebody has read it.
+//! The inbox: submissions from the public through the web UI, waiting for review.
 //!
-//! Nothing in here has left the node: a letter goes further only when the agency signs what it
-//! says as a note.
+//! Submissions stay on this node. One is published only when the agency signs it as a note.
 //!
 //! Invariants:
-//! - Letters are bounded by who sends them, in number, in size and in time, also over a restart.
-//! - A full inbox makes room at the cost of rubbish: of what looks like it, from where most of it
-//!   comes, the oldest first. So who writes one question of its own from a place of its own is
-//!   pushed out last.
-//! - Of who writes nothing is kept but what they write, and a number that stands for their
-//!   network and that only this node can make; both go when the letter has been dealt with.
-//! - Only who wrote a letter knows the address where its answer is.
+//! - Submissions are limited per sender, in number, in size and in age, including across restarts.
+//! - A full inbox evicts spam first: the submissions that look most like spam, from the networks
+//!   that sent the most, oldest first. A single genuine question from a separate network is evicted
+//!   last.
+//! - The only data stored about a sender are the submission and a keyed hash of their network,
+//!   which only this node can compute. Both are deleted once the submission has been handled.
+//! - Only the sender knows the URL of the reply.
 
 use core::net::IpAddr;
 use core::time::Duration;
@@ -128,16 +127,16 @@ struct Origin {
 #[derive(Debug, thiserror::Error)]
 pub enum NotTaken {
     /// The form is not from this page, or too old.
-    #[error("the form was not shown by this node today")]
+    #[error("the form has expired or was not served by this node")]
     Form,
     /// As many wait from there as may.
-    #[error("{OF_NETWORK_MAX} letters from the same network wait to be read")]
+    #[error("{OF_NETWORK_MAX} submissions from the same network are already waiting for review")]
     TooMany,
     /// All room is taken by letters that look better.
     #[error("the inbox is full")]
     Full,
     /// It cannot be written down.
-    #[error("the letter cannot be kept: {0}")]
+    #[error("cannot save the submission: {0}")]
     Disk(#[from] io::Error),
 }
 
@@ -176,7 +175,10 @@ impl Inbox {
                 match read(&path) {
                     Ok(letter) => drop(letters.insert(letter.id.clone(), letter)),
                     Err(error) => {
-                        tracing::warn!(file = %path.display(), %error, "a letter cannot be read");
+                        tracing::warn!(
+                            file = %path.display(), %error,
+                            "could not read a submission"
+                        );
                     }
                 }
             }
@@ -312,7 +314,7 @@ impl Inbox {
         if letters.remove(id).is_some()
             && let Err(error) = fs::remove_file(self.path(id))
         {
-            tracing::warn!(%error, "the file of a letter cannot be removed");
+            tracing::warn!(%error, "could not remove the file of a submission");
         }
     }
 
@@ -369,7 +371,7 @@ fn since(then: Timestamp, now: Timestamp) -> Duration {
 
 fn read(path: &Path) -> io::Result<Received> {
     if fs::metadata(path)?.len() > FILE_BYTES_MAX {
-        return Err(io::Error::other("it is longer than a letter can be"));
+        return Err(io::Error::other("the file exceeds the size limit for a submission"));
     }
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }

@@ -1,13 +1,12 @@
-//! The read side: joins what is stored, what is searchable and what the driver
-//! is doing into the bodies of the API.
+//! The query layer: combines the store, the search index and the driver's status into API response
+//! bodies.
 //!
 //! Invariants:
-//! - Nothing is said that was not signed: every record in the store was
-//!   verified by the strict rule when it arrived, and is handed out as it came.
-//! - Never an emptied index: while the search is being built anew, questions
-//!   that need it are refused ([`IndexError::Rebuilding`]), not answered from
-//!   what there is so far.
-//! - This knows no type of the web server, the store's or the search's engine.
+//! - Only signed data are returned. Every record in the store passed strict verification on
+//!   arrival, and is returned unchanged.
+//! - A partial search index is never used. While it is being rebuilt, queries that need it fail
+//!   with [`IndexError::Rebuilding`].
+//! - This module uses no types from the HTTP server, the storage engine or the search engine.
 
 use core::time::Duration;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -119,13 +118,13 @@ struct Seen {
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
     /// The search is being built anew.
-    #[error("the search is being built: {behind} changes remain to be taken in")]
+    #[error("the search index is being built: {behind} changes remain")]
     Rebuilding {
         /// How many changes remain.
         behind: u64,
     },
     /// The node has lost what it published and waits for it.
-    #[error("the node waits for its own catalogue and what else it lost: {reason}")]
+    #[error("the node is recovering its own catalogue and other lost data: {reason}")]
     Recovering {
         /// For what it waits.
         reason: String,
@@ -134,7 +133,7 @@ pub enum IndexError {
     #[error("{0}")]
     OutOfStep(String),
     /// An entry that is no dataset.
-    #[error("{0} is no dataset, and only datasets are scored")]
+    #[error("{0} is not a dataset, and only datasets are scored")]
     NotScored(EntityId),
     /// No entry of that name.
     #[error("there is no dataset {0}")]
@@ -156,7 +155,7 @@ pub enum IndexError {
         reason: String,
     },
     /// The operator of this node hides it.
-    #[error("this node has not shown {iri} since {at}: {reason}")]
+    #[error("{iri} has been hidden on this node since {at}: {reason}")]
     Hidden {
         /// Its IRI.
         iri: String,
@@ -166,10 +165,13 @@ pub enum IndexError {
         reason: String,
     },
     /// An entry that is to be shown again, and is not hidden.
-    #[error("no entry of that name is hidden at this node")]
+    #[error("no entry with that name is hidden on this node")]
     NotHidden,
     /// Several entries fit a shortened id or an IRI.
-    #[error("{name} fits {}", ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))]
+    #[error(
+        "{name} is ambiguous: it matches {}",
+        ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    )]
     Ambiguous {
         /// What was asked for.
         name: String,
@@ -177,16 +179,16 @@ pub enum IndexError {
         ids: Vec<EntityId>,
     },
     /// A name that is neither an id, nor the beginning of one, nor an IRI.
-    #[error("{0} is not the name of a dataset")]
+    #[error("{0} is not a dataset id, id prefix or IRI")]
     BadName(String),
     /// A search nobody asks.
     #[error("{0}")]
     BadSearch(String),
     /// A cursor no page has given.
-    #[error("`after` is not the cursor of a page")]
+    #[error("`after` is not a valid page cursor")]
     BadCursor,
     /// A cursor of changes that are no longer in the log.
-    #[error("the changes after {after} are no longer kept; the oldest kept is {oldest}")]
+    #[error("the changes after {after} are no longer in the change log; the oldest is {oldest}")]
     CursorTooOld {
         /// The cursor.
         after: u64,
@@ -203,7 +205,7 @@ pub enum IndexError {
         newest: u64,
     },
     /// A record whose agency's head is not here yet.
-    #[error("the head that commits to {0} is not here yet")]
+    #[error("the head that commits to {0} has not arrived yet")]
     Unproven(EntityId),
     /// An agency's catalogue has never been here in full.
     #[error("the catalogue of {0} is still being fetched")]
@@ -413,7 +415,7 @@ impl Index {
             return Ok((NodeState::Recovering, Some(reason)));
         }
         if !self.is_ready()? {
-            let reason = format!("the search is being built: {search_behind} changes remain");
+            let reason = format!("the search index is being built: {search_behind} changes remain");
             return Ok((NodeState::CatchingUp, Some(reason)));
         }
         if let Some(reason) = live.reason() {

@@ -1,12 +1,11 @@
-//! A secret key in a file: as it is, or encrypted with a passphrase.
+//! Secret key files, either unencrypted or encrypted with a passphrase.
 //!
-//! An encrypted key is PKCS#8 (RFC 5958, and RFC 8410 for Ed25519) under PBES2 with
-//! scrypt and AES-256-CBC, as PEM, which `openssl pkey` opens too. One that is not
-//! encrypted is 64 hexadecimal digits, and PKCS#8 in PEM is read as well.
+//! An encrypted key is PKCS#8 (RFC 5958, and RFC 8410 for Ed25519) in PEM, using PBES2 with scrypt
+//! and AES-256-CBC, so `openssl pkey` can open it too. An unencrypted key is written as 64
+//! hexadecimal digits; unencrypted PKCS#8 in PEM can also be read.
 //!
-//! Invariant: each file says by itself whether it is encrypted. No secret and no
-//! passphrase is in an error, in a log, or in what `Debug` prints. This is the only
-//! user of the crate for PKCS#8.
+//! Invariant: the content of a file shows whether it is encrypted. No secret or passphrase appears
+//! in an error, a log or `Debug` output. This is the only module that uses the PKCS#8 crate.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
@@ -47,7 +46,7 @@ pub enum KeyFileError {
         source: io::Error,
     },
     /// A file that holds something else.
-    #[error("{path} does not hold {what}; restore it from a backup")]
+    #[error("{path} does not contain {what}; restore it from a backup")]
     Content {
         /// The file.
         path: PathBuf,
@@ -55,16 +54,16 @@ pub enum KeyFileError {
         what: &'static str,
     },
     /// A secret that others on this machine can read.
-    #[error("{path} can be read by others; run: chmod 600 {path}")]
+    #[error("{path} is readable by other users; run: chmod 600 {path}")]
     Exposed {
         /// The file.
         path: PathBuf,
     },
     /// An encrypted key, and nothing to open it with.
     #[error(
-        "{path} is encrypted, and there is no passphrase to open it with: write that into a file \
-         that only this user can read, and name the file with --passphrase-file; at a terminal it \
-         is asked for"
+        "{path} is encrypted, and no passphrase was given: put the passphrase in a file that only \
+         this user can read and pass it with --passphrase-file, or run the command in a terminal \
+         to be prompted"
     )]
     Locked {
         /// The file.
@@ -72,8 +71,8 @@ pub enum KeyFileError {
     },
     /// A passphrase that is another one's.
     #[error(
-        "{path} does not open with this passphrase; nothing was changed. Give the passphrase with \
-         which the file was encrypted"
+        "wrong passphrase for {path}; nothing was changed: use the passphrase that the file was \
+         encrypted with"
     )]
     WrongPassphrase {
         /// The file.
@@ -81,15 +80,15 @@ pub enum KeyFileError {
     },
     /// A file whose passphrase would take more to try than any needs.
     #[error(
-        "{path} asks for more work or memory than a passphrase needs, and is not opened; encrypt \
-         it with usual parameters: openssl pkcs8 -topk8 -scrypt"
+        "{path} was not opened, because its key derivation parameters need too much CPU time or \
+         memory; encrypt it again with the defaults: openssl pkcs8 -topk8 -scrypt"
     )]
     TooCostly {
         /// The file.
         path: PathBuf,
     },
     /// A passphrase file that cannot be read.
-    #[error("the passphrase cannot be read from {path}: {source}")]
+    #[error("cannot read the passphrase from {path}: {source}")]
     PassphraseFile {
         /// The file.
         path: PathBuf,
@@ -97,31 +96,31 @@ pub enum KeyFileError {
         source: io::Error,
     },
     /// A passphrase file with nothing in it.
-    #[error("{path} is empty, where a passphrase should be")]
+    #[error("the passphrase file {path} is empty")]
     NoPassphrase {
         /// The file.
         path: PathBuf,
     },
     /// Nobody can be asked for a passphrase.
     #[error(
-        "no passphrase was given, and there is no terminal to ask for it at: name a file that has \
-         it, with --passphrase-file or, for a new one, --new-passphrase-file"
+        "no passphrase was given, and there is no terminal to prompt on: pass a file that \
+         contains it with --passphrase-file, or with --new-passphrase-file for a new passphrase"
     )]
     NoTerminal,
     /// Nothing was typed.
-    #[error("no passphrase was typed; nothing was changed")]
+    #[error("no passphrase was entered; nothing was changed")]
     Empty,
     /// Two different ones were typed.
-    #[error("the two passphrases are not the same; nothing was changed")]
+    #[error("the passphrases do not match; nothing was changed")]
     Different,
     /// A file that is there already.
-    #[error("{path} is there already, and a key is never overwritten: choose another name")]
+    #[error("{path} already exists, and keys are never overwritten: choose another name")]
     Exists {
         /// The file.
         path: PathBuf,
     },
     /// The system gave no random bytes.
-    #[error("the system gave no random bytes for a key")]
+    #[error("the operating system did not provide random bytes for a key")]
     NoRandomness,
     /// The key could not be put into its form: a bug.
     #[error("the key could not be encoded: {0}")]
@@ -187,7 +186,7 @@ pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, K
 fn demand_moderate(scheme: &EncryptionScheme, path: &Path) -> Result<(), KeyFileError> {
     let parameters = scheme.pbes2().ok_or_else(|| KeyFileError::Content {
         path: path.to_owned(),
-        what: "a key that is encrypted in a form known here (PBES2 with scrypt or PBKDF2)",
+        what: "a key with a supported encryption scheme (PBES2 with scrypt or PBKDF2)",
     })?;
     let is_moderate = match &parameters.kdf {
         Kdf::Scrypt(asked) => {

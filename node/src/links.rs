@@ -1,15 +1,15 @@
-//! Links: reading what the distributions of the agency's own datasets point to, and sharing
-//! the files that are there.
+//! Link checking: fetches the URLs in the distributions of this agency's datasets, and shares the
+//! files found there.
 //!
-//! [`Links`] remembers what was found, [`LinkReader`] asks. What a file is called that was read
-//! from a link, [`dela_catalogue::links`] says to every node.
+//! [`Links`] stores the results, and [`LinkReader`] makes the requests. [`dela_catalogue::links`]
+//! defines the name of a fetched file, so that all nodes agree on it.
 //!
 //! Invariants:
-//! - Nothing is asked before the publisher has turned it on. A file that was read is shared as
-//!   long as this is on and its link stands in the description, and then taken back.
-//! - What somebody shares by hand under the name of such a file stays, and what somebody takes
-//!   back is not shared again by itself.
-//! - Nothing is said to be gone, or to answer, that was not asked.
+//! - No link is fetched until the publisher enables link checking. A fetched file is shared while
+//!   checking is enabled and its link is in the description, and is then removed.
+//! - A file uploaded manually under the same name is kept, and a file removed manually is not
+//!   shared again automatically.
+//! - A link is reported as broken or working only if it has been checked.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -101,7 +101,7 @@ impl Links {
                     Ok(entry) => drop(state.entries.insert(entry.id.clone(), entry)),
                     Err(error) => tracing::warn!(
                         file = %path.display(), %error,
-                        "what is known of a link cannot be read; it is asked anew"
+                        "could not read the saved state of a link; the link will be checked again"
                     ),
                 }
             }
@@ -196,7 +196,10 @@ impl Links {
     /// down once something is known of it.
     fn follow(&self, wanted: Vec<Wanted>, now: Timestamp) -> Vec<Entry> {
         if wanted.len() > LINKS_MAX {
-            tracing::warn!(links = wanted.len(), "of the links, the first {LINKS_MAX} are read");
+            tracing::warn!(
+                links = wanted.len(),
+                "too many links; only the first {LINKS_MAX} are checked"
+            );
         }
         let mut wanted: BTreeMap<String, Wanted> =
             wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();

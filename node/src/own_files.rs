@@ -1,8 +1,8 @@
-//! Keeps the agency's own files on the disk in step with its signed records.
+//! Keeps the agency's own files on disk consistent with its signed records.
 //!
 //! Invariants:
-//! - An uploaded edition is deleted only if the publication that dropped it releases it: a
-//!   take-back, or the limit on editions. Otherwise it moves to the trash.
+//! - An uploaded edition is deleted only if the publication that dropped it also releases it, by an
+//!   explicit removal or by the limit on editions. Otherwise it moves to the trash.
 //! - Files of a dataset with restricted access are not in the served folder.
 //! - Every step can be repeated after a crash. The order is: trash, manifest, delete.
 //!

@@ -1,10 +1,10 @@
-//! The agency's signed records in a backup: exporting them, and bringing them back.
+//! The agency's signed records in a backup: exporting them, and restoring them.
 //!
 //! `delad restore` leaves the records in the data folder, and the node takes them from there in
 //! one of two ways:
 //!
-//! - A node that had no peers, or that is started with `--begin-anew`, loads them into its empty
-//!   store exactly as they were signed.
+//! - A node that had no peers, or that is started with `--reset-catalogue`, loads them into its
+//!   empty store exactly as they were signed.
 //! - Any other node first waits for its catalogue from its peers. It then signs again the records
 //!   that are newer than everything the peers had.
 //!
@@ -63,7 +63,7 @@ pub(crate) fn export(
             return out.flush();
         }
     }
-    Err(io::Error::other("the catalogue keeps changing while it is exported"))
+    Err(io::Error::other("the catalogue kept changing during the export"))
 }
 
 /// Writes descriptions that are not signed, which is all that a backup of release 0.1.0 has.
@@ -172,7 +172,7 @@ impl Restored {
         };
         let backup = BackupRecords::read(&file, agency)?;
         if backup.is_damaged {
-            tracing::error!("some records of the restored backup are damaged and are left out");
+            tracing::error!("skipped damaged records in the restored backup");
         }
         Ok(Some(Self { path, agency: agency.clone(), federation, backup }))
     }
@@ -250,7 +250,7 @@ impl Restored {
     pub(crate) fn done(self) {
         // If the file stays, the next start compares it again and finds nothing to do.
         if let Err(error) = sealed::remove(&self.path) {
-            tracing::warn!(path = %self.path.display(), %error, "cannot remove the file");
+            tracing::warn!(path = %self.path.display(), %error, "could not remove the file");
         }
     }
 }

@@ -1,8 +1,7 @@
-//! What this node takes, whatever its federation would have it take: the lists of
-//! its operator, in files of their own.
+//! The operator's policy: allowlists and blocklists that limit what this node accepts, regardless
+//! of the federation's decisions. Each list is stored in a file.
 //!
-//! Invariant: what is in force is what stands in the files; a policy that is refused
-//! changes neither.
+//! Invariant: the policy in force always matches the files. A rejected policy changes neither.
 
 use std::fs;
 use std::io;
@@ -33,7 +32,7 @@ pub struct PolicyFileError {
 /// When the file holds something else: whom an operator has blocked must not come
 /// back by a mistake in a file.
 pub fn read(folder: &Path) -> Result<NodePolicy, PolicyFileError> {
-    read_list(folder.join(FILE_NAME), "to take everybody again")
+    read_list(folder.join(FILE_NAME), "to accept all agencies again")
 }
 
 /// Keeps the policy of a data folder.
@@ -53,7 +52,7 @@ pub(crate) fn read_list<T: Default + DeserializeOwned>(
         Err(error) => return Err(PolicyFileError { path, reason: error.to_string() }),
     };
     serde_json::from_slice(&bytes).map_err(|error| {
-        let reason = format!("cannot be read: {error}. Mend it, or remove it {remedy}");
+        let reason = format!("cannot be parsed: {error}; fix the file, or remove it {remedy}");
         PolicyFileError { path, reason }
     })
 }

@@ -1,13 +1,13 @@
-//! The write side: what of a file or a form is new, and what is to be signed.
+//! The publishing service: finds the changes in an imported file or a form, and has them signed.
 //!
 //! Invariants:
-//! - One publication at a time, from reading what is published to the driver's
-//!   answer, so that no plan is made on what another is about to change.
-//! - What is as it was is not signed again: importing the same file twice sends
-//!   the driver nothing.
-//! - A catalogue that shrinks suspiciously is refused whole: a source that
-//!   answered half must not withdraw the other half.
-//! - Errors in what is published refuse nothing, unless somebody asked for it.
+//! - Only one publication runs at a time, from reading the published state until the driver
+//!   responds, so no plan is based on state that is about to change.
+//! - Unchanged entries are not signed again. Importing the same file twice sends nothing to the
+//!   driver.
+//! - An import that shrinks the catalogue suspiciously is rejected as a whole, so that an
+//!   incomplete export cannot withdraw the entries that it omits.
+//! - Validation errors block a publication only in strict mode.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -68,12 +68,12 @@ pub(crate) use turn::Turn;
 const LISTED_MAX: usize = 1_000;
 
 /// What to do about a clock that is off.
-pub(crate) const HINT_CLOCK: &str = "set the clock of the machine that runs the node, and keep it \
-                                     in step (NTP); the node goes on by itself";
+pub(crate) const HINT_CLOCK: &str = "correct the clock on the node's machine and keep it \
+     synchronised (NTP); the node resumes automatically";
 
 /// What to do about a disk that is full.
-pub(crate) const HINT_DISK: &str = "make room on the disk of the node's data folder, or move the \
-                                    folder to a larger one; the node goes on by itself";
+pub(crate) const HINT_DISK: &str = "free up space on the disk that holds the data folder, or \
+     move the folder to a larger disk; the node resumes automatically";
 
 /// Why nothing was published.
 #[derive(Debug, thiserror::Error)]
@@ -98,7 +98,7 @@ pub enum PublishError {
     },
     /// The catalogue would lose more than can be meant.
     #[error(
-        "the file has {after} {} where {before} are published: {withdrawn} would be withdrawn",
+        "the file has {after} {}, but {before} are published: {withdrawn} would be withdrawn",
         if *after == 1 { "dataset" } else { "datasets" }
     )]
     Shrink {
@@ -111,7 +111,7 @@ pub enum PublishError {
     },
     /// It has errors, and was to be published only without.
     #[error(
-        "the check finds {errors} {} by the rules of {}, and strict publishes nothing that has any",
+        "validation found {errors} {} against {}, so nothing was published in strict mode",
         if *errors == 1 { "error" } else { "errors" },
         profile.name()
     )]
@@ -124,7 +124,7 @@ pub enum PublishError {
         findings: Vec<Finding>,
     },
     /// A file with another number of entries than one.
-    #[error("the file describes {found} entries, where one is published at a time")]
+    #[error("the file describes {found} entries, but exactly one is expected")]
     NotOne {
         /// How many there are.
         found: usize,
@@ -133,10 +133,10 @@ pub enum PublishError {
     #[error("{0} was published by another agency")]
     NotOwn(EntityId),
     /// A name that no file may have.
-    #[error("a file cannot be called \"{0}\"")]
+    #[error("\"{0}\" is not a valid file name")]
     FileName(String),
     /// A file has what is often shared by mistake.
-    #[error("the file has what should be seen before it is shared")]
+    #[error("the file may contain sensitive data and must be reviewed before it is shared")]
     Sensitive {
         /// What that is.
         findings: Vec<dela_tables::Finding>,
@@ -144,19 +144,19 @@ pub enum PublishError {
         language: Language,
     },
     /// There is no file of that name.
-    #[error("the dataset shares no file \"{0}\"")]
+    #[error("the dataset has no file \"{0}\"")]
     NoFile(String),
     /// Somebody shares another file under the name of one that was read.
-    #[error("another file is shared under this name by hand")]
+    #[error("a manually uploaded file already has this name")]
     OtherFile,
     /// Something else than a dataset was to have a file.
-    #[error("{0} is no dataset, and only datasets have files")]
+    #[error("{0} is not a dataset, and only datasets can have files")]
     NoDataset(EntityId),
     /// More files than are told of.
-    #[error("a dataset shares at most {FILES_PER_DATASET_MAX} files")]
+    #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
     TooManyFiles,
     /// A file cannot be written or read.
-    #[error("the node cannot keep the file: {0}")]
+    #[error("the node cannot store the file: {0}")]
     Disk(std::io::Error),
     /// The file that was sent before is not there, or not whole.
     #[error(transparent)]
@@ -513,8 +513,8 @@ fn compose(dataset: &NewDataset, index: &Index) -> Result<Description, PublishEr
 fn refused_form(error: &ComposeError) -> PublishError {
     PublishError::Dataset {
         hint: match error.field() {
-            Some(field) => format!("mend the field `{field}` and send it again"),
-            None => "leave out what others can look up by IRI".to_owned(),
+            Some(field) => format!("correct the field `{field}` and try again"),
+            None => "omit details that others can look up by IRI".to_owned(),
         },
         message: error.to_string(),
     }

@@ -1,16 +1,15 @@
-//! Reading what strangers wrote: each document, or all documents of one address, in
-//! a process of its own, which has no network, no files and bounded memory.
+//! The sandbox for untrusted input: each document, or all documents from one URL, is parsed in a
+//! separate worker process with no network, no file access and limited memory.
 //!
-//! This is the node's side; what the process does is in `serve`, and it is made of
-//! [`dela_catalogue::reading`] alone. It asks the node for further documents and
-//! answers in frames.
+//! This module is the node's side. The worker is in `serve` and uses only
+//! [`dela_catalogue::reading`]. It requests further documents from the node and returns its results
+//! in frames.
 //!
 //! Invariants:
-//! - Only a last frame and a good end make a reading. What came before it counts for
-//!   nothing.
-//! - Who gives up waiting ends the process.
-//! - Whatever a document does to its reader, the node goes on, and says what was
-//!   wrong.
+//! - A result is accepted only after the final frame and a successful exit. Partial output is
+//!   discarded.
+//! - If the caller stops waiting, the worker is killed.
+//! - If a document crashes the worker, the node keeps running and reports the cause.
 
 use std::io;
 use std::process::Stdio;
@@ -69,7 +68,7 @@ fn limits(task: &Task) -> Limits {
 
 /// What to do where the node cannot start a reader.
 pub(crate) const NOT_STARTED_HINT: &str =
-    "try again; if it stays so, the node's machine has no memory or processes to spare";
+    "try again; if the error persists, the node's machine is out of memory or processes";
 
 /// Why nothing was read.
 #[derive(Debug, thiserror::Error)]
@@ -78,7 +77,7 @@ pub enum ReadError {
     #[error(transparent)]
     Unreadable(#[from] Unreadable),
     /// The node cannot start a reader.
-    #[error("the node cannot start a process to read it in: {0}")]
+    #[error("the node cannot start a parser process: {0}")]
     NotStarted(#[source] io::Error),
     /// The node is stopping.
     #[error("the node is stopping")]
@@ -152,7 +151,7 @@ impl Readers {
         match heard {
             Ok(heard) if status.success() => {
                 if !said.is_empty() {
-                    tracing::debug!(said, "a reader has something to say");
+                    tracing::debug!(said, "a parser process wrote to stderr");
                 }
                 Ok(heard?)
             }
@@ -173,27 +172,28 @@ async fn said(child: &mut Child) -> String {
 
 /// Says why a reader has died.
 fn died(death: Death, said: &str, task: &Task) -> Unreadable {
-    tracing::warn!(?death, said, "a document has ended its reader; the node goes on");
+    tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
     let Limits { memory_bytes, processor_seconds } = limits(task);
-    let split = "split the catalogue into several files, or leave out what nobody needs";
+    let split = "split the catalogue into several files, or remove unnecessary data";
     let (message, hint) = match death {
         Death::Memory => {
-            (format!("reading it takes more than {} MiB of memory", memory_bytes >> 20), split)
+            (format!("parsing needs more than {} MiB of memory", memory_bytes >> 20), split)
         }
         Death::Work => {
-            (format!("reading it takes more than {processor_seconds} s of a processor"), split)
+            (format!("parsing needs more than {processor_seconds} s of CPU time"), split)
         }
         Death::Depth => (
-            "it is nested too deep to be read".to_owned(),
-            "put what is described beside each other, instead of one in the other",
+            "the document is nested too deeply to be parsed".to_owned(),
+            "describe the resources side by side instead of nesting them",
         ),
         Death::Killed => (
-            "the system ended its reader, as it does where memory is short".to_owned(),
+            "the operating system killed the parser process, probably because memory is low"
+                .to_owned(),
             "try again; if it happens often, the node's machine needs more memory",
         ),
         Death::Bug => (
-            "the node's reader has a bug, and ended while it read this".to_owned(),
-            "please report it with the file, if that is public; the node's log has more",
+            "the parser process crashed because of a bug in Dela".to_owned(),
+            "please report the bug, with the file if it is public; the node's log has details",
         ),
     };
     let message = match &task.place {
@@ -221,7 +221,8 @@ struct Talk {
 
 impl Talk {
     fn with(child: &mut Child, web: Web) -> Result<Self, ReadError> {
-        let none = || ReadError::NotStarted(io::Error::other("it has no pipes"));
+        let none =
+            || ReadError::NotStarted(io::Error::other("the process has no stdin or stdout pipe"));
         let to = child.stdin.take().ok_or_else(none)?;
         let from = BufReader::with_capacity(PIPE_BYTES, child.stdout.take().ok_or_else(none)?);
         Ok(Self { to, from, web, statements: Vec::new(), statement_bytes: 0 })
@@ -320,7 +321,7 @@ impl Talk {
 }
 
 fn unexpected() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "a reader says what it must not")
+    io::Error::new(io::ErrorKind::InvalidData, "unexpected message from the parser process")
 }
 
 /// Does what waits for a server, or for a document, on a thread that nobody waits

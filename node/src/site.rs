@@ -1,9 +1,9 @@
-//! The agency's own face: what its site is called, its logo and colour, whom to
-//! ask, and what it adds to the pages about the site.
+//! Branding of the agency's site: its name, logo, colour, contact details, and additional texts for
+//! the pages about the site.
 //!
-//! Invariant: whatever is set, the page can be read and runs nothing. Colours have
-//! the contrast that WCAG demands or are refused, a logo is a picture by its own
-//! bytes, and texts are text.
+//! Invariant: no setting can make a page unreadable or run a script. A colour without the contrast
+//! that WCAG requires is rejected, a logo is recognised as an image by its content, and texts are
+//! treated as plain text.
 
 use core::fmt;
 use std::fs::{self, File};
@@ -55,7 +55,7 @@ pub enum SiteError {
     #[error("`site.{0}` is longer than {SETTING_CHARS_MAX} characters")]
     Long(&'static str),
     /// Something else than what is needed.
-    #[error("`site.{setting}` is {found}, where {wanted} is needed")]
+    #[error("`site.{setting}` is {found}, but must be {wanted}")]
     Other {
         /// The setting.
         setting: &'static str,
@@ -66,8 +66,8 @@ pub enum SiteError {
     },
     /// A colour in which text cannot be read.
     #[error(
-        "`site.accent` is {colour}, whose contrast to the page is {contrast:.1} to 1, where text \
-         needs {CONTRAST_MIN} to 1 (WCAG 2.1): take a darker one"
+        "`site.accent` is {colour}, which has a contrast ratio of {contrast:.1} to 1 against the \
+         page, but text needs {CONTRAST_MIN} to 1 (WCAG 2.1): choose a darker colour"
     )]
     Pale {
         /// The colour.
@@ -76,7 +76,7 @@ pub enum SiteError {
         contrast: f64,
     },
     /// A file that cannot be read.
-    #[error("`site.{setting}`: {} cannot be read: {source}", path.display())]
+    #[error("`site.{setting}`: cannot read {}: {source}", path.display())]
     Unreadable {
         /// The setting.
         setting: &'static str,
@@ -86,7 +86,10 @@ pub enum SiteError {
         source: io::Error,
     },
     /// A file that is too large.
-    #[error("`site.{setting}`: {} is larger than {} kB: save a smaller one", path.display(), bytes_max / 1024)]
+    #[error(
+        "`site.{setting}`: {} is larger than {} kB: use a smaller file",
+        path.display(), bytes_max / 1024
+    )]
     Large {
         /// The setting.
         setting: &'static str,
@@ -97,8 +100,8 @@ pub enum SiteError {
     },
     /// A folder without any text that is looked for.
     #[error(
-        "`site.texts`: {} has no text that is shown: name one about.sv.txt, accessibility.sv.txt or \
-         privacy.sv.txt, with en for English",
+        "`site.texts`: {} contains no recognised text files: name them about.sv.txt, \
+         accessibility.sv.txt or privacy.sv.txt, with en instead of sv for English",
         .0.display()
     )]
     NoTexts(PathBuf),
@@ -196,15 +199,15 @@ impl Site {
                 return Err(SiteError::Long(setting));
             }
         }
-        let day = parsed("reviewed", reviewed.as_ref(), "a day as 2026-11-30", Day::parse)?;
+        let day = parsed("reviewed", reviewed.as_ref(), "a date like 2026-11-30", Day::parse)?;
         let email = parsed("email", email.as_ref(), "an e-mail address", |text| {
             is_email(text).then(|| text.to_owned())
         })?;
-        let page = "an address that begins with https://";
+        let page = "a URL that begins with https://";
         let contact = parsed("contact", contact.as_ref(), page, |text| {
             is_page(text).then(|| text.to_owned())
         })?;
-        let colour = parsed("accent", accent.as_ref(), "a colour as #0b5563", Colour::parse)?;
+        let colour = parsed("accent", accent.as_ref(), "a colour like #0b5563", Colour::parse)?;
         Ok(Self {
             name: name.clone().filter(|name| !name.trim().is_empty()),
             agency: agency.map(str::to_owned),
@@ -285,7 +288,7 @@ fn read_logo(path: &Path) -> Result<Logo, SiteError> {
     let media_type = picture(&bytes).ok_or_else(|| SiteError::Other {
         setting: "logo",
         found: path.display().to_string(),
-        wanted: "a picture in PNG, SVG or WebP",
+        wanted: "a PNG, SVG or WebP image",
     })?;
     Ok(Logo { media_type, bytes })
 }
@@ -317,7 +320,7 @@ fn read_texts(folder: &Path) -> Result<Vec<OwnText>, SiteError> {
             let text = String::from_utf8(bytes).map_err(|_| SiteError::Other {
                 setting: "texts",
                 found: path.display().to_string(),
-                wanted: "text in UTF-8",
+                wanted: "UTF-8 text",
             })?;
             texts.push(OwnText { page, language, text });
         }
@@ -444,9 +447,9 @@ mod tests {
             assert!(dark_button.contrast(WHITE) >= CONTRAST_MIN, "{good}");
         }
         let pale = accent("#ffcc00").unwrap_err();
-        assert!(pale.contains("#ffcc00") && pale.contains("take a darker one"), "{pale}");
+        assert!(pale.contains("#ffcc00") && pale.contains("choose a darker colour"), "{pale}");
         let other = accent("teal").unwrap_err();
-        assert_eq!(other, "`site.accent` is teal, where a colour as #0b5563 is needed");
+        assert_eq!(other, "`site.accent` is teal, but must be a colour like #0b5563");
         assert!(accent("#åbcd").is_err());
     }
 

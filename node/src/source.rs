@@ -1,18 +1,18 @@
-//! Sources: addresses with which a node keeps its agency's catalogue in step.
+//! Harvest sources: URLs from which the node keeps its agency's catalogue in sync.
 //!
-//! A source is asked now and then. What it has that is new or different is
-//! published at once; what it no longer has is withdrawn when it has been away
-//! for long enough ([`guard`](self)). [`Keeper`] asks, [`Sources`] remembers.
+//! Each source is harvested periodically. New and changed entries are published immediately.
+//! Missing entries are withdrawn once they have been absent for long enough ([`guard`](self)).
+//! [`Keeper`] runs the harvests, and [`Sources`] stores their state.
 //!
 //! Invariants:
-//! - A source withdraws only what it brought, and not what another has too.
-//! - A run ends: by its own deadline, when it is cancelled, or with the process;
-//!   and it leaves nothing behind that would stop the next.
-//! - An answer with errors is taken in like any other, unless its source is
-//!   strict: then it is refused before anything is planned.
-//! - What is told of a source is how its last run ended. What it will keep is
-//!   written down before it is published, so that nothing is published that
-//!   nobody would ever withdraw.
+//! - A source withdraws only entries that it published, and only if no other source has them.
+//! - Every run ends, by timeout, by cancellation or with the process, and leaves nothing that would
+//!   block the next run.
+//! - A response with validation errors is imported like any other, unless the source is strict. It
+//!   is then rejected before planning.
+//! - The reported status of a source is the result of its last run.
+//! - The entries that a source will manage are saved before they are published, so every harvested
+//!   entry has a source that can withdraw it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -71,13 +71,13 @@ pub enum SourceFault {
     #[error("there is no source {0}")]
     NotFound(String),
     /// The address is a source already.
-    #[error("that address is the source {0} already")]
+    #[error("that URL is already registered as the source {0}")]
     Known(String),
     /// The address is none that can be asked.
     #[error("{0}")]
     BadAddress(String),
     /// A number is out of its range.
-    #[error("{name} is {found}, where it may be from {least} to {most}")]
+    #[error("{name} is {found}, but must be from {least} to {most}")]
     OutOfRange {
         /// Which.
         name: &'static str,
@@ -89,10 +89,10 @@ pub enum SourceFault {
         most: u32,
     },
     /// There are as many as there may be.
-    #[error("there are {SOURCES_MAX} sources already")]
+    #[error("the limit of {SOURCES_MAX} sources has been reached")]
     TooMany,
     /// It is being asked.
-    #[error("the source {id} is being asked since {since}")]
+    #[error("a harvest of the source {id} has been running since {since}")]
     Busy {
         /// Which.
         id: String,
@@ -100,13 +100,13 @@ pub enum SourceFault {
         since: Timestamp,
     },
     /// Nothing waits for anybody's word.
-    #[error("nothing of the source {0} waits to be withdrawn")]
+    #[error("the source {0} has no pending withdrawals")]
     NothingWaits(String),
     /// The file of a source cannot be written.
-    #[error("the source cannot be written down: {0}")]
+    #[error("cannot save the source: {0}")]
     File(#[from] io::Error),
     /// The node cannot start what reads it.
-    #[error("the node cannot start a process to read it in: {0}")]
+    #[error("the node cannot start a parser process: {0}")]
     Reader(#[source] io::Error),
     /// Somebody ended the run.
     #[error("the run was cancelled")]
@@ -161,18 +161,19 @@ impl Sources {
                     if entry.unended > 0 {
                         tracing::warn!(
                             source = entry.id, again_at = %entry.next_run_at,
-                            "the node ended while it read a source, which rests for a while"
+                            "the node stopped while harvesting a source; its next harvest is \
+                             delayed"
                         );
                     }
                     entries.insert(entry.id.clone(), entry);
                 }
                 Ok(_) => tracing::error!(
                     file = %path.display(),
-                    "a source has the name of another and is left out"
+                    "skipped a source whose file name does not match its id"
                 ),
                 Err(error) => tracing::error!(
                     file = %path.display(), %error,
-                    "a source cannot be read and is left out; what it kept stays published"
+                    "skipped an unreadable source file; its records stay published"
                 ),
             }
         }

@@ -1,11 +1,11 @@
-//! The tokens that have a name: who may do what at this node beside its operator.
+//! Named API tokens, which give people and programs other than the operator access to this node.
 //!
 //! Invariants:
-//! - A token is told once, when it is made. Only its hash is kept, and compared in constant
-//!   time; a token has 256 bits, so the hash needs no salt.
-//! - One that was revoked or has ended opens nothing from that moment on, a session of the page
-//!   neither: whoever asks is looked up here each time.
-//! - The file is written whole, and one that cannot be read keeps the node from starting.
+//! - A token is shown once, when it is created. Only its hash is stored, and hashes are compared in
+//!   constant time. A token has 256 bits, so the hash needs no salt.
+//! - A revoked or expired token stops working immediately, including in web UI sessions, because
+//!   every request is checked here.
+//! - The file is written atomically, and the node refuses to start if it is unreadable.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -85,24 +85,24 @@ mod as_text {
 pub enum TokenFault {
     /// A name that cannot be shown, or is the operator's.
     #[error(
-        "a token is named by 1 to {NAME_CHARS_MAX} letters, digits, spaces and the signs - _ . @, \
-         and not `{OPERATOR}`"
+        "a token name must have 1 to {NAME_CHARS_MAX} letters, digits, spaces or the characters - \
+         _ . @, and cannot be `{OPERATOR}`"
     )]
     BadName,
     /// An end that is no day to come.
-    #[error("{0} is no day to come")]
+    #[error("expiry date {0} must be a valid date in the future")]
     BadEnd(String),
     /// A name that is taken.
-    #[error("there is a token named {0} already")]
+    #[error("a token named {0} already exists")]
     Known(String),
     /// More than there can be.
-    #[error("there are {TOKENS_MAX} tokens, which is the most there can be")]
+    #[error("the limit of {TOKENS_MAX} tokens has been reached")]
     TooMany,
     /// A name that no token has.
-    #[error("no token is named {0}")]
+    #[error("there is no token named {0}")]
     NotFound(String),
     /// The system gave no random bytes, or the file cannot be written.
-    #[error("the tokens cannot be kept: {0}")]
+    #[error("cannot save the tokens: {0}")]
     File(#[from] io::Error),
 }
 
@@ -114,7 +114,7 @@ impl Tokens {
     /// When the file holds something else.
     pub fn open(data: &Path) -> Result<Self, PolicyFileError> {
         let file = data.join(folder::TOKENS);
-        let kept = policy::read_list(file.clone(), "to have none but the operator's own")?;
+        let kept = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
         let inner = Inner { file: Some(file), kept: RwLock::new(kept), changing: Mutex::default() };
         Ok(Self { inner: Arc::new(inner) })
     }

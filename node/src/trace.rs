@@ -1,11 +1,10 @@
-//! The trace: who did what at this node, with which end.
+//! The audit log: records each action on this node, its user and its result.
 //!
 //! Invariants:
-//! - What was done is added at the end and never changed. Each has a number, so that one that
-//!   was taken out is missed.
-//! - There is no secret in it, and nothing of what was sent but names.
-//! - It takes a bounded room: where its newer half is full, the older one goes. Nobody fills it
-//!   with what is refused, so that what others did stays.
+//! - The log is append-only. Entries are numbered, so a deleted entry leaves a visible gap.
+//! - The log contains no secrets, and no request content other than names.
+//! - Its size is limited: when the newer of its two files is full, the older one is deleted.
+//!   Entries for rejected requests have a rate limit, so that they cannot push out other entries.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, VecDeque};
@@ -87,7 +86,7 @@ impl Trace {
     /// may keep.
     pub(crate) fn note(&self, deed: Deed) {
         let Deed { who, method, path, about, status, dry_run, .. } = &deed;
-        tracing::info!(who, method, path, about, status, dry_run, "somebody used a token");
+        tracing::info!(who, method, path, about, status, dry_run, "a token was used");
         let mut notes = self.notes();
         if !notes.has_room_for(&deed) {
             return;
@@ -96,7 +95,7 @@ impl Trace {
         notes.last = deed.number;
         let Some(half) = &mut notes.open else { return };
         if let Err(error) = half.write(&deed) {
-            tracing::error!(%error, "what was done is not in the trace");
+            tracing::error!(%error, "could not write to the audit log");
         }
     }
 

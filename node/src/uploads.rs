@@ -1,15 +1,15 @@
-//! Files that are on their way from the agency's own people, or have come and wait for their
-//! word: nobody else hears of them.
+//! Resumable uploads from the agency's own users, in progress or waiting for confirmation. They are
+//! not visible to anyone else.
 //!
-//! An upload goes on where it broke off, also when the node was started anew meanwhile: it lies
-//! among the agency's files under a name that says how long it is to be, and what has come is
-//! as long as it is. Nothing else is noted anywhere.
+//! An interrupted upload resumes where it stopped, even after a restart. It is stored among the
+//! agency's files under a name that includes its expected length, and its current size is the
+//! offset. There is no other state.
 //!
 //! Invariants:
-//! - How many there are, how many bytes they may get, and how long they wait is bounded, for
-//!   programs sooner than for people, and all of them have room on the disk.
-//! - Each byte has its place, so that two who send the same file do no harm.
-//! - What was named by the hash of its bytes has that hash, or is not taken.
+//! - Uploads are limited in number, total size and age, with lower limits for API clients than for
+//!   the web UI, and all accepted uploads fit on the disk.
+//! - Each byte is written at a fixed offset, so concurrent uploads of the same file are safe.
+//! - An upload that is named by a hash is rejected unless its content has that hash.
 
 use std::fmt::{self, Display};
 use std::fs::{self, File};
@@ -70,19 +70,22 @@ pub struct UploadId {
 #[derive(Debug, thiserror::Error)]
 pub enum UploadError {
     /// No node shares so much.
-    #[error("the file is larger than the {} MiB that a node shares", SHARED_FILE_BYTES_MAX >> 20)]
+    #[error(
+        "the file is larger than the limit of {} MiB for shared files",
+        SHARED_FILE_BYTES_MAX >> 20
+    )]
     TooLarge,
     /// Others take all the room.
-    #[error("no more files may wait here")]
+    #[error("there is no room for more pending uploads")]
     Full,
     /// There is none of that name.
     #[error("there is no such upload")]
     NotFound,
     /// It goes on somewhere else.
-    #[error("{0} bytes of the upload have come, and it goes on after them")]
+    #[error("{0} bytes of the upload have been received, so it must resume at that offset")]
     Elsewhere(u64),
     /// Not all of it has come.
-    #[error("{arrived} of {bytes} bytes have come")]
+    #[error("the upload is incomplete: {arrived} of {bytes} bytes have been received")]
     NotWhole {
         /// How many have.
         arrived: u64,
@@ -90,10 +93,10 @@ pub enum UploadError {
         bytes: u64,
     },
     /// Other bytes have come than were announced.
-    #[error("other bytes have come than were announced")]
+    #[error("the upload does not match its declared hash")]
     Others,
     /// The disk fails or is full.
-    #[error("the node cannot keep the file: {0}")]
+    #[error("the node cannot store the file: {0}")]
     Disk(#[from] io::Error),
 }
 
@@ -249,7 +252,7 @@ impl Uploads {
             let uploads = self.clone();
             let tidied = tokio::task::spawn_blocking(move || uploads.retain(KEPT_FOR)).await;
             if let Ok(Err(error)) = tidied {
-                tracing::debug!(%error, "the uploads were not looked through");
+                tracing::debug!(%error, "could not remove expired uploads");
             }
         }
     }

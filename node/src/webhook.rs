@@ -1,13 +1,14 @@
-//! Telling a program of the operator's what waits for people: votes, applications, and what of
-//! the node cannot wait.
+//! The webhook: notifies the operator's own service of pending votes, membership applications and
+//! urgent health problems.
 //!
-//! Messages are signed as [Standard Webhooks](https://www.standardwebhooks.com) has it.
+//! Messages are signed according to [Standard Webhooks](https://www.standardwebhooks.com).
 //!
 //! Invariants:
-//! - What was taken is not sent again; what was not is, later and later, with the same id.
-//! - Strangers apply as often as they like, and cannot have more sent than an hour allows.
-//! - Nobody is called, and no other link made, by the names that strangers give themselves.
-//! - The address is nobody's business: it may carry a key, and is never logged.
+//! - A delivered message is not sent again. A failed delivery is retried with the same id and
+//!   exponential backoff.
+//! - Anyone can apply for membership any number of times, so messages have an hourly rate limit.
+//! - Names chosen by untrusted applicants cannot produce chat mentions or disguised links.
+//! - The URL may contain a secret, so it is never logged.
 
 use core::time::Duration;
 use std::collections::BTreeMap;
@@ -83,15 +84,15 @@ pub enum WebhookError {
     #[error("`webhook.networks`: {0}")]
     Network(#[from] ParseNetworkError),
     /// A language that nothing is told in.
-    #[error("`webhook.language` is {0}, where sv or en is needed")]
+    #[error("`webhook.language` is {0}, but must be sv or en")]
     Language(String),
     /// The secret.
     #[error("`webhook.secret_file`: {0}")]
     Secret(#[from] KeyFileError),
     /// A secret that is none.
     #[error(
-        "`webhook.secret_file`: {0} holds no secret: it is {SECRET_BYTES_MIN} bytes or more in \
-         base64, as `openssl rand -base64 32` makes them"
+        "`webhook.secret_file`: {0} does not contain a valid secret: expected at least \
+         {SECRET_BYTES_MIN} bytes in base64, such as the output of `openssl rand -base64 32`"
     )]
     NoSecret(PathBuf),
 }
@@ -258,7 +259,7 @@ impl Teller {
                 let pause = LOOK_EVERY.saturating_mul(doubled).min(PAUSE_MAX);
                 self.next_try = now.after(pause);
                 let (seconds, reason) = (pause.as_secs(), why(&error));
-                tracing::warn!(reason, seconds, "the webhook did not take a message: again later");
+                tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
                 break;
             }
             self.failures = 0;
@@ -307,11 +308,11 @@ impl Teller {
 /// Says why a message was not taken, without the address.
 fn why(error: &FetchError) -> String {
     match error {
-        FetchError::Status { status, .. } => format!("it answers {status}"),
+        FetchError::Status { status, .. } => format!("the server returned status {status}"),
         FetchError::Refused { reason, .. } | FetchError::Unreachable { reason, .. } => {
             reason.clone()
         }
-        FetchError::TooLong { .. } => "its answer is too long".to_owned(),
+        FetchError::TooLong { .. } => "the response is too large".to_owned(),
     }
 }
 
@@ -330,7 +331,10 @@ pub async fn follow(
         let Ok((back, told)) = told.await else { return };
         teller = back;
         let pause = if let Err(error) = told {
-            tracing::error!(%error, "what the webhook was told cannot be kept: nothing is sent");
+            tracing::error!(
+                %error,
+                "could not save the webhook's delivery state; deliveries are suspended"
+            );
             PAUSE_MAX
         } else {
             LOOK_EVERY

@@ -1,4 +1,4 @@
-//! Cards as people pass them on.
+//! The text encoding of agency cards (`dela-card:…`), which people copy and send.
 
 use data_encoding::BASE64URL_NOPAD as BASE64;
 use dela_protocol::federation::card::Card;

@@ -1,4 +1,4 @@
-//! The first charter of a federation: what its founders agree on.
+//! Founding a federation: the first charter, which all founders sign.
 
 use dela_protocol::federation::Act;
 use dela_protocol::federation::card::Card;

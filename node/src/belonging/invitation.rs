@@ -1,12 +1,12 @@
-//! Invitations: where to go, as one line that can be sent, printed or scanned.
+//! Invitations to a federation, encoded as one line that can be sent, printed or scanned.
 //!
 //! ```text
 //! dela:<id of the federation>?name=<its name>&peer=<multiaddress>&peer=…
 //! ```
 //!
-//! An invitation is no secret and admits nobody: it says which federation is
-//! meant, by the hash that nobody can fake, and at which nodes to begin. Anybody
-//! may be told; who comes in is for the council to decide.
+//! An invitation is not secret and grants no membership. It identifies the federation by its hash,
+//! which cannot be forged, and lists bootstrap peers. It can be given to anyone, because the
+//! council decides who is admitted.
 
 use form_urlencoded::{Serializer, byte_serialize, parse};
 
@@ -127,7 +127,7 @@ mod tests {
         let long = format!("dela:prov?name={}", "a".repeat(5_000));
         for text in ["", "dela:", "dela:?peer=x", "dela:%0A", "https://dela.example", &*long] {
             let error = Invitation::parse(text).unwrap_err().to_string();
-            assert!(error.contains("is no invitation"), "{text}: {error}");
+            assert!(error.contains("is not an invitation"), "{text}: {error}");
         }
         let whole = FederationId::from_bytes([7; 32]).to_string();
         for cut in [16, 40, 63] {

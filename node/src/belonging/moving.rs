@@ -1,19 +1,16 @@
-//! Moving from one federation to another: what a node leaves behind, and what it
-//! takes with it.
+//! Switching a node from one federation to another.
 //!
-//! What belongs to a federation (the store, the mark of how far the agency has
-//! published, the acts of the council, the search, the address book, the history)
-//! is put aside in `elsewhere/<id>`, whole, and is taken back where the node
-//! returns: an agency that forgot how far it has published somewhere would sign
-//! two records for one position there. Keys, sources and settings stay. What the
-//! agency itself published is signed anew in the other federation, since its
-//! signatures are worth nothing there.
+//! All state that belongs to a federation (the store, the high-water mark, the council's acts, the
+//! search index, the address book and the history) is moved to `elsewhere/<id>`, and restored if
+//! the node returns. An agency that lost its high-water mark for a federation would sign two
+//! records for the same position there. Keys, sources and settings stay in place. The agency's own
+//! records are signed again in the new federation, where the old signatures are not valid.
 //!
-//! Invariant: each step can be cut short and is gone on with at the next start,
-//! and nothing is deleted. `moving` says where to until the node is there, and
-//! `carry` from where until what it published is published there; with how far the
-//! agency's catalogue reached here when the node came. What stands after that, since
-//! it was published here or came back from peers, is left as it is.
+//! Invariant: every step can be interrupted and resumes at the next start, and nothing is deleted.
+//! The file `moving` names the destination until the switch is complete. The file `carry` names the
+//! previous federation until the agency's records have been republished, and stores the position
+//! that the agency's catalogue had in the new federation on arrival. Records after that position,
+//! whether published here or recovered from peers, are left unchanged.
 
 use std::fs;
 use std::io;
@@ -203,8 +200,8 @@ impl Carry {
         if let Some(aside) = opened.set_aside {
             tracing::error!(
                 folder = %aside.display(),
-                "the store of the federation that was left is damaged: what the agency published \
-                 there has to be imported again"
+                "the store of the previous federation is damaged; import the agency's records \
+                 again"
             );
             return Ok(Vec::new());
         }
@@ -215,8 +212,8 @@ impl Carry {
         if head.map_or(Position::START, Head::position) < published {
             tracing::warn!(
                 from = %self.from,
-                "the node did not hold all that the agency published in the federation it left: \
-                 what it held is taken along"
+                "the node held only some of the agency's records in the previous federation; only \
+                 those are carried over"
             );
         }
         let since = self.since.unwrap_or(Position::START);
@@ -245,7 +242,7 @@ impl Carry {
     pub fn done(self) {
         if let Err(error) = fs::remove_file(&self.mark) {
             // Then it is compared once more at the next start, and found to be here.
-            tracing::warn!(path = %self.mark.display(), %error, "cannot be removed");
+            tracing::warn!(path = %self.mark.display(), %error, "could not remove the file");
         }
     }
 }

@@ -1,7 +1,7 @@
-//! What would follow from a motion or a vote, for people to read before they decide.
+//! Previews the impact of a motion or vote, so that people can review it before they decide.
 //!
-//! Invariant: it is found by doing it to a copy of what is known of the federation, by
-//! the same count as when it is done. Nothing that is signed for that leaves the node.
+//! Invariant: the preview applies the act to a copy of the federation's state and uses the same
+//! tally as a real vote. Nothing that is signed for a preview leaves the node.
 
 use dela_protocol::api::{Foresight, MotionKind, MotionView, NewMotion, NewVote, Voted};
 use dela_protocol::federation::{Act, Federation, MotionState};

@@ -1,7 +1,8 @@
-//! Hiding a single entry at this node, and showing it again.
+//! Moderation: hiding and unhiding individual entries on this node.
 //!
-//! Invariant: what is in force is what stands in the file, whatever was cut short: an entry
-//! is hidden before the search forgets it, and looked for again before the file does.
+//! Invariant: the file of hidden entries is authoritative, even after a crash. An entry is added to
+//! the file before it is removed from the search index, and is queued for indexing again before it
+//! is removed from the file.
 
 use dela_protocol::api::{HiddenEntry, HiddenList};
 use dela_protocol::dcat::Resource;

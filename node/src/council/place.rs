@@ -1,4 +1,4 @@
-//! The node's place: inviting others to its federation, and moving to another.
+//! Inviting other agencies to this node's federation, and switching to another federation.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The council as the API tells of it.
+//! Converts the council's state to API response bodies.
 
 use data_encoding::HEXLOWER;
 use dela_protocol::api::{

@@ -1,8 +1,8 @@
-//! Leaving the federation by the agency's own signature.
+//! Resigning from the federation, which needs only the agency's own signature.
 //!
-//! Invariant: who leaves with a seat on the council moves, before it goes, a charter
-//! without that seat, and has voted for it by that. So the others can go on deciding,
-//! also where it takes all of the seats there are.
+//! Invariant: an agency with a council seat first proposes a charter without that seat, and the
+//! proposal counts as its vote. The remaining seats can therefore still reach decisions, even if
+//! the charter requires unanimity.
 
 use dela_protocol::api::{NewMotion, NewResignation, Resignation};
 use dela_protocol::federation::charter::Charter;
@@ -61,9 +61,9 @@ impl Council {
             |member: &&Member| matches!(member.standing, Standing::Member | Standing::Suspended);
         let member = federation.member(&own).filter(is_in);
         let member =
-            member.ok_or(CouncilError::NothingToLeave("this node's agency is no member"))?;
+            member.ok_or(CouncilError::NothingToLeave("this node's agency is not a member"))?;
         if !federation.members().any(|(id, member)| *id != own && is_in(&member)) {
-            return Err(CouncilError::NothingToLeave("nobody else belongs to this federation"));
+            return Err(CouncilError::NothingToLeave("the federation has no other members"));
         }
         if member.card.statement().council_key != key.public() {
             return Err(CouncilError::OtherKey);

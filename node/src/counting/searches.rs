@@ -1,12 +1,13 @@
-//! What people search for in vain, in a month.
+//! Searches without results, counted per month.
 //!
-//! People type names, also their own. So words are kept only once they were asked for on five
-//! different days, and by several visitors on one of them. Until then a search is known by a
-//! keyed hash and its days, and what has waited is forgotten with its key when the month is over.
+//! People search for names, including their own. Search terms are therefore stored only after they
+//! have been used on five different days, and by several visitors on one of those days. Until then,
+//! only a keyed hash and the days are stored. The hashes and their key are discarded when the month
+//! ends.
 //!
 //! Invariants:
-//! - What may be an identity number, an address or a telephone number is not even hashed.
-//! - Whoever asks for rubbish pushes out other rubbish: what was asked on more days stays.
+//! - A query that may be an identity number, an address or a phone number is not even hashed.
+//! - Junk queries evict only other junk: the searches seen on the most days are kept.
 
 use std::collections::BTreeMap;
 

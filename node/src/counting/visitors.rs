@@ -1,10 +1,10 @@
-//! Who was counted already today, without knowing who that was.
+//! Deduplicates visitors within a day without identifying them.
 //!
 //! Invariants:
-//! - No address is kept. What is kept are numbers that follow from addresses by a key that is
-//!   made anew each day, lies in memory alone, and is forgotten with them.
-//! - One network counts for so much only, and all together take so much room: beyond that
-//!   nothing more is counted, and nothing ever twice.
+//! - No IP address is stored, only keyed hashes of addresses. The key is regenerated daily, exists
+//!   only in memory, and is discarded with the hashes.
+//! - There is a limit on the uses counted per network, and on total memory. Beyond a limit, further
+//!   uses are not counted; no use is ever counted twice.
 
 use core::net::IpAddr;
 use std::collections::{HashMap, HashSet};

@@ -1,4 +1,4 @@
-//! Texts in the DNS.
+//! DNS lookups of TXT records, with a timeout.
 
 use core::time::Duration;
 
@@ -46,7 +46,7 @@ pub(super) fn texts(
         Ok(Ok(found)) => found,
         Ok(Err(error)) if error.is_no_records_found() => return Ok(Vec::new()),
         Ok(Err(error)) => return Err(error.to_string()),
-        Err(_) => return Err(format!("no answer in {within:?}")),
+        Err(_) => return Err(format!("the DNS query timed out after {within:?}")),
     };
     let texts = found.answers().iter().filter_map(|record| match &record.data {
         RData::TXT(text) => {

@@ -1,4 +1,4 @@
-//! What domains say, of a web and a DNS in memory, and of a real one on loopback.
+//! Tests of domain verification, against in-memory HTTP and DNS and a real server on loopback.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::thread;
@@ -61,7 +61,7 @@ fn a_document_that_names_the_agency_confirms_it() {
     assert_eq!(by_web(Ok((www, proof.clone()))).outcome, DomainOutcome::Confirmed);
     let plain = by_web(Ok(("http://ekby.example/", proof)));
     assert_eq!(plain.outcome, DomainOutcome::Failed);
-    assert!(plain.detail.contains("fake"), "{}", plain.detail);
+    assert!(plain.detail.contains("forged"), "{}", plain.detail);
 }
 
 #[test]
@@ -164,5 +164,5 @@ fn a_dns_that_is_silent_is_not_waited_for() {
     let resolver = resolver_at(silent.local_addr().unwrap());
     let within = Duration::from_millis(50);
     let error = names::texts(&resolver, "_dela.ekby.example.", within).unwrap_err();
-    assert_eq!(error, "no answer in 50ms");
+    assert_eq!(error, "the DNS query timed out after 50ms");
 }

@@ -1,7 +1,7 @@
-//! Which addresses of the web may be asked, before any name is looked up.
+//! URL validation for outbound requests and redirects, before any DNS lookup.
 //!
-//! Invariant: an address that passes is `http` or `https`, has a host, no user
-//! and no port of another service, and is written without a fragment.
+//! Invariant: an accepted URL uses `http` or `https` and has a host. It has no credentials, no port
+//! that is reserved for another service, and no fragment.
 
 use oxiri::Iri;
 use ureq::http::Uri;
@@ -29,29 +29,29 @@ impl Address {
         let refuse =
             |reason: &str| FetchError::Refused { address: shown(text), reason: reason.to_owned() };
         if text.len() > BYTES_MAX {
-            return Err(refuse("it is longer than 8,192 bytes"));
+            return Err(refuse("the URL is longer than 8,192 bytes"));
         }
         let text = with_escaped_query(text.split('#').next().unwrap_or_default());
-        let uri: Uri = text.parse().map_err(|_| refuse("it is no address of the web"))?;
+        let uri: Uri = text.parse().map_err(|_| refuse("it is not a valid URL"))?;
         match uri.scheme_str() {
             Some("http" | "https") => {}
-            Some(_) => return Err(refuse("it begins with neither http nor https")),
-            None => return Err(refuse("it is no absolute address")),
+            Some(_) => return Err(refuse("the scheme is not http or https")),
+            None => return Err(refuse("the URL is not absolute")),
         }
         let Some(authority) = uri.authority().filter(|authority| !authority.host().is_empty())
         else {
-            return Err(refuse("it names no host"));
+            return Err(refuse("the URL has no host"));
         };
         if authority.as_str().contains('@') {
             return Err(refuse(
-                "it has a user or a password in it, which would be shown and logged",
+                "the URL contains a user name or password, which would be displayed and logged",
             ));
         }
         let has_port = authority.as_str().len() > authority.host().len();
         match authority.port_u16() {
-            None if has_port => return Err(refuse("its port is no number up to 65535")),
+            None if has_port => return Err(refuse("the port is not a number up to 65535")),
             Some(port) if port < FREE_PORT_MIN && port != 80 && port != 443 => {
-                return Err(refuse("its port is that of another service than the web"));
+                return Err(refuse("the port is reserved for a service other than HTTP"));
             }
             _ => {}
         }
@@ -65,17 +65,17 @@ impl Address {
             .ok()
             .and_then(|base| base.resolve(location).ok())
             .ok_or_else(|| {
-                refuse(format!("it leads to {}, which is no address", shown(location)))
+                refuse(format!("it redirects to {}, which is not a valid URL", shown(location)))
             })?;
         let next = Self::read(next.as_str()).map_err(|error| match error {
             FetchError::Refused { address, reason } => {
-                refuse(format!("it leads to {address}, and {reason}"))
+                refuse(format!("it redirects to {address}, and {reason}"))
             }
             other => other,
         })?;
         if self.is_secure() && !next.is_secure() {
             let next = shown(&next.text);
-            return Err(refuse(format!("it leads from https to {next}, where anybody can write")));
+            return Err(refuse(format!("it redirects from https to the insecure URL {next}")));
         }
         Ok(next)
     }

@@ -1,12 +1,11 @@
-//! Which addresses of the Internet may be connected to.
+//! SSRF protection: decides which IP addresses the node may connect to.
 //!
-//! A server that fetches what it is told to can be told to fetch from the
-//! inside: from the machine itself, from its neighbours, from a cloud's
-//! metadata. So an address that is not the public Internet's is connected to
-//! only where the operator has listed it.
+//! A server that fetches arbitrary URLs can be made to fetch from internal addresses: its own
+//! machine, its local network, or a cloud metadata service. The node therefore connects to a
+//! non-public address only if the operator has listed it in an allowlist of CIDR ranges.
 //!
-//! Invariant: what is judged is the address of the connection, not a name; an
-//! IPv4 address is the same in whatever form of IPv6 it comes.
+//! Invariant: the check applies to the IP address of the connection, not to a host name. An IPv4
+//! address is treated the same when it is embedded in an IPv6 address.
 
 use core::fmt;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -21,7 +20,10 @@ pub struct Network {
 
 /// Why a text is no range of addresses.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{found} is no network: expected an address like 10.20.0.7, or a range like 10.20.0.0/16")]
+#[error(
+    "{found} is not a network: expected an IP address like 10.20.0.7, or a CIDR range like \
+     10.20.0.0/16"
+)]
 pub struct ParseNetworkError {
     found: String,
 }

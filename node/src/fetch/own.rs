@@ -1,4 +1,4 @@
-//! Asking the node that runs on this machine, for commands beside it.
+//! An HTTP client for `delad` subcommands that query the node running on this machine.
 
 use core::time::Duration;
 use std::io::{self, Read};

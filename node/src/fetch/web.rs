@@ -1,17 +1,16 @@
-//! [`Fetch`] over HTTP, by ureq.
+//! The HTTP client: implements [`Fetch`] with ureq, with SSRF protection and timeouts.
 //!
-//! The addresses of connections are judged where names are looked up, so that
-//! the address judged is the one connected to, whatever a name server answers
-//! the next time (DNS rebinding). Redirects are followed here and not by ureq:
-//! each is a new question, judged like the first.
+//! IP addresses are checked in the resolver, so the address that was checked is the one that is
+//! connected to, even if DNS returns another one later (DNS rebinding). This module follows
+//! redirects itself, instead of ureq, and validates each one like the original request.
 //!
-//! Invariants, beside those of the port:
-//! - A private address is connected to only if the operator listed it and named
-//!   its host as the source: neither a redirect nor a link in a catalogue
-//!   leads inside.
-//! - No proxy, cookie or credential comes from the environment or an answer.
-//! - Every wait ends: for a name, a connection, an answer, the next bytes, and
-//!   all of them together.
+//! Invariants, in addition to those of the trait:
+//! - A private address is connected to only if the operator has listed it and its host is the one
+//!   in the source's URL. Neither a redirect nor a link in a catalogue can lead to a private
+//!   network.
+//! - No proxy, cookie or credential is taken from the environment or from a response.
+//! - There is a timeout on the DNS lookup, the connection, the response, each read, and the request
+//!   as a whole.
 
 use core::net::IpAddr;
 use core::time::Duration;
@@ -162,7 +161,7 @@ impl Web {
         }
         Err(FetchError::Refused {
             address: first.shown(),
-            reason: format!("it leads on more than {REDIRECTS_MAX} times"),
+            reason: format!("it redirects more than {REDIRECTS_MAX} times"),
         })
     }
 
@@ -234,7 +233,8 @@ impl Web {
             && !coding.eq_ignore_ascii_case("identity")
         {
             let coding: String = coding.chars().take(40).collect();
-            let reason = format!("it is packed as {coding}, which was not asked for");
+            let reason =
+                format!("the response has the content encoding {coding}, which was not requested");
             return Err(unreachable(address, reason));
         }
         self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
@@ -271,7 +271,7 @@ impl Web {
                 return Err(too_long());
             }
             to.write_all(chunk.get(..read).unwrap_or_default()).map_err(|error| {
-                let reason = format!("what it has cannot be written here: {error}");
+                let reason = format!("the response cannot be saved on this node: {error}");
                 FetchError::Refused { address: address.shown(), reason }
             })?;
         }
@@ -284,7 +284,7 @@ impl Web {
         }
         let left = deadline.saturating_duration_since(Instant::now());
         if left.is_zero() {
-            return Err(unreachable(address, "it took too long"));
+            return Err(unreachable(address, "the request timed out"));
         }
         Ok(left)
     }
@@ -361,18 +361,20 @@ fn failure(address: &Address, bytes_max: usize, error: ureq::Error) -> FetchErro
         ureq::Error::BodyExceedsLimit(_) => {
             FetchError::TooLong { address: address.shown(), bytes_max }
         }
-        ureq::Error::Timeout(_) => said("it took too long"),
-        ureq::Error::HostNotFound => said("there is no host of that name"),
-        ureq::Error::ConnectionFailed => said("no connection could be made"),
+        ureq::Error::Timeout(_) => said("the request timed out"),
+        ureq::Error::HostNotFound => said("the host name could not be resolved"),
+        ureq::Error::ConnectionFailed => said("the connection failed"),
         ureq::Error::Decompress(_, error) => {
-            said(&format!("what it sent cannot be unpacked: {error}"))
+            said(&format!("the response cannot be decompressed: {error}"))
         }
         ureq::Error::Io(error) => match error.kind() {
-            io::ErrorKind::ConnectionRefused => said("the connection is refused"),
+            io::ErrorKind::ConnectionRefused => said("the connection was refused"),
             io::ErrorKind::UnexpectedEof
             | io::ErrorKind::ConnectionReset
             | io::ErrorKind::ConnectionAborted
-            | io::ErrorKind::BrokenPipe => said("the connection broke before the answer was whole"),
+            | io::ErrorKind::BrokenPipe => {
+                said("the connection closed before the response was complete")
+            }
             _ => unreachable(address, error.to_string()),
         },
         other => unreachable(address, other.to_string()),
@@ -382,11 +384,11 @@ fn failure(address: &Address, bytes_max: usize, error: ureq::Error) -> FetchErro
 /// The host is at an address that is not to be connected to.
 #[derive(Debug, thiserror::Error)]
 enum Inside {
-    #[error("its host is at {0}, which is not on the public Internet and not in `{1}`")]
+    #[error("the host resolves to {0}, which is not a public address and is not listed in `{1}`")]
     NotListed(IpAddr, &'static str),
     #[error(
-        "its host is at {0}, which is not on the public Internet, and the source does not name \
-         that host itself"
+        "the host resolves to {0}, which is not a public address, and it is not the host in the \
+         source's own URL"
     )]
     NotNamed(IpAddr),
 }

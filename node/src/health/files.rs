@@ -46,9 +46,10 @@ fn files(check: &FileCheck, is_recovering: bool, say: Say) -> HealthCheck {
         );
         let hint = say.of(
             "Ladda upp filen igen med `dela put FIL --dataset ID`. En tidigare utgåva som inte \
-             finns kvar tar du bort med `dela put --take-back NAMN --edition HASH --dataset ID`.",
-            "Upload the file again with `dela put FILE --dataset ID`. Remove an earlier edition \
-             that is gone for good with `dela put --take-back NAME --edition HASH --dataset ID`.",
+             finns kvar tar du bort med `dela put --remove NAMN --edition HASH --dataset ID`.",
+            "Upload the file again with `dela put FILE --dataset ID`. If an earlier edition is \
+             permanently lost, remove it with `dela put --remove NAME --edition HASH --dataset \
+             ID`.",
         );
         let is_urgent = check.bad.iter().any(|it| it.is_newest);
         let state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
@@ -57,7 +58,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Say) -> HealthCheck {
     if is_recovering {
         let text = say.of(
             "Filerna kontrolleras när katalogen har kommit tillbaka.",
-            "The files are checked when the catalogue is back.",
+            "The files will be checked once the catalogue has been recovered.",
         );
         return result(HealthState::Unknown, text, None);
     }

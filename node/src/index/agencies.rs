@@ -1,4 +1,5 @@
-//! Agencies: who they are, how complete and current their catalogues are here.
+//! Queries for agencies: their details, and how complete and current their catalogues are on this
+//! node.
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,12 +1,11 @@
-//! What changes: how many records are new, described anew and withdrawn.
+//! Change statistics: the numbers of new, updated and withdrawn records.
 //!
-//! The log of changes says that something happened to an entity, not what. What
-//! did is worked out when it is counted: what is withdrawn now was withdrawn; of
-//! the rest as many are new as the catalogue has grown by, beside what it lost.
+//! The change log records that an entity changed, but not how. The kind of change is derived when
+//! it is counted. An entity that is now withdrawn counts as a withdrawal. Of the rest, the number
+//! of new records is the catalogue's growth plus its losses.
 //!
-//! Invariants: a change is counted once, whatever happens to the process; and
-//! nothing counts as new that was only not here yet, when this node met the
-//! agency or lost its store.
+//! Invariants: each change is counted once, even after a crash. Records do not count as new merely
+//! because this node fetched them on first seeing the agency or after losing its store.
 
 use std::collections::{BTreeMap, BTreeSet};
 

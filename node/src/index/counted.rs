@@ -1,12 +1,12 @@
-//! How much data are used, and what people look for in vain: what agencies have signed of it,
-//! added up.
+//! Usage counts and searches without results, summed over the counts that agencies have signed.
 //!
-//! Every node counts what is used there, whoever has published it. So the uses of a dataset are
-//! those at all nodes, of which some may not count: there were at least so many.
+//! Each node counts the uses that it serves, regardless of the publisher. The total for a dataset
+//! is the sum over all nodes. It is a lower bound, because some nodes may not count.
 //!
 //! Invariants:
-//! - Months are added up when they are over, and anew only when somebody's counts have changed.
-//! - What is added up is about datasets that are known here: nobody takes room by making up others.
+//! - A month is summed after it has ended, and again only when an agency's counts change.
+//! - Only datasets known to this node are summed, so counts for non-existent datasets use no
+//!   memory.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

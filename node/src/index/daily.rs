@@ -1,4 +1,4 @@
-//! Keeping the history: the state of each day, looked at while the node runs.
+//! The background task that records each day's statistics in the history.
 
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ fn look(index: &Index, history: &History, seen: Option<&Seen>) -> Result<Seen, S
     let (since, held) = history.counted();
     let today = index.today(&now.0, since, &held).map_err(|error| error.to_string())?;
     history.record(today).map_err(|error| {
-        tracing::warn!(%error, "the history of today could not be kept");
+        tracing::warn!(%error, "could not save today's history");
         error.to_string()
     })?;
     Ok(now)

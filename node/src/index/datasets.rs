@@ -1,4 +1,4 @@
-//! Datasets: found by search, by id, by the beginning of an id, or by IRI.
+//! Dataset lookup by search query, id, id prefix or IRI.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

@@ -1,7 +1,7 @@
-//! Entries in full: what clients of CKAN and followers of feeds are given.
+//! Complete entries, for CKAN clients and feed consumers.
 //!
-//! Unlike the hits of the page, each carries all of what DCAT says of it, and
-//! pages are by offset.
+//! Unlike search hits in the web UI, each entry has its full DCAT description, and pagination is by
+//! offset.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What happened, in the order this node learnt of it.
+//! Change events, in the order in which this node received them.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! How the federation is, as this node sees it.
+//! The federation's status as seen from this node.
 
 use std::sync::Arc;
 

@@ -1,14 +1,13 @@
-//! What happened to each entity last, in the order this node learnt of it: the
-//! matter of the feed.
+//! The data for the change feed: the latest change to each entity, in the order in which this node
+//! received them.
 //!
-//! The log of changes has every change; the feed tells of an entity only the
-//! newest. Which that is, is kept in memory, 24 bytes an entity, from the first
-//! question for the feed on: the log is read once, and then what is added to it.
-//! Stretches of the log have fixed ends, so that a page of the feed, once full,
-//! changes no more; it only loses what newer changes have replaced.
+//! The change log has every change, but the feed lists only the latest for each entity. From the
+//! first request for the feed, the latest position of each entity is kept in memory (24 bytes per
+//! entity): the log is read once and then followed. Pages cover fixed ranges of the log, so a full
+//! page never gains items; it only loses those that newer changes have superseded.
 //!
-//! Invariant: whatever is offered is told of, also what changed so long ago that
-//! the log no longer has it.
+//! Invariant: the feed includes every published entity, even if its last change is too old to be in
+//! the log.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

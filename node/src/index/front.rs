@@ -1,8 +1,8 @@
-//! What the start page says: how much there is, of what, and what is new.
+//! The data for the start page: totals, a breakdown by subject, and new datasets.
 //!
-//! Invariant: a dataset is new on the day its agency says so (`dcterms:modified`,
-//! else `dcterms:issued`). When this node or another took it in counts for nothing:
-//! whoever imports ten thousand old descriptions today has no news.
+//! Invariant: a dataset is new on the date that its agency gives (`dcterms:modified`, or else
+//! `dcterms:issued`). The time when a node received it is ignored, so importing ten thousand old
+//! descriptions does not make them new.
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;

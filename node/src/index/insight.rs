@@ -1,4 +1,4 @@
-//! How much there is, how open it is, and how it was before.
+//! Statistics on the size and openness of the catalogues, and their trends.
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;

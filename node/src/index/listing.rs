@@ -1,7 +1,7 @@
-//! The whole index, for whoever copies it: part by part, in the order of ids.
+//! Bulk listing of the whole index, in batches ordered by id.
 //!
-//! Invariant: a part is whole. What cannot be read ends the part with an error;
-//! only what was withdrawn a moment ago is left out.
+//! Invariant: a batch is complete. An unreadable record ends the batch with an error; only entries
+//! that have just been withdrawn are skipped.
 
 use dela_protocol::api::DatasetKind;
 use dela_protocol::description::Description;

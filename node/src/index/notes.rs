@@ -1,10 +1,10 @@
-//! Notes: what people know about data, and what became of what they asked for.
+//! Queries for notes: comments on data, requests for data, and the status of those requests.
 //!
 //! Invariants:
-//! - What becomes of a request is what the agency that it is put to said last. What others say
-//!   is shown, and decides nothing.
-//! - Whatever an agency signs, a list costs no more than its page: what was said to a note is
-//!   looked up, within bounds, when the note is shown.
+//! - The status of a request is set by the latest reply from the agency that it is addressed to.
+//!   Replies from other agencies are shown but do not change the status.
+//! - The cost of a listing depends only on its page size, whatever an agency signs. Replies to a
+//!   note are looked up, up to a limit, when the note is shown.
 
 use dela_catalogue::vocabulary;
 use dela_protocol::agency::{agency_of_profile, profile_iri};

@@ -1,4 +1,4 @@
-//! How good the descriptions are: of one dataset, one agency, the federation.
+//! Metadata quality scores for a dataset, an agency or the federation.
 
 use dela_protocol::api::{
     DatasetIndicator, DatasetQuality, DatasetView, DimensionScore, HighValueCategory,

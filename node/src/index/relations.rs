@@ -1,8 +1,8 @@
-//! What belongs together: series and what is in them, services and what they
-//! serve.
+//! Relations between entries: series and their members, and services and their datasets.
 //!
-//! Descriptions name each other by IRI. Where several agencies have an entry with
-//! that IRI, the one of the same agency is meant, else all of them.
+//! Descriptions refer to each other by IRI. If several agencies have an entry with that IRI, the
+//! reference resolves to the entry of the same agency if there is one, and otherwise to all of
+//! them.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! The store as the read side sees it: without what the operator of this node hides.
+//! A view of the store without the entries that the operator has hidden.
 //!
-//! Invariant: the index and the search read records by nothing else, so that what is
-//! hidden is in no answer, no feed and no export.
+//! Invariant: the query layer and the search indexer read records only through this view, so hidden
+//! entries appear in no response, feed or export.
 
 use core::ops::Deref;
 

@@ -1,7 +1,7 @@
-//! What the search follows: the store's change log, as documents.
+//! Feeds the search indexer: converts the store's change log into search documents.
 //!
-//! Here, because this is the one place that knows both the store and the
-//! search; they do not know each other.
+//! It is here because only this module depends on both the store and the search index, which do not
+//! depend on each other.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,7 +1,7 @@
-//! The passphrase of key files: from a file, or from whoever is at the terminal.
+//! The passphrase for key files, read from a file or from a terminal prompt.
 //!
-//! Invariant: it never comes by an argument or by the environment, where others on
-//! the machine can see it.
+//! Invariant: it is never taken from an argument or an environment variable, which other users of
+//! the machine could see.
 
 use core::fmt;
 use std::fs;
@@ -69,7 +69,7 @@ impl Passphrase {
             return Err(KeyFileError::NoTerminal);
         }
         let Some(first) = Self::ask(question)? else { return Ok(None) };
-        let second = Self::ask("The same again: ")?;
+        let second = Self::ask("Repeat the passphrase: ")?;
         if second.as_ref() == Some(&first) { Ok(second) } else { Err(KeyFileError::Different) }
     }
 

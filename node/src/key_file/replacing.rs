@@ -1,8 +1,8 @@
-//! Files that are put into a data folder all together, or none of them.
+//! Atomic replacement of several files in the data folder.
 //!
-//! They are written into a folder of their own, which then gets the name that says
-//! it is complete. From that moment on they hold: whoever opens the data folder next
-//! puts them in their places first, and needs no passphrase for it.
+//! The files are written to a staging folder, which is then renamed to mark it as complete. The
+//! rename is the commit point: the next process to open the data folder first moves the files into
+//! place, which needs no passphrase.
 
 use std::fs;
 use std::io;

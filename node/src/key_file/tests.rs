@@ -1,4 +1,4 @@
-//! Keys go into files and come out again, and nothing else does.
+//! Tests that key files round-trip and that invalid files are rejected.
 
 use super::*;
 

@@ -1,7 +1,7 @@
-//! One link: what the description says of it, what was found there, and what is shared of it.
+//! The state of one link: its description, the result of the last check, and the shared file.
 //!
-//! Invariant: what was found stays told until another answer comes; that there is none is told
-//! beside, since when.
+//! Invariant: the last result is reported until a new response arrives. If the link stops
+//! responding, that is reported as well, with the time when it began.
 
 use core::time::Duration;
 

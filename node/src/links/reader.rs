@@ -1,9 +1,9 @@
-//! Who asks the links: one task, which asks one at a time and leaves each host a pause.
+//! The link checker: one task that fetches one link at a time, with a rate limit per host.
 //!
 //! Invariants:
-//! - What a file is going to be is written down before it is signed: a crash in between leaves
-//!   nobody in doubt whose it is.
-//! - What the node itself cannot do is no fault of a link.
+//! - A fetched file is recorded before it is signed, so after a crash it is still known to have
+//!   come from a link.
+//! - A local failure on the node never counts against a link.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -134,7 +134,7 @@ impl LinkReader {
             return Some(LOOK_EVERY);
         }
         if let Err(error) = self.follow(now).await {
-            tracing::warn!(%error, "the links of the agency's datasets cannot be looked up");
+            tracing::warn!(%error, "could not list the links in the agency's datasets");
             return Some(LOOK_EVERY);
         }
         match self.links.due(now) {
@@ -198,7 +198,7 @@ impl LinkReader {
         if !rest.is_zero() {
             self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
         }
-        tracing::debug!(address = entry.wanted.address, ?seen, "a link was asked");
+        tracing::debug!(address = entry.wanted.address, ?seen, "checked a link");
         let chance = getrandom::u64().unwrap_or_default();
         let links = self.links.clone();
         let noted = blocking(move || {
@@ -206,7 +206,7 @@ impl LinkReader {
             noted.map_err(PublishError::Disk)
         });
         if let Err(error) = noted.await {
-            tracing::warn!(%error, "what was found at a link cannot be written down");
+            tracing::warn!(%error, "could not save the result of a link check");
         }
     }
 
@@ -235,7 +235,10 @@ impl LinkReader {
             }
             Ok(Err(error)) => Seen::Failed(error),
             Err(error) => {
-                tracing::warn!(%error, "a link cannot be read now, for the node's own sake");
+                tracing::warn!(
+                    %error,
+                    "could not check a link because of a local error; will retry"
+                );
                 Seen::NotNow(Duration::ZERO)
             }
         }
@@ -314,7 +317,7 @@ fn refused(error: PublishError, validators: Validators) -> Seen {
             Seen::Other(LinkState::Refused, Some(error.to_string()), validators)
         }
         error => {
-            tracing::warn!(%error, "what was read from a link cannot be shared now");
+            tracing::warn!(%error, "could not share the file fetched from a link; will retry");
             Seen::NotNow(Duration::ZERO)
         }
     }

@@ -1,4 +1,4 @@
-//! What is remembered of links, without anybody who asks them.
+//! Tests of the stored link state, without network requests.
 
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;

@@ -1,7 +1,7 @@
-//! What is at a link: a file, a table behind an API, or something else.
+//! Fetches a link and classifies the result as a file, a table behind an API, or other content.
 //!
-//! Invariants: what is found is whole, and on the disk before anybody looks at it; and what a
-//! server of statistics says is read by a process of its own, as files are.
+//! Invariants: a download is complete and on disk before it is inspected. Responses from statistics
+//! servers are parsed in a sandboxed worker, like files.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -58,7 +58,7 @@ pub(super) enum Found {
 async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
-    let died = || Err(io::Error::other("the thread that reads it died"));
+    let died = || Err(io::Error::other("the download thread ended unexpectedly"));
     on_thread(work).await.unwrap_or_else(died)
 }
 

@@ -54,7 +54,7 @@ impl Manifests {
             }
             // It is rebuilt from the records. Files that it alone named go to the trash.
             Err(error) => {
-                tracing::warn!(path = %path.display(), %error, "a damaged manifest is ignored");
+                tracing::warn!(path = %path.display(), %error, "ignored a damaged manifest");
                 Ok(Manifest::default())
             }
         }

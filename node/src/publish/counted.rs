@@ -1,7 +1,7 @@
-//! What the node has counted, signed by month.
+//! Publishing the node's monthly usage counts.
 //!
-//! Invariants: a month is signed once, and not before it is over. Counts that nobody adds up any
-//! more are withdrawn, so that an agency has as many as there are months in two years.
+//! Invariants: a month is signed once, after it has ended. Counts that are too old to be included
+//! in totals are withdrawn, so an agency has at most two years of monthly records.
 
 use dela_catalogue::calendar::Day;
 use dela_protocol::counts::{Counts, Uses};

@@ -1,7 +1,7 @@
-//! Publishing files as editions, and taking them back.
+//! Publishing files as editions, and removing them.
 //!
-//! Invariants: nothing is signed before its bytes are durable; a file with privacy findings
-//! waits for a person's confirmation; and a dataset with restricted access gets no files.
+//! Invariants: nothing is signed before its bytes are durable; a file with privacy findings waits
+//! for a person's confirmation; and a dataset with restricted access gets no files.
 
 use std::collections::BTreeSet;
 
@@ -329,9 +329,9 @@ impl Turn {
 /// The error for a file of a dataset with restricted access.
 fn restricted() -> PublishError {
     PublishError::Dataset {
-        message: "the dataset's access rights are restricted or non-public, and a shared file is \
-                  open to everybody"
-            .to_owned(),
+        message:
+            "the dataset's access rights are restricted or non-public, but shared files are public"
+                .to_owned(),
         hint: "nothing was shared; if the data are open, set the access rights to PUBLIC first"
             .to_owned(),
     }

@@ -1,5 +1,6 @@
-//! Background upkeep of the agency's own files: moves unnamed files to the trash, withdraws the
-//! files of restricted datasets, and repairs lost or damaged files from copies on this disk.
+//! Background maintenance of the agency's own files: moves unreferenced files to the trash,
+//! withdraws the files of restricted datasets, and repairs lost or damaged files from copies on
+//! this disk.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,7 +35,7 @@ impl Publisher {
             let Some(done) = stop.run_until_cancelled(self.upkeep(was_whole)).await else { return };
             let pause = done.map_or_else(
                 |error| {
-                    tracing::warn!(%error, "the upkeep of the agency's files failed");
+                    tracing::warn!(%error, "maintenance of the agency's files failed");
                     UPKEEP_RETRY
                 },
                 |()| UPKEEP_EVERY,

@@ -81,10 +81,10 @@ pub(super) fn unchecked(name: &str, warning: &Sentence, language: Language) -> F
         "file-unchecked",
         name,
         in_language(warning, language),
-        words("en delad fil är öppen för alla", "a shared file is open to everybody"),
+        words("en delad fil är öppen för alla", "a shared file is public"),
         words(
             "kontrollera själv att filen saknar personuppgifter",
-            "check for yourself that the file has no personal data",
+            "check manually that the file contains no personal data",
         ),
         language,
     )
@@ -115,6 +115,6 @@ pub(super) fn earlier_findings(
         words("radera utgåvan", "delete that edition"),
         language,
     );
-    let command = format!("dela put --take-back NAME --edition {edition} --dataset {dataset}");
+    let command = format!("dela put --remove NAME --edition {edition} --dataset {dataset}");
     Finding { remedy: format!("{}: {command}", remedy.remedy), ..remedy }
 }

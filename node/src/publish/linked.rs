@@ -1,6 +1,6 @@
-//! Files that were read from links: sharing them, what of them is there, and taking them back.
+//! Sharing, listing and removing the files that were fetched from links.
 //!
-//! Invariant: what somebody shares by hand is never taken back for them.
+//! Invariant: a manually uploaded file is never removed automatically.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! Notes: what somebody says about data becomes a statement of the agency.
+//! Publishing notes: comments on data, signed as statements of the agency.
 //!
-//! Invariant: whoever says something hears first what there is already, and nothing that is no
-//! note is replaced by one.
+//! Invariant: the author is first shown similar notes and datasets, and a note never replaces a
+//! record of another kind.
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::check::CheckOptions;
@@ -58,8 +58,8 @@ fn foresee(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description),
     let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
     if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
         return Err(PublishError::Dataset {
-            message: format!("{} is no note", note.iri),
-            hint: "leave `iri` out, or name one of the agency's notes".to_owned(),
+            message: format!("{} is not a note", note.iri),
+            hint: "omit `iri`, or give the IRI of one of the agency's notes".to_owned(),
         });
     }
     let before = held.and_then(|record| Note::of(&record.description().ok()??));

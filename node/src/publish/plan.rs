@@ -1,7 +1,7 @@
-//! The difference between what is published and what should be.
+//! The import plan: the difference between the published entries and the desired ones.
 //!
-//! Invariant: entries are compared by the exact bytes of their description,
-//! which are equal for equal graphs; nothing else counts as a change.
+//! Invariant: entries are compared by the exact bytes of their descriptions, which are equal for
+//! equal graphs. No other difference counts as a change.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,14 +1,13 @@
-//! Withdrawals from the page, which can be undone until they are announced.
+//! Pending withdrawals: a withdrawal made in the web UI is delayed so that it can be undone.
 //!
-//! A withdrawal that is signed travels to every node and cannot be taken back.
-//! So one from the page waits first, and whoever asked for it sees that it does.
+//! A signed withdrawal is replicated to every node and is irreversible. A withdrawal from the web
+//! UI therefore waits first, and the user sees it as pending.
 //!
 //! Invariants:
-//! - What waits is written down before anybody is told that it does.
-//! - Nothing is withdrawn whose time to undo it a person did not have: after a
-//!   start, what waited is stopped and asks for somebody's word again, and so
-//!   does what could not be signed.
-//! - What is being signed cannot be undone, and is not said to be.
+//! - A pending withdrawal is saved to disk before it is reported as pending.
+//! - The user always gets the full undo period. After a restart, pending withdrawals are stopped
+//!   and must be confirmed again, as must any that could not be signed.
+//! - A withdrawal that is being signed cannot be undone, and is never reported as undone.
 
 use core::time::Duration;
 use std::fs::File;
@@ -77,10 +76,10 @@ pub enum PostponedState {
 #[derive(Debug, thiserror::Error)]
 pub enum PostponeError {
     /// As many wait as may.
-    #[error("{POSTPONED_MAX} withdrawals wait already")]
+    #[error("{POSTPONED_MAX} withdrawals are already pending")]
     TooMany,
     /// It cannot be written down.
-    #[error("the withdrawal cannot be written down: {0}")]
+    #[error("cannot save the pending withdrawal: {0}")]
     File(#[from] io::Error),
 }
 
@@ -106,7 +105,7 @@ impl Withdrawals {
         let mut waiting = read(&file).unwrap_or_else(|error| {
             tracing::error!(
                 file = %file.display(), %error,
-                "the withdrawals that waited cannot be read; nothing of them is withdrawn"
+                "could not read the pending withdrawals; their datasets stay published"
             );
             Vec::new()
         });
@@ -197,7 +196,7 @@ impl Withdrawals {
                     IndexError::Withdrawn { .. } | IndexError::NotFound(_),
                 )) => None,
                 Err(error) => {
-                    tracing::error!(dataset = %one.id, %error, "a withdrawal could not be signed");
+                    tracing::error!(dataset = %one.id, %error, "could not sign a withdrawal");
                     Some(PostponedState::Failed(error.to_string()))
                 }
             };
@@ -234,7 +233,7 @@ impl Withdrawals {
             write(&withdrawals.inner.file, &waiting)
         });
         if let Ok(Err(error)) = written.await {
-            tracing::error!(%error, "what became of a withdrawal cannot be written down");
+            tracing::error!(%error, "could not save the result of a withdrawal");
         }
     }
 

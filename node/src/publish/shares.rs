@@ -1,10 +1,10 @@
-//! Which part of the catalogue is whose: what each source keeps, and by what
-//! is left what is published by hand.
+//! Ownership of entries: those that each source manages, and the rest, which are published
+//! manually.
 //!
 //! Invariants:
-//! - Where two sources have the same entity, the older one describes it.
-//! - What a source keeps is withdrawn by nobody but it, and by it only where no
-//!   other has it.
+//! - If two sources have the same entity, the older source provides its description.
+//! - An entry that a source manages is withdrawn only by that source, and only if no other source
+//!   has it.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};

@@ -1,8 +1,8 @@
-//! Refusing what has errors, where somebody asked for that.
+//! Strict mode: rejects an import that has validation errors.
 //!
-//! Invariant: what is an error is decided by [`check`](dela_catalogue::check) alone, so
-//! that `dela check` tells beforehand what is refused here; and it is decided
-//! before anything is planned, so that nothing is taken in by half.
+//! Invariant: only [`check`](dela_catalogue::check) decides what is an error, so `dela check`
+//! predicts exactly which imports are rejected. Validation runs before planning, so an import is
+//! never partly applied.
 
 use dela_catalogue::export::Profile;
 use dela_protocol::api::{Finding, Severity};

@@ -28,7 +28,7 @@ pub(crate) enum TrashError {
     UnknownOrigin,
     #[error("the dataset already has another file named \"{0}\"")]
     NameTaken(String),
-    #[error("the file in the trash is damaged: {} differs from its hash", .0.display())]
+    #[error("the file in the trash is damaged: {} does not match its hash", .0.display())]
     Damaged(PathBuf),
     #[error(transparent)]
     Publish(#[from] PublishError),

@@ -1,8 +1,7 @@
-//! A turn at publishing: from reading what is published to the driver's answer.
+//! The publishing lock, held from reading the published state until the driver responds.
 //!
-//! Invariant: while a turn lasts nobody else publishes, so that no plan is made
-//! on what another is about to change; and none begins while the node's own
-//! catalogue is still coming back.
+//! Invariant: nothing else is published while the lock is held, so no plan is based on state that
+//! is about to change. No publication starts while the node is recovering its own catalogue.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,5 +1,4 @@
-//! What reports of publishing say beside the findings of a check, in Swedish
-//! and English.
+//! Warnings in publication reports, other than validation findings, in Swedish and English.
 
 use dela_protocol::api::{Finding, Severity};
 
@@ -21,7 +20,7 @@ pub(super) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
         },
         words(
             "en källa som bara svarar med hälften ska inte återkalla den andra hälften",
-            "a source that answers half must not withdraw the other half",
+            "an incomplete export must not withdraw the datasets that it omits",
         ),
         words(
             "importera filen med --allow-shrink om den är fullständig",
@@ -39,21 +38,22 @@ pub(super) fn kept(source: &str, iri: &str, language: Language) -> Finding {
         iri,
         match language {
             Language::Swedish => {
-                format!(
-                    "posten kommer från källan {source}, som återställer den till vad den är där"
-                )
+                format!("posten kommer från källan {source}, som kommer att skriva över ändringen")
             }
             Language::English => {
-                format!("the source {source} keeps it, and makes it again what it is there")
+                format!(
+                    "the entry is harvested from the source {source}, which will overwrite this \
+                     change"
+                )
             }
         },
         words(
             "det som ändras för hand gäller bara tills källan läses nästa gång",
-            "what is changed by hand lasts until the source is asked again",
+            "manual changes last only until the source is next harvested",
         ),
         words(
             "ändra den där källan hämtar den, eller ta bort källan",
-            "change it where the source takes it from, or remove the source",
+            "change the entry in the source catalogue, or remove the source",
         ),
         language,
     )
@@ -69,16 +69,18 @@ pub(super) fn left_to_sources(entries: u64, language: Language) -> Finding {
                 format!("{entries} av dess poster kommer från en källa och förblir som de är där")
             }
             Language::English => {
-                format!("{entries} of its entries are kept by a source and stay as they are there")
+                format!(
+                    "{entries} of its entries are harvested from a source and are left unchanged"
+                )
             }
         },
         words(
             "bara en kan bestämma över en post, annars ändrar den ena vad den andra har gjort",
-            "an entry has one keeper, or each would undo what the other did",
+            "an entry is managed in one place only, so that updates do not overwrite each other",
         ),
         words(
             "ta först bort källan, om filen ska ersätta den",
-            "remove the source first, if the file is to replace it",
+            "remove the source first if the file is meant to replace it",
         ),
         language,
     )

@@ -1,8 +1,8 @@
-//! What stands in a file with data: read by a process of its own, which gets the file as
-//! its input and writes the tables as its output.
+//! Parses the tables in a data file in a sandboxed worker, which receives the file on stdin and
+//! writes the tables to stdout.
 //!
-//! Invariant: whatever a file does to its reader, what is known of it is said: there are no
-//! tables, and why.
+//! Invariant: there is always a result. If a file crashes the worker, the result has no tables and
+//! gives the reason.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -75,7 +75,7 @@ impl Contents {
         from.read_exact(&mut length)?;
         let length = u32::from_be_bytes(length);
         if length > HEAD_BYTES_MAX {
-            return Err(io::Error::other("a reader has written something else than tables"));
+            return Err(io::Error::other("the parser process wrote invalid table data"));
         }
         let mut head = vec![0; usize::try_from(length).unwrap_or(usize::MAX)];
         from.read_exact(&mut head)?;
@@ -239,7 +239,7 @@ pub(super) async fn made_by(
         return Ok(None);
     }
     let death = Death::of(status, &said);
-    tracing::warn!(?death, said, "a file has ended its reader; the node goes on");
+    tracing::warn!(?death, said, "a parser process died on a file; the node is unaffected");
     Ok(Some(death))
 }
 
@@ -288,16 +288,16 @@ fn too_much(death: Death) -> Refusal {
     let (swedish, english) = match death {
         Death::Memory | Death::Work | Death::Depth | Death::Killed => (
             "Filen är för stor eller för invecklad för att visas som tabell.",
-            "the file is too large or too intricate to be shown as a table",
+            "the file is too large or too complex to be shown as a table",
         ),
         Death::Bug => (
             "Filen kan inte visas som tabell på grund av ett fel i programmet.",
-            "the file cannot be shown as a table, for a bug in this software",
+            "the file cannot be shown as a table because of a bug in Dela",
         ),
     };
     let hint = Sentence {
         swedish: "Den kan hämtas som den är.".to_owned(),
-        english: "it can be downloaded as it is".to_owned(),
+        english: "it can still be downloaded".to_owned(),
     };
     let message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
     Refusal { message, hint: Some(hint) }

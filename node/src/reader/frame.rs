@@ -1,7 +1,7 @@
-//! What a node and a reader say to each other, over the pipes between them.
+//! The framing protocol on the pipes between the node and a sandboxed worker.
 //!
-//! A frame is a kind (one byte), a length (four bytes, big-endian) and a body. The
-//! node believes no length: each kind has its bound, and so have all together.
+//! A frame consists of a kind (one byte), a length (four bytes, big-endian) and a body. The node
+//! does not trust lengths: each kind has a size limit, and so does the total.
 
 use dela_catalogue::fetch::{Document, FetchError, Validators};
 use dela_catalogue::rdf::FILE_BYTES_MAX;

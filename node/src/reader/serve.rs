@@ -1,8 +1,8 @@
-//! The reader: a process that reads one document, or those of one address, and
-//! ends.
+//! The sandboxed worker process, which parses one document, or all documents from one URL, and
+//! exits.
 //!
-//! Invariant: it gives up what it does not need before it sees a byte of what
-//! strangers wrote, and has nothing that is worth having.
+//! Invariant: it drops the privileges that it does not need before it reads any untrusted input,
+//! and it holds no secrets.
 
 use core::cell::RefCell;
 use std::io::{self, BufWriter, Read as _, StdinLock, StdoutLock, Write as _};

@@ -1,7 +1,7 @@
-//! What a server of official statistics says: read by a process of its own, which gets it as
-//! its input, and writes what to ask that server next or the file that comes of its answer.
+//! Parses responses from servers of official statistics in a sandboxed worker. The worker receives
+//! a response on stdin, and writes either the next request for the server or the resulting file.
 //!
-//! Invariant: who has said what ends its reader has said nothing.
+//! Invariant: a response that crashes the worker is treated as empty.
 
 use std::ffi::OsString;
 use std::fs::File;

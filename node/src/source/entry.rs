@@ -1,9 +1,8 @@
-//! One source: what was asked of it, what it keeps, and how it went.
+//! The state of one source: its settings, the entries that it manages, and its latest results.
 //!
-//! Invariant: an error is that of the last run. A run that went well leaves
-//! none. That a run begins counts as a failure until it has ended, so that a
-//! process that dies of what it reads does not read it again at every start, and
-//! leaves nothing to be reset.
+//! Invariant: the stored error belongs to the last run, and a successful run clears it. A run
+//! counts as failed from its start until it ends. A source that crashes the process is therefore
+//! not harvested again at every start, and no manual reset is needed.
 
 use core::time::Duration;
 use std::collections::{BTreeSet, VecDeque};
@@ -120,9 +119,10 @@ impl Entry {
             return self.error.clone();
         }
         Some(SourceError {
-            reason: "the node ended while it was reading this source".to_owned(),
+            reason: "the node stopped while it was harvesting this source".to_owned(),
             hint: Some(
-                "if it happens again, see in the node's log why, and remove or pause the source"
+                "if it happens again, look for the cause in the node's log, and remove or pause \
+                 the source"
                     .to_owned(),
             ),
             line: None,

@@ -1,16 +1,15 @@
-//! What to believe of an answer that lacks what was there before.
+//! The shrink guard: decides when to withdraw entries that are missing from a harvest.
 //!
-//! A source that lacks a dataset has withdrawn it, or was asked while half of it
-//! was away. Nobody can tell from one answer, so time does: what is new and what
-//! changed goes through at once, what vanished waits.
+//! A dataset may be missing because it was withdrawn, or because the source was partly unavailable.
+//! One response cannot distinguish the two cases. New and changed entries are therefore published
+//! immediately, while missing entries get a grace period.
 //!
 //! Invariants:
-//! - Nothing is withdrawn for vanishing that was not away in several answers in
-//!   a row, over the time of grace, unless somebody agreed or set no grace.
-//! - Where so much vanished that it may be a mistake, the same set must stay
-//!   away for a week; and an answer with nothing in it withdraws nothing until
-//!   somebody agrees.
-//! - What comes back is as if it had never been away.
+//! - A missing entry is withdrawn only after it has been absent from several consecutive responses
+//!   over the grace period, unless someone accepts the withdrawal or the grace period is zero.
+//! - If so many entries are missing that an error is likely, the same set must stay absent for a
+//!   week. An empty response withdraws nothing until someone accepts it.
+//! - An entry that reappears is treated as if it had never been missing.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,11 +1,10 @@
-//! Who asks the sources: one task that wakes when the next is due, and a few
-//! runs at a time.
+//! The harvest scheduler: one task that wakes when the next source is due, and runs a few harvests
+//! concurrently.
 //!
 //! Invariants:
-//! - The task looks at the clock at least twice a minute, so that neither sleep
-//!   nor a clock that is set keeps it from a source that is due.
-//! - Nobody waits for a server beyond the deadline: not the next run, nor the end
-//!   of the process.
+//! - The task checks the clock at least twice a minute, so neither a system suspend nor a clock
+//!   change makes it miss a source that is due.
+//! - A slow server delays neither the next run nor shutdown beyond the timeout.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -89,7 +88,7 @@ impl Reach {
             },
             () = stop.cancelled() => Err(SourceFault::Cancelled),
             () = tokio::time::sleep(READ_MAX) => {
-                let reason = "it took too long".to_owned();
+                let reason = "the harvest timed out".to_owned();
                 Ok(Err(FetchError::Unreachable { address, reason }.into()))
             }
         }
@@ -171,7 +170,10 @@ impl Keeper {
             Ok(_)
             | Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
             Err(fault) => {
-                tracing::error!(source = id, error = %fault, "how a source went cannot be written down");
+                tracing::error!(
+                    source = id, error = %fault,
+                    "could not save the result of a harvest"
+                );
                 // It would be due still, and asked without end while the disk is full.
                 self.sources.postpone(id, moment().after(UNWRITTEN_PAUSE));
             }

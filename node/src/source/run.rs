@@ -1,8 +1,8 @@
-//! One run of a source: read it, judge it, take it in.
+//! One harvest run: fetches a source, validates the result and publishes it.
 //!
-//! Invariant: what the source will keep is written down before it is published;
-//! how the run ended is written down after. A process that dies in between
-//! finds a source that rests a while, and whatever it published in its share.
+//! Invariant: the entries that the source will manage are saved before they are published, and the
+//! result of the run is saved afterwards. If the process dies in between, the source's next run is
+//! delayed, and the source still manages everything that it published.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,15 +64,17 @@ impl From<PublishError> for Failure {
     fn from(error: PublishError) -> Self {
         let hint = match &error {
             PublishError::Refused(PublishRefused::Recovering { .. }) => {
-                "wait until a peer that holds the catalogue is connected; `dela status` tells"
+                "wait until a peer that holds the catalogue is connected; `dela status` shows the \
+                 progress"
             }
             PublishError::Refused(
                 PublishRefused::TooMany { .. } | PublishRefused::TooMuch { .. },
-            ) => "divide the catalogue between several agencies, each with a node",
+            ) => "split the catalogue between several agencies, each with its own node",
             PublishError::Refused(PublishRefused::Clock(_)) => HINT_CLOCK,
             PublishError::Refused(PublishRefused::NoRoom) => HINT_DISK,
             PublishError::Faulty { .. } => {
-                "mend it in the source, or let it in as it is: `dela sources set SOURCE --lenient`"
+                "fix the errors in the source, or accept them with `dela sources set SOURCE \
+                 --lenient`"
             }
             _ => "see the node's log",
         };
@@ -96,8 +98,10 @@ impl From<SourceFault> for Failure {
     fn from(fault: SourceFault) -> Self {
         let hint = match fault {
             SourceFault::Reader(_) => Some(NOT_STARTED_HINT.to_owned()),
-            SourceFault::File(_) => Some("is the disk full, or not writable?".to_owned()),
-            SourceFault::Cancelled => Some("the node asks again on its schedule".to_owned()),
+            SourceFault::File(_) => Some("check that the disk is writable and not full".to_owned()),
+            SourceFault::Cancelled => {
+                Some("the node will harvest the source again on schedule".to_owned())
+            }
             _ => None,
         };
         Self {
@@ -184,7 +188,10 @@ impl Attempt<'_> {
             (entry.unended, entry.next_run_at) = (before.unended, before.next_run_at);
         });
         if let Err(error) = undone {
-            tracing::debug!(source = before.id, %error, "a source rests longer than it need");
+            tracing::debug!(
+                source = before.id, %error,
+                "could not restore a source's schedule; its next harvest is delayed"
+            );
         }
     }
 
@@ -389,7 +396,7 @@ fn take(entry: &mut super::entry::Entry, taken: Taken, run: &SourceRun) {
     for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
         tracing::warn!(
             source = entry.id, dataset = %new.id, title = new.title,
-            "a dataset vanished from its source and is kept, because it has uploaded files"
+            "a dataset disappeared from its source but is kept, because it has uploaded files"
         );
     }
     entry.kept_for_files = kept;
@@ -411,9 +418,9 @@ fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
     if let Some(error) = &run.error {
         let hint = error.hint.as_deref().unwrap_or_default();
         let what = if error.findings.is_empty() {
-            "a source cannot be read"
+            "could not harvest a source"
         } else {
-            "a source was refused for its errors"
+            "rejected a harvest because of validation errors"
         };
         tracing::warn!(source = id, reason = error.reason, hint, "{what}");
         return;
@@ -423,14 +430,15 @@ fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
             source = id,
             missing = waiting.records,
             held_back = waiting.held_back,
-            "a source lacks much of what it had: `dela sources accept` if that is meant"
+            "many records are missing from a source; run `dela sources accept` if this is \
+             intended"
         ),
         None if run.created + run.changed + run.withdrawn > 0 => tracing::info!(
             source = id,
             created = run.created,
             changed = run.changed,
             withdrawn = run.withdrawn,
-            "a source was taken in"
+            "harvested a source"
         ),
         None => tracing::debug!(source = id, "a source has not changed"),
     }

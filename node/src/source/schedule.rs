@@ -1,8 +1,8 @@
-//! When a source is asked.
+//! The harvest schedule: intervals with jitter, and retry with exponential backoff.
 //!
-//! Invariant: whatever happened, whatever the clock did, a source that is not
-//! paused is asked again within its interval, or a day where that is shorter
-//! and its server wants it.
+//! Invariant: regardless of failures and clock changes, a source that is not paused is harvested
+//! again within its interval. If the interval is shorter than a day, the server can extend the wait
+//! to at most a day with `Retry-After`.
 
 use core::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Sources without anybody who asks them: what is kept, and what survives.
+//! Tests of the stored state of sources and its persistence, without harvesting.
 
 use super::*;
 

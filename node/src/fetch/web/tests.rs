@@ -1,4 +1,5 @@
-//! The web at its worst: servers that stall, break off, lie and lead inside.
+//! Tests of the HTTP client against servers that stall, disconnect, send invalid responses or
+//! redirect to private addresses.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -161,7 +162,7 @@ fn neither_a_redirect_nor_another_host_leads_inside() {
     });
     for (path, reason) in [
         ("/metadata", "not in `source_networks`"),
-        ("/file", "no address of the web"),
+        ("/file", "it is not a valid URL"),
         // Listed, but not what the source names.
         ("/other", "localhost"),
     ] {
@@ -205,11 +206,11 @@ fn a_server_that_stalls_is_given_up() {
     let short = Limits { pause: Duration::from_millis(100), ..Limits::default() };
     for path in ["/body", "/head"] {
         let error = get(&server.web(short), &format!("{}{path}", server.url), None).unwrap_err();
-        assert!(error.to_string().contains("it took too long"), "{error}");
+        assert!(error.to_string().contains("the request timed out"), "{error}");
     }
     let total = Limits { document: Duration::from_millis(100), ..Limits::default() };
     let error = get(&server.web(total), &format!("{}/body", server.url), None).unwrap_err();
-    assert!(error.to_string().contains("it took too long"), "{error}");
+    assert!(error.to_string().contains("the request timed out"), "{error}");
 }
 
 #[test]
@@ -225,7 +226,7 @@ fn what_unpacks_to_more_than_allowed_is_let_go() {
     }
     assert_eq!(found(server.get("/packed")).body.len(), BYTES_MAX);
     let error = server.get("/other").unwrap_err();
-    assert!(error.to_string().contains("packed as br"), "{error}");
+    assert!(error.to_string().contains("content encoding br"), "{error}");
 }
 
 #[test]
