@@ -13,10 +13,7 @@ use core::str::FromStr;
 
 /// A range of addresses: `10.20.0.0/16`, or one address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Network {
-    base: IpAddr,
-    bits: u32,
-}
+pub struct Network(ipnet::IpNet);
 
 /// Why a text is no range of addresses.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -33,50 +30,39 @@ impl FromStr for Network {
 
     fn from_str(text: &str) -> Result<Self, ParseNetworkError> {
         let error = || ParseNetworkError { found: text.chars().take(80).collect() };
-        let (base, bits) = match text.split_once('/') {
-            Some((base, bits)) => (base, Some(bits)),
-            None => (text, None),
+        // The parser of `IpNet` is not used: it accepts octets with leading zeros (`010.0.0.0/8`),
+        // which other software reads as octal.
+        let network = match text.split_once('/') {
+            Some((address, prefix_len)) => {
+                let address: IpAddr = address.parse().map_err(|_| error())?;
+                let prefix_len: u8 = prefix_len.parse().map_err(|_| error())?;
+                ipnet::IpNet::new(address, prefix_len).map_err(|_| error())?
+            }
+            None => ipnet::IpNet::from(text.parse::<IpAddr>().map_err(|_| error())?),
         };
-        let base: IpAddr = base.parse().map_err(|_| error())?;
-        let most = if base.is_ipv4() { 32 } else { 128 };
-        let bits = match bits {
-            Some(bits) => bits.parse().map_err(|_| error())?,
-            None => most,
-        };
-        if bits > most {
-            return Err(error());
-        }
-        Ok(Self { base, bits })
+        Ok(Self(network))
     }
 }
 
 impl fmt::Display for Network {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.base, self.bits)
+        fmt::Display::fmt(&self.0, f)
     }
 }
 
 impl Network {
-    const fn v4(a: u8, b: u8, c: u8, bits: u32) -> Self {
-        Self { base: IpAddr::V4(Ipv4Addr::new(a, b, c, 0)), bits }
+    const fn v4(a: u8, b: u8, c: u8, prefix_len: u8) -> Self {
+        let address = IpAddr::V4(Ipv4Addr::new(a, b, c, 0));
+        Self(ipnet::IpNet::new_assert(address, prefix_len))
     }
 
-    const fn v6(a: u16, b: u16, bits: u32) -> Self {
-        Self { base: IpAddr::V6(Ipv6Addr::new(a, b, 0, 0, 0, 0, 0, 0)), bits }
+    const fn v6(a: u16, b: u16, prefix_len: u8) -> Self {
+        let address = IpAddr::V6(Ipv6Addr::new(a, b, 0, 0, 0, 0, 0, 0));
+        Self(ipnet::IpNet::new_assert(address, prefix_len))
     }
 
     fn contains(&self, address: IpAddr) -> bool {
-        match (self.base, address) {
-            (IpAddr::V4(base), IpAddr::V4(address)) => {
-                let differs = base.to_bits() ^ address.to_bits();
-                differs.checked_shr(32 - self.bits).unwrap_or(0) == 0
-            }
-            (IpAddr::V6(base), IpAddr::V6(address)) => {
-                let differs = base.to_bits() ^ address.to_bits();
-                differs.checked_shr(128 - self.bits).unwrap_or(0) == 0
-            }
-            _ => false,
-        }
+        self.0.contains(&address)
     }
 }
 
@@ -266,6 +252,22 @@ mod tests {
         }
         assert!("0.0.0.0/0".parse::<Network>().unwrap().contains("8.8.8.8".parse().unwrap()));
         assert!("::/0".parse::<Network>().unwrap().contains("::1".parse().unwrap()));
+    }
+
+    #[test]
+    fn host_bits_and_bare_addresses_are_accepted_but_leading_zeros_are_not() {
+        let network: Network = "10.20.3.4/16".parse().unwrap();
+        assert_eq!(network.to_string(), "10.20.3.4/16");
+        assert!(network.contains("10.20.0.1".parse().unwrap()));
+        assert!(!network.contains("10.21.0.1".parse().unwrap()));
+        for (text, shown) in [
+            ("192.0.2.7", "192.0.2.7/32"),
+            ("fd00::1", "fd00::1/128"),
+            ("::ffff:10.20.0.0/112", "::ffff:10.20.0.0/112"),
+        ] {
+            assert_eq!(text.parse::<Network>().unwrap().to_string(), shown);
+        }
+        assert!("010.20.0.0/16".parse::<Network>().is_err());
     }
 
     #[test]
