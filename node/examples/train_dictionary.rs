@@ -1,10 +1,9 @@
-//! Trains the dictionary that stored records are compressed with.
+//! Trains the zstd dictionary that compresses stored records, and writes it to FILE:
 //!
 //! `cargo run -p dela-node --example train_dictionary -- FILE`
 //!
-//! writes it to FILE. A dictionary that stores were written with is never
-//! changed: a better one gets a new file beside it in `node/src/storage/` and a
-//! new codec number in `storage/compression.rs`.
+//! Never change a dictionary that existing stores use. Add a better one as a new file in
+//! `node/src/storage/`, with a new codec number in `storage/compression.rs`.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -22,7 +21,7 @@ const SAMPLES: u64 = 6_000;
 const DICTIONARY_BYTES: usize = 64 * 1024;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let path = std::env::args_os().nth(1).map(PathBuf::from).ok_or("name the file to write")?;
+    let path = std::env::args_os().nth(1).map(PathBuf::from).ok_or("usage: train_dictionary FILE")?;
     let samples: Vec<Vec<u8>> = (0..SAMPLES)
         .map(|number| {
             // Signed, because the envelope is part of what is compressed.

@@ -1,12 +1,11 @@
-//! The allocator of every program that is a node.
+//! The global memory allocator (mimalloc) for every program that runs a node.
 //!
-//! An import takes some hundred megabytes for a moment, on a thread that is
-//! gone soon after. The system's allocator keeps them: glibc gives each thread
-//! an arena of its own, and gives back of an arena only what lies at its end.
-//! mimalloc returns what is free, wherever it lies, within a second.
+//! An import briefly uses a few hundred megabytes, on a short-lived thread. The system allocator
+//! would keep that memory: glibc gives each thread its own arena, and only releases memory at the
+//! end of an arena. mimalloc releases any free memory within a second.
 //!
-//! Invariant: it stands here and not in `main.rs`, so that `delad` and a node of
-//! the testnet keep the same.
+//! Invariant: the allocator is set here and not in `main.rs`, so that `delad` and testnet nodes
+//! have the same memory use.
 
 use mimalloc::MiMalloc;
 

@@ -1,8 +1,8 @@
-//! Peers that come by the HTTP side: whoever can reach nothing but port 443 takes part all
-//! the same.
+//! Inbound WebSocket peer connections, passed from the HTTP server to the network layer. They let
+//! nodes that can only reach port 443 take part in a federation.
 //!
-//! Invariant: the HTTP side passes bytes on and reads none of them; the network knows who
-//! calls by its keys, and from where by what the HTTP side says.
+//! Invariant: the HTTP server forwards the bytes without interpreting them. The network layer
+//! identifies the peer by its key, and takes its IP address from the HTTP server.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! The system's clock, read here and nowhere else for what is signed, shown or kept.
+//! The system clock. Every timestamp that is signed, displayed or stored is read here.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -1,7 +1,7 @@
-//! What the loop is asked: everything that changes something here, and how it is
-//! answered.
+//! Commands for the driver loop, and their replies. All local changes to the replica are made
+//! through these commands.
 //!
-//! Invariant: whoever asks may give up waiting; what was asked is done all the same.
+//! Invariant: a command is carried out even if the caller stops waiting for the reply.
 
 use dela_protocol::id::{AgencyId, EntityId, NodeId};
 use dela_protocol::key::SecretKey;
@@ -72,10 +72,10 @@ pub enum Command {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CommandRefused {
     /// Not before the agency's own catalogue is known to be whole.
-    #[error("not yet: {0}")]
+    #[error("not possible yet: {0}")]
     NotYet(String),
     /// It may not be, or makes no sense.
-    #[error("it was refused: {0}")]
+    #[error("the request was refused: {0}")]
     Refused(String),
 }
 
@@ -90,13 +90,13 @@ pub struct Published {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PublishRefused {
     /// The node waits for its own catalogue to come back.
-    #[error("the node waits for its own catalogue and does not publish until then: {reason}")]
+    #[error("the node cannot publish until it has recovered its own catalogue: {reason}")]
     Recovering {
         /// For what it waits.
         reason: String,
     },
     /// More records than an agency may have.
-    #[error("{records} records, where an agency may have {records_max}")]
+    #[error("{records} records would exceed the agency's limit of {records_max}")]
     TooMany {
         /// How many there would be.
         records: u64,
@@ -104,7 +104,7 @@ pub enum PublishRefused {
         records_max: u64,
     },
     /// More bytes than an agency may have.
-    #[error("{bytes} bytes of descriptions, where an agency may have {bytes_max}")]
+    #[error("{bytes} bytes of descriptions would exceed the agency's limit of {bytes_max}")]
     TooMuch {
         /// How many there would be.
         bytes: u64,
@@ -112,10 +112,10 @@ pub enum PublishRefused {
         bytes_max: u64,
     },
     /// Others would not take it.
-    #[error("nothing is published: {0}")]
+    #[error("nothing was published: {0}")]
     Clock(String),
     /// The disk has no room for it.
-    #[error("nothing is published: the disk of the node has no room for it")]
+    #[error("nothing was published: the node does not have enough disk space")]
     NoRoom,
     /// The store failed; nothing was published.
     #[error("the store failed: {0}")]

@@ -1,9 +1,9 @@
-//! Settings: one struct, defaults in one place, and one order of precedence:
-//! the file, then the environment (`DELA_*`), then the flags.
+//! Configuration: the node's settings, their defaults and their command-line flags. Flags override
+//! environment variables (`DELA_*`), which override the settings file.
 //!
-//! Invariant: a misspelt setting is never silently the default. An unknown key in the file is an
-//! error that names the known ones. An unknown variable is ignored with a warning, because
-//! container platforms set `DELA_*` variables of their own.
+//! Invariant: a misspelt setting never silently falls back to the default. An unknown key in the
+//! file is an error that lists the valid keys. An unknown variable is ignored with a warning,
+//! because container platforms set `DELA_*` variables of their own.
 
 use std::env;
 use std::net::SocketAddr;
@@ -142,36 +142,41 @@ impl Default for Config {
 /// The settings that have a flag.
 #[derive(Debug, Clone, Default, Args, Serialize)]
 pub struct Flags {
-    /// Keep keys, store and search index in this folder
+    /// Use this data folder for the keys, the store and the search index
+    ///
+    /// The default is `~/.local/share/dela` (or `$XDG_DATA_HOME/dela`), and `~/Library/Application
+    /// Support/dela` on macOS.
     #[arg(long, global = true, value_name = "DIR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<PathBuf>,
-    /// Read the passphrase of the agency's keys from this file
+    /// Read the passphrase that encrypts the agency's keys from this file
     #[arg(long, global = true, value_name = "FILE")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub passphrase_file: Option<PathBuf>,
-    /// Serve the HTTP API and the page at this address
+    /// Serve the web UI and the HTTP API on this IP address and port (default: 127.0.0.1:4800)
     #[arg(long, global = true, value_name = "ADDR")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub http: Option<SocketAddr>,
-    /// Listen for peers at this multiaddress (can be repeated)
+    /// Listen for other nodes on this libp2p address; can be repeated (default:
+    /// /ip4/0.0.0.0/tcp/4801)
     #[arg(long, global = true, value_name = "MULTIADDR")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub listen: Vec<String>,
-    /// Connect to this peer and stay connected (can be repeated)
+    /// Stay connected to the node at this libp2p address, such as /dns4/node.example/tcp/4801; can
+    /// be repeated
     #[arg(long = "peer", global = true, value_name = "MULTIADDR")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub peers: Vec<String>,
-    /// Publish under this name of the agency
+    /// Set your agency's public name, which is shown with its datasets
     #[arg(long, global = true, value_name = "NAME")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agency: Option<String>,
-    /// Take part in this federation: the id of one with a charter, or the name of
-    /// an open one
+    /// Take part in this federation: the id of one with a charter, or the name of an open one,
+    /// which any agency may join
     #[arg(long, global = true, value_name = "ID|NAME")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub federation: Option<String>,
-    /// Log what this filter lets through
+    /// Set the log level or filter, such as `debug` or `info,dela_node::network=debug`
     #[arg(long, global = true, value_name = "FILTER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<String>,
@@ -181,13 +186,13 @@ pub struct Flags {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// A file or variable that cannot be read or holds something else.
-    #[error("the settings cannot be used: {0}")]
+    #[error("invalid settings: {0}")]
     Invalid(#[from] Box<figment::Error>),
     /// A file that was named and is not there.
-    #[error("the settings file {0} is not there")]
+    #[error("the settings file {0} does not exist")]
     NoFile(PathBuf),
     /// A file, or a folder, that this user may not look into.
-    #[error("{path}: {source}; run it as the node's user")]
+    #[error("{path}: {source}; run delad as the node's user")]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -195,21 +200,21 @@ pub enum ConfigError {
         source: std::io::Error,
     },
     /// Nobody has said where the data are to lie, and the user has no home.
-    #[error("there is no place for the data, since HOME is not set: name a folder with --data")]
+    #[error("there is no default data folder because HOME is not set: choose one with --data")]
     NoHome,
     /// A federation without a name.
-    #[error("the federation has no name: set `federation`, or leave it out for `dela-open`")]
+    #[error("`federation` is empty: set it to a federation's id or name, or remove the setting")]
     NoFederation,
     /// An address that is none of the web.
     #[error(
-        "`public_url` is {0}, where an address of the web is needed, with nothing after its path: \
-         https://data.example.org"
+        "`public_url` must be an HTTP or HTTPS URL without a query or fragment, such as \
+         https://data.example.org, but is {0}"
     )]
     BadPublicUrl(String),
     /// A proxy that cannot be asked.
     #[error(
-        "`proxy` is {0}, where the address of a proxy of HTTP with its port is needed, without a \
-         password: http://proxy.example:3128"
+        "`proxy` must be the URL of an HTTP proxy with a port and no password, such as \
+         http://proxy.example:3128, but is {0}"
     )]
     BadProxy(String),
     /// A network that is none.
@@ -391,7 +396,7 @@ pub(crate) fn unknown_variables() -> Option<String> {
         unknown.map(|(key, _)| format!("DELA_{}", key.as_str().to_ascii_uppercase())).collect();
     names.sort();
     (!names.is_empty()).then(|| {
-        format!("ignoring environment variables that name no setting: {}", names.join(", "))
+        format!("ignoring environment variables that match no setting: {}", names.join(", "))
     })
 }
 

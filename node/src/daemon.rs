@@ -1,6 +1,7 @@
-//! `delad` as a command: arguments to settings to node to exit code.
+//! The `delad` command line: parses the arguments, loads the settings, runs a subcommand or the
+//! node, and returns the exit code. It also handles signals, settings reloads and restarts.
 //!
-//! The testnet runs the same command in processes of its own.
+//! The testnet runs the same command in its own processes.
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -33,23 +34,35 @@ use backup::{BackupArgs, RestoreArgs};
 use keys::KeysCommand;
 use recovery::RecoveryCommand;
 
-/// Run a node of the Dela federation: announce one agency's datasets, replicate
-/// everybody's, and serve the whole index at a local address
+/// Run a node of Dela, the federated open-data catalogue
+///
+/// Without a command, starts the node. It publishes your agency's datasets, replicates the
+/// catalogues of the other agencies in its federation, and serves the web UI and the HTTP API. The
+/// first start creates the agency's keys in the data folder. Use `dela` to work with a running
+/// node.
+///
+/// Flags override `DELA_*` environment variables, which override the settings file.
 #[derive(Debug, Parser)]
 #[command(name = "delad", version = crate::VERSION)]
 struct Arguments {
     #[command(flatten)]
     flags: Flags,
-    /// Read settings from this file instead of `delad.toml` in the data folder
+    /// Read the settings from this file
+    ///
+    /// The default is `delad.toml` in the data folder. If no data folder is given and
+    /// `/etc/dela/delad.toml` exists, that file is used instead.
     #[arg(long, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Publish without waiting for the agency's catalogue from its peers. Uses the
-    /// records of a restored backup, if any, and replaces those that peers still
-    /// hold. Uploaded files that lose their records move to the trash
-    #[arg(long)]
+    /// Stop waiting for peers to return your agency's lost records, and publish without them
+    ///
+    /// Use this once, when the node has lost data and no peer can return it. The catalogue
+    /// continues from the records of a restored backup, if there is one, and replaces the version
+    /// that peers still hold. Uploaded files that lose their records move to the trash.
+    #[arg(long = "reset-catalogue", alias = "begin-anew")]
     begin_anew: bool,
-    /// Start only where there is an agency: a data folder whose disk is not mounted
-    /// would begin another one
+    /// Refuse to start if the data folder contains no agency
+    ///
+    /// This prevents the node from creating a new agency by mistake when its disk is not mounted.
     #[arg(long)]
     expect_agency: bool,
     #[command(subcommand)]
@@ -58,92 +71,100 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Make the agency, where the data folder has none
+    /// Create the agency and its keys in the data folder, without starting the node
     ///
-    /// The first start does so too, unless it is told to `--expect-agency`.
+    /// Does nothing if the folder already contains an agency. The first start also creates the
+    /// agency, unless `--expect-agency` is given.
     Init,
-    /// Print the settings in force, as a settings file has them
+    /// Print the effective settings in TOML, the format of the settings file
     Config {
-        /// Only tell whether a start could use them
+        /// Validate the settings instead of printing them; exit with status 2 if they are invalid
         #[arg(long)]
         check: bool,
     },
-    /// Print the agency's card for founding a federation: send it to who founds it
+    /// Print your agency card (its name and public keys), for founding a federation with others
     ///
-    /// Makes the agency where the data folder has none. To apply to a federation
-    /// that is founded, `delad join`: the node applies by itself.
+    /// Send the card to the founder who runs `delad found`. Creates the agency if the data folder
+    /// has none. To join an existing federation you need no card: use `delad join`.
     Card,
-    /// Found a federation, with the cards of all founders
+    /// Create a new federation from the agency cards of its founders, and print its id
     ///
-    /// The founders are its first council, and its first members. They sign by
-    /// starting their nodes with `--federation ID` and `dela federation vote charter`.
+    /// The founders become its first members and each gets a seat on its council. The other
+    /// founders sign the charter by starting their nodes with `--federation ID` and running `dela
+    /// federation vote charter`. The node must be stopped; for a running node, use `dela federation
+    /// found`.
     Found(FoundArgs),
-    /// Begin in the federation of an invitation, or move there
+    /// Join a federation with an invitation, the next time the node starts
     ///
-    /// At the next start. What the agency has published goes with it. For a node
-    /// that runs, `dela federation join`.
+    /// The node leaves its current federation, if it has one, and applies for membership.
+    /// Everything that your agency has published moves with it. The node must be stopped; for a
+    /// running node, use `dela federation join`.
     Join(JoinArgs),
-    /// Show the agency's keys, encrypt them with a passphrase, or decrypt them
+    /// Show the agency's keys, or encrypt or decrypt the key files
     ///
-    /// Without a further word, shows which keys there are, their public parts, what
-    /// was stated about them, and who can recover the agency. No secret is shown.
+    /// Without a subcommand, lists the key files with their public keys, the history of key
+    /// changes, and the recovery keys. Secret keys are never printed.
     Keys {
         #[command(subcommand)]
         what: Option<KeysCommand>,
     },
     Backup(BackupArgs),
     Restore(RestoreArgs),
-    /// Give back the room on the disk that the store has taken and does not need
+    /// Compact the store (the node's database) to free unused disk space
     ///
-    /// Writes it anew, beside the old one, while the node is stopped. Nothing is lost, also where
-    /// it is broken off.
+    /// The node must be stopped. The new store is written next to the old one, so no data is lost
+    /// if the command is interrupted.
     Compact,
-    /// Make recovery keys, and recover an agency whose keys are lost or stolen
+    /// Create recovery keys, or use them to recover an agency whose keys are lost or stolen
+    ///
+    /// Create the keys in advance with `key`. A recovery has three steps: `begin` writes a draft,
+    /// the holders of the recovery keys `sign` it, and `finish` installs the agency's new keys.
     Recovery {
         #[command(subcommand)]
         what: RecoveryCommand,
     },
-    /// Write the manual pages into a folder
+    /// Write the man pages for delad to a folder
     Man {
-        /// The folder
+        /// The folder to write the man pages to
         #[arg(value_name = "DIR")]
         folder: PathBuf,
     },
-    /// Write completions for a shell
+    /// Print a tab-completion script for a shell
     Completions {
-        /// The shell
+        /// The shell to generate the script for
         shell: Shell,
     },
 }
 
 #[derive(Debug, clap::Args)]
 struct JoinArgs {
-    /// The invitation, as `dela federation invite` prints it
+    /// The invitation that a member printed with `dela federation invite`
     #[arg(value_name = "INVITATION")]
     invitation: String,
 }
 
 #[derive(Debug, clap::Args)]
 struct FoundArgs {
-    /// The name of the federation
+    /// Set the name of the federation
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// What it is for, or the address of a page that says so
+    /// Describe the federation's purpose, as text or as the URL of a page
     #[arg(long, value_name = "TEXT", default_value = "")]
     purpose: String,
-    /// Files with the cards of the other founders; none to begin alone
+    /// Files with the other founders' agency cards, from `delad card`; omit to found it alone
     #[arg(value_name = "FILE")]
     cards: Vec<PathBuf>,
-    /// Let only members' nodes fetch records and files; each node's HTTP side still serves anybody
+    /// Let only members' nodes replicate records and files; each node's web UI and HTTP API stay
+    /// public
     #[arg(long)]
     members_only: bool,
-    /// Seats it takes to admit a member; more than half if not said
+    /// Require N council votes to admit a member (default: more than half of the seats)
     #[arg(long, value_name = "N")]
     admit: Option<u16>,
-    /// Seats it takes to suspend or revoke a member; two thirds if not said
+    /// Require N council votes to suspend or revoke a member (default: two thirds of the seats)
     #[arg(long, value_name = "N")]
     revoke: Option<u16>,
-    /// Seats it takes to change the charter; two thirds if not said
+    /// Require N council votes to amend the charter (default: two thirds of the seats)
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
 }
@@ -194,7 +215,7 @@ pub fn main_until(
         }
         Some(Command::Init) => print(papers::init(&config)),
         Some(Command::Config { check: true }) => match node::check(&config) {
-            Ok(()) => write_out("the settings can be used\n"),
+            Ok(()) => write_out("the settings are valid\n"),
             Err(error) => fail(EXIT_USAGE, &error, error.hint().as_deref().as_slice()),
         },
         Some(Command::Config { check: false }) => print_config(&config),
@@ -236,7 +257,7 @@ impl Settings {
         match new.and_then(|new| node::check(&new).map(|()| new)) {
             // Two agencies are two nodes.
             Ok(new) if new.data != present.data => {
-                tracing::error!("the settings name another data folder: that takes a new start");
+                tracing::error!("the data folder cannot be changed by a reload; restart delad");
                 None
             }
             Ok(new) => Some(new),
@@ -298,7 +319,7 @@ fn run(
         LogFormat::Json => telemetry::LogFormat::Json,
     };
     if let Err(error) = telemetry::start_logging(&config.log, format) {
-        return fail(EXIT_USAGE, &error, &["the setting is `log`, the flag --log"]);
+        return fail(EXIT_USAGE, &error, &["check the `log` setting and the --log flag"]);
     }
     if let Some(warning) = config::unknown_variables() {
         tracing::warn!("{warning}");
@@ -307,7 +328,7 @@ fn run(
     allow_files();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return fail(1, &error, &["the system has no threads to spare"]),
+        Err(error) => return fail(1, &error, &["check the system's limit on threads"]),
     };
     match runtime.block_on(run_and_move(program, config, settings, beginning, stop)) {
         Ok(()) => ExitCode::SUCCESS,
@@ -331,7 +352,7 @@ fn allow_files() {
             && let Err(error) =
                 setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
         {
-            tracing::warn!(%error, "no more files can be open at a time than before");
+            tracing::warn!(%error, "could not raise the open-file limit (RLIMIT_NOFILE)");
         }
     }
 }
@@ -386,10 +407,10 @@ async fn run_and_move(
         }
         tracing::info!(begins_anew, "stopping");
         match node.stop().await {
-            Ok(Ending::SetBack) => tracing::warn!("the clock was set back: the node starts anew"),
+            Ok(Ending::SetBack) => tracing::warn!("the clock was set back; restarting the node"),
             Ok(Ending::Stopped) if begins_anew => {}
             Ok(Ending::Stopped) => return Ok(()),
-            Err(error) if error.is_full_disk() => tracing::error!("{error}: the node starts anew"),
+            Err(error) if error.is_full_disk() => tracing::error!("{error}; restarting the node"),
             Err(error) => return Err(error),
         }
         beginning = Beginning::Usual;
@@ -398,7 +419,7 @@ async fn run_and_move(
             () = stop.cancelled() => return Ok(()),
             node = again(program, &config, beginning, &supervisor) => match (node, former.take()) {
                 (Err(error), Some(before)) => {
-                    tracing::error!(%error, "the node goes on with the settings from before");
+                    tracing::error!(%error, "the new settings failed; using the previous ones");
                     data.note_reload(false);
                     config = before;
                     again(program, &config, beginning, &supervisor).await?
@@ -452,7 +473,7 @@ async fn again(
             }
             Err(error) if error.is_full_disk() => {
                 tracing::error!("{error}");
-                supervisor.say("waiting for room on the disk");
+                supervisor.say("waiting for free disk space");
                 tokio::time::sleep(ROOM_POLL).await;
             }
             other => return other,
@@ -499,6 +520,6 @@ fn fail(code: u8, error: &impl core::fmt::Display, hints: &[&str]) -> ExitCode {
 #[expect(clippy::print_stderr, reason = "a panic is reported where the operator looks")]
 fn report_bug(panic: &std::panic::PanicHookInfo<'_>) {
     let version = crate::VERSION;
-    eprintln!("delad {version} has a bug: {panic}");
-    eprintln!("hint: please report this text; published data is safe on disk");
+    eprintln!("delad {version} crashed because of a bug: {panic}");
+    eprintln!("hint: please report this message; published data is safe on disk");
 }

@@ -1,11 +1,11 @@
-//! Room on the disk of the data folder.
+//! Disk space monitoring for the data folder.
 //!
-//! What others publish is not taken in once there is less than `SPARE_BYTES`, or a
-//! quarter of a small disk: what is left is for the node's own agency. And since other
-//! programs fill disks to the last byte, a node keeps a file that holds nothing but its
-//! place, and gives that up to start.
+//! The node stops replicating other agencies' records when free space falls below `SPARE_BYTES`, or
+//! below a quarter of a small disk. The remainder is left for its own agency. Because other
+//! programs can still fill the disk completely, the node also keeps a reserve file, which it
+//! deletes when it needs the space to start.
 //!
-//! Invariant: a node that runs keeps the reserve for its next start.
+//! Invariant: a running node keeps the reserve for its next start.
 
 use std::fs;
 use std::io;
@@ -55,7 +55,7 @@ impl Disk {
         let Ok((free, total)) = space(&self.folder) else { return };
         let path = self.folder.join(RESERVE);
         if free < reserve_of(total) && fs::remove_file(&path).is_ok() {
-            tracing::warn!(free, "the disk is full: the node starts in the room it kept for that");
+            tracing::warn!(free, "the disk is full; using the reserved space to start");
         }
     }
 
@@ -68,7 +68,7 @@ impl Disk {
         if kept < wanted
             && let Err(error) = keep(&path, wanted)
         {
-            tracing::debug!(%error, "no room is kept for the next start");
+            tracing::debug!(%error, "cannot reserve disk space for the next start");
         }
     }
 

@@ -1,13 +1,12 @@
-//! THE loop: everything that happens to the replica happens here, one thing at
-//! a time.
+//! The driver: the node's main event loop, which applies all inputs to the replica one at a time.
 //!
-//! Events of the network and commands of the HTTP side become inputs of the
-//! replica; what it returns becomes effects. The loop has a thread of its own,
-//! since the store answers synchronously: while it writes, connections wait,
-//! which is the backpressure that peers should feel, and HTTP does not.
+//! It converts network events and commands from the HTTP server into replica inputs, and carries
+//! out the replica's outputs. The loop has its own thread because the store is synchronous. While
+//! the store writes, peer connections wait, which gives peers the intended backpressure; HTTP
+//! requests are not blocked.
 //!
-//! Invariant: nobody else changes the store, and this is the only `select!` in
-//! the node.
+//! Invariant: only this loop modifies the store, and its `select!` is the only one that feeds the
+//! replica.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -415,7 +414,7 @@ impl Driver {
                 return Some(Input::Answered { id, response });
             }
             NetworkEvent::Failed { id, malformed, reason } => {
-                tracing::debug!(request.id = id, reason, "no answer");
+                tracing::debug!(request.id = id, reason, "request failed");
                 return Some(Input::Failed { id, malformed });
             }
             NetworkEvent::Reflected => self.is_news = true,
@@ -426,16 +425,19 @@ impl Driver {
                 }
             }
             NetworkEvent::Listening { address } => {
-                tracing::info!(address, "peers reach this node here");
+                tracing::info!(address, "listening for peers");
                 self.is_news = true;
             }
             NetworkEvent::ListenFailed { reason } => {
-                tracing::error!(reason, "a listener ended; peers cannot reach this node there");
+                tracing::error!(reason, "a listener failed; peers cannot connect to it");
                 self.is_news = true;
             }
             NetworkEvent::Foreign { node, reason, is_configured: true } => {
                 // Somebody meant it to be of use.
-                tracing::warn!(peer.id = %node.short(), reason, "a peer of the settings parts");
+                tracing::warn!(
+                    peer.id = %node.short(), reason,
+                    "disconnecting from a configured peer"
+                );
             }
             NetworkEvent::Foreign { node, reason, is_configured: false } => {
                 tracing::debug!(peer.id = %node.short(), reason, "not a node of this federation");
@@ -447,7 +449,7 @@ impl Driver {
                 tracing::debug!(peer.id = %node.short(), dropped, "peer too slow for announcements");
             }
             NetworkEvent::DialFailed { address, reason } => {
-                tracing::info!(address, reason, "peer not reached");
+                tracing::info!(address, reason, "cannot connect to peer");
             }
         }
         None
@@ -485,7 +487,7 @@ impl Driver {
             match output {
                 Output::Announce(bytes) => {
                     if !self.network.announce(bytes) {
-                        tracing::debug!("nobody to announce to; peers will ask");
+                        tracing::debug!("no peers to announce to; they will sync later");
                     }
                 }
                 Output::Judge { token, verdict } => self.network.judge(token, verdict),
@@ -522,7 +524,7 @@ impl Driver {
                 tracing::debug!(peer.id = %peer.short(), records, "records served");
             }
             Event::Blamed { peer, reason } => {
-                tracing::debug!(peer.id = %peer.short(), reason, "peer sent what it must not");
+                tracing::debug!(peer.id = %peer.short(), reason, "peer violated the protocol");
             }
             Event::CutOff { peer } => self.block(peer),
             Event::Throttled { peer, budget, until } => self.throttle(peer, budget, until),
@@ -531,19 +533,19 @@ impl Driver {
                 if refused > 0 {
                     tracing::warn!(
                         agency.id = %agency, refused,
-                        "records that their agency did not sign are not shown"
+                        "hiding records whose signatures are invalid"
                     );
                 }
                 self.search.notify();
             }
             Event::Decided { acts } => {
-                tracing::info!(acts, "the council of the federation has moved or voted");
+                tracing::info!(acts, "received council motions or votes");
             }
             Event::Applied { agency } => {
-                tracing::info!(agency.id = %agency, "an agency applies to become a member");
+                tracing::info!(agency.id = %agency, "an agency applied for membership");
             }
             Event::KeyChanged { agency, key_index } => {
-                tracing::info!(agency.id = %agency.short(), key_index, "an agency has another key");
+                tracing::info!(agency.id = %agency.short(), key_index, "an agency changed its key");
             }
             Event::Forked { .. }
             | Event::Recovering { .. }
@@ -564,9 +566,9 @@ impl Driver {
                 );
                 if self.replica.own_agency() == Some(*agency) {
                     tracing::error!(
-                        "our own agency has contradicted itself: its keys are in use at two \
-                         places, or old data were put back. Stop the other node; this one goes on \
-                         in a new epoch with what it publishes next"
+                        "this agency has signed contradictory heads: its keys are in use on two \
+                         nodes, or old data was restored. Stop the other node; this one starts a \
+                         new epoch with its next publication"
                     );
                 }
             }
@@ -574,14 +576,14 @@ impl Driver {
                 tracing::warn!(
                     epoch = position.epoch,
                     seq = position.seq,
-                    "peers hold more of our own catalogue than we do: it is fetched back before \
-                     anything is published"
+                    "peers hold records of this agency that this node lacks; fetching them before \
+                     publishing"
                 );
             }
             Event::Rescued { peer, records } => {
                 tracing::info!(
                     peer.id = %peer.short(), records,
-                    "a peer still had records of our own from before; they are published again"
+                    "a peer still had earlier records of this agency; republishing them"
                 );
             }
             Event::Recovered { position, restated } => {
@@ -589,7 +591,7 @@ impl Driver {
                     epoch = position.epoch,
                     seq = position.seq,
                     restated,
-                    "our own catalogue is whole again; publishing goes on in a new epoch"
+                    "recovered this agency's catalogue; publishing resumes in a new epoch"
                 );
             }
             _ => {}
@@ -597,12 +599,12 @@ impl Driver {
     }
 
     fn block(&mut self, peer: NodeId) {
-        tracing::info!(peer.id = %peer, "peer cut off: it sent what it must not three times");
+        tracing::info!(peer.id = %peer, "peer cut off after three protocol violations");
         self.network.block(peer);
     }
 
     fn throttle(&mut self, peer: NodeId, budget: Budget, until: Timestamp) {
-        tracing::info!(peer.id = %peer.short(), ?budget, "peer is over its budget");
+        tracing::info!(peer.id = %peer.short(), ?budget, "peer exceeded a rate limit");
         if matches!(budget, Budget::Announcements | Budget::Checks) {
             self.network.hush(peer, until.since(self.told.0));
         }

@@ -1,5 +1,5 @@
-//! Files that are written whole and durably: after a crash at any moment the old or
-//! the new content is there.
+//! Atomic, durable file writes. After a crash at any point, a file has either its old or its new
+//! content.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};

@@ -1,5 +1,5 @@
-//! The names in the data folder that more than one module goes by; the others are
-//! with whoever keeps the file. docs/reference/configuration.md tells of all.
+//! Data folder layout: the file and folder names that several modules use. Other names are defined
+//! by the module that owns the file. All are listed in docs/reference/configuration.md.
 
 /// The store.
 pub const STORE: &str = "store";

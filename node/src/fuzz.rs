@@ -1,10 +1,10 @@
-//! What must hold for any bytes that reach a node from outside, beside the files
-//! of [`dela_catalogue::fuzz`]: one function for each reader.
+//! Fuzz targets for the node's untrusted input, one function per parser. The targets for catalogue
+//! files are in [`dela_catalogue::fuzz`].
 //!
-//! Those of the network, of HTTP and of the search are in those modules, because
-//! what they call is private there.
+//! The network, HTTP and search targets are defined in those modules, because they call private
+//! code.
 //!
-//! Invariant: a function panics only when a reader breaks a promise.
+//! Invariant: a target panics only if a parser violates one of its guarantees.
 
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;

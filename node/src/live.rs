@@ -1,6 +1,6 @@
-//! What the loop tells: how things are, as of its last step.
+//! The driver's status: a snapshot of the node's state after the latest step of the loop.
 //!
-//! Invariant: it is replaced whole, so whoever reads it sees one moment.
+//! Invariant: the snapshot is replaced atomically, so readers always see a consistent state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -70,8 +70,8 @@ impl Live {
         match &self.arrival {
             Arrival::Complete => None,
             Arrival::Waiting => Some(format!(
-                "the node has come here from another federation, and publishes what its agency \
-                 published there as soon as it may{}",
+                "the node has moved from another federation and will republish its agency's \
+                 catalogue as soon as it can{}",
                 self.reason().map_or_else(String::new, |reason| format!(": {reason}"))
             )),
             Arrival::Refused(reason) => Some(reason.clone()),
@@ -86,38 +86,41 @@ impl Live {
             GateState::Confirming
                 if !self.council.is_open() && self.council.first_charter().is_none() =>
             {
-                "no node of the federation has been reached yet, and its charter is not known \
-                 here. Whoever is in it can print an invitation that names nodes: \
-                 `dela federation invite`"
+                "no node of the federation has been reached yet, so its charter is unknown. Ask a \
+                 member for an invitation with node addresses, from `dela federation invite`"
                     .to_owned()
             }
             GateState::Confirming if !self.is_member && !self.council.may_read(None) => {
-                "the agency is no member of the federation yet, where only members may read: it \
-                 publishes when the council has admitted it"
+                "the agency is not yet a member of this members-only federation; it can publish \
+                 once the council has admitted it"
                     .to_owned()
             }
-            GateState::Confirming => "no peer has confirmed yet that the agency's catalogue is \
-                whole, which an old backup would not be. If no other node ever held it, `delad \
-                --begin-anew` goes on without"
-                .to_owned(),
-            GateState::Recovering if recovery.answers == 0 => "more was published than the store \
-                holds, and no peer has been reached yet that could have it. If no other node holds \
-                it any more, `delad --begin-anew` goes on with the records of a restored backup, or \
-                else without; uploaded files that lose their records move to the trash"
-                .to_owned(),
+            GateState::Confirming => {
+                "no peer has confirmed yet that the agency's catalogue is complete and not an old \
+                 backup. If no other node ever held it, start once with `delad --reset-catalogue` \
+                 to skip this check"
+                    .to_owned()
+            }
+            GateState::Recovering if recovery.answers == 0 => {
+                "the store lacks records that the agency has published, and no peer that could \
+                 have them has been reached yet. If no other node holds them any more, `delad \
+                 --reset-catalogue` continues from a restored backup, if there is one, or else \
+                 without them; uploaded files that lose their records move to the trash"
+                    .to_owned()
+            }
             GateState::Recovering => {
                 let records = recovery.records;
                 let progress = match recovery.records_wanted {
                     Some(wanted) if wanted == records => format!(
-                        "all {records} records are here, and other peers may yet know of more"
+                        "all {records} known records have arrived, but other peers may have more"
                     ),
-                    Some(wanted) => format!("{records} of {wanted} records are here"),
-                    None => format!("{records} records are here"),
+                    Some(wanted) => format!("{records} of {wanted} records have arrived"),
+                    None => format!("{records} records have arrived"),
                 };
                 format!(
-                    "more was published than the store held; it is being fetched back from \
-                     peers: {progress}. If no other node holds the rest any more, `delad \
-                     --begin-anew` goes on without"
+                    "the store lacks records that the agency has published, and is fetching them \
+                     from peers: {progress}. If no other node holds the rest any more, `delad \
+                     --reset-catalogue` continues without them"
                 )
             }
         })

@@ -1,4 +1,4 @@
-//! `delad`: the daemon of a Dela node.
+//! `delad`: the daemon that runs a Dela node.
 
 use std::process::ExitCode;
 

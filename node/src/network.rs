@@ -1,19 +1,19 @@
-//! The network: one libp2p swarm behind our own events, so that the driver
-//! deals in nodes, announcements, questions and answers and knows no libp2p.
+//! The peer-to-peer network layer. It wraps one libp2p swarm in Dela's own events, so the driver
+//! handles nodes, announcements, requests and responses without depending on libp2p.
 //!
-//! The swarm is polled by [`Network::next`] and by nothing else. A driver that
-//! is busy thereby slows down its peers instead of filling a queue: reading and
-//! unpacking happen in the tasks of the connections, which wait for it.
+//! Only [`Network::next`] polls the swarm. A busy driver therefore applies backpressure to its
+//! peers instead of filling a queue: the connection tasks, which read and decompress messages, wait
+//! for it.
 //!
 //! # Invariants
 //!
-//! - No libp2p type leaves this folder.
-//! - A node is connected from its one [`NetworkEvent::Connected`] to its one
-//!   [`NetworkEvent::Disconnected`], however many connections carry it.
-//! - Each [`Network::request`] is followed by exactly one
-//!   [`NetworkEvent::Answered`] or [`NetworkEvent::Failed`].
-//! - An announcement goes no further before it is judged, and each question and
-//!   announcement that waits for the driver has a place in a bounded table.
+//! - No libp2p type is exposed outside this module.
+//! - Each connected node produces one [`NetworkEvent::Connected`] and later one
+//!   [`NetworkEvent::Disconnected`], however many connections it has.
+//! - Each [`Network::request`] is followed by exactly one [`NetworkEvent::Answered`] or
+//!   [`NetworkEvent::Failed`].
+//! - An announcement is not forwarded until it has been validated. Requests and announcements that
+//!   wait for the driver are held in tables with size limits.
 
 mod address;
 mod behaviour;
@@ -432,7 +432,7 @@ impl Network {
         match self.swarm.behaviour_mut().gossip.publish(self.topic.hash(), bytes) {
             Ok(_) => true,
             Err(error) => {
-                tracing::debug!(%error, length, "nobody was told an announcement");
+                tracing::debug!(%error, length, "cannot publish an announcement");
                 false
             }
         }
@@ -475,7 +475,7 @@ impl Network {
         if let Some(channel) = self.questions.take(token) {
             let late = self.swarm.behaviour_mut().sync.send_response(channel, response).is_err();
             if late {
-                tracing::debug!(token, "an answer came too late");
+                tracing::debug!(token, "dropped a response: the peer stopped waiting");
             }
         }
     }
@@ -517,7 +517,7 @@ impl Network {
         }
         let traffic = self.traffic.clone();
         for peer in self.hush.stubborn(|peer| traffic.of(peer).received) {
-            tracing::info!(%peer, "closing the connections of a node that goes on flooding");
+            tracing::info!(%peer, "disconnecting a peer that keeps flooding this node");
             self.swarm.disconnect_peer_id(peer).ok();
         }
     }

@@ -1,4 +1,4 @@
-//! A running node: made from settings, stopped in order.
+//! Node startup and shutdown: builds every subsystem from the settings, and stops them in order.
 
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -89,7 +89,7 @@ pub enum StartError {
     #[error(transparent)]
     Network(#[from] NetworkError),
     /// The address of the HTTP side.
-    #[error("HTTP cannot be served at {address}: {source}")]
+    #[error("cannot serve HTTP on {address}: {source}")]
     Http {
         /// The address.
         address: SocketAddr,
@@ -97,7 +97,7 @@ pub enum StartError {
         source: io::Error,
     },
     /// The agency's profile could not be published.
-    #[error("the agency's profile cannot be published: {0}")]
+    #[error("cannot publish the agency's profile: {0}")]
     Profile(String),
     /// Something else of the system.
     #[error("{what}: {source}")]
@@ -149,14 +149,14 @@ impl StartError {
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Http { source, .. } if source.kind() == io::ErrorKind::AddrInUse => Some(
-                "another program, perhaps another delad, is using the address: choose one with \
-                 --http 127.0.0.1:PORT"
+                "another program, perhaps another delad, is using the address: choose another \
+                 with --http 127.0.0.1:PORT"
                     .to_owned(),
             ),
             Self::Http { .. } => Some("choose another address with --http".to_owned()),
             Self::Network(NetworkError::Listen { .. }) => Some(
-                "if another program, perhaps another delad, listens there: choose another address \
-                 with --listen /ip4/0.0.0.0/tcp/PORT"
+                "if another program, perhaps another delad, is listening there, choose another \
+                 address with --listen /ip4/0.0.0.0/tcp/PORT"
                     .to_owned(),
             ),
             Self::Network(_) => Some(
@@ -288,7 +288,10 @@ impl Node {
         if format == LogFormat::Json {
             if self.is_new {
                 let data = self.data.display();
-                tracing::info!(agency = %self.agency, %data, "made a new agency: back it up with `delad backup`");
+                tracing::info!(
+                    agency = %self.agency, %data,
+                    "created a new agency; back it up with `delad backup`"
+                );
             }
             tracing::info!(address = %format_args!("http://{}", self.http), "serving");
             return;
@@ -353,7 +356,8 @@ impl Node {
 /// Tells of an agency that was made in a data folder.
 pub(crate) fn made(agency: &AgencyId, data: &Path) -> String {
     format!(
-        "made a new agency {agency}\nkeys and data are in {}: back them up with `delad backup FILE`\n",
+        "created a new agency {agency}\n\
+         keys and data are in {}: back them up with `delad backup FILE`\n",
         data.display()
     )
 }
@@ -383,7 +387,7 @@ fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> 
         socket.listen(BACKLOG)
     };
     let listener = bind().map_err(|source| StartError::Http { address, source })?;
-    let address = listener.local_addr().map_err(system("asking for the HTTP address"))?;
+    let address = listener.local_addr().map_err(system("reading the HTTP listener's address"))?;
     Ok((listener, address))
 }
 
@@ -415,7 +419,7 @@ fn council(
 fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
     let hosts = hosts(config, address);
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
-    let trace = Trace::open(&config.data).map_err(system("opening the trace"))?;
+    let trace = Trace::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
     Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?))
 }
@@ -493,7 +497,7 @@ impl ReadSide {
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
         let history = History::open(&config.data.join(folder::HISTORY));
         let links = Links::open(&config.data.join(folder::LINKS), config.link_bytes)
-            .map_err(system("opening the links"))?;
+            .map_err(system("opening the link checker's data"))?;
         let index = Index::new(IndexParts {
             own,
             federation: home.federation.clone(),
@@ -563,7 +567,8 @@ fn open_store(
     if let Some(folder) = opened.set_aside {
         tracing::error!(
             folder = %folder.display(),
-            "the store was damaged and is set aside; the index is being fetched back from peers"
+            "the store was damaged and has been moved aside; fetching the catalogues from peers \
+             again"
         );
     }
     Ok(opened.store)
@@ -600,7 +605,7 @@ struct Shelves {
 impl Shelves {
     fn open(data: &Path) -> Result<Self, StartError> {
         let open = || Ok(Self { own: Files::own(data)?, copies: Files::copies(data)? });
-        open().map_err(system("opening the files that are shared"))
+        open().map_err(system("opening the shared files"))
     }
 
     /// Returns who publishes the one, and who fetches the other.
@@ -666,7 +671,7 @@ fn start_driver(
             // Whoever started the node may have gone.
             drop(sender.send(ended));
         })
-        .map_err(system("starting the driver's thread"))?;
+        .map_err(system("starting the driver thread"))?;
     Ok(receiver)
 }
 
@@ -683,13 +688,13 @@ fn open_replica(
     let mut policy = policy::of_replica(&policy::read(&config.data)?);
     if !replica.federation().is_open() && policy.allowed.take().is_some() {
         // A list for the open federation that the node has left.
-        tracing::warn!("the council decides who belongs: the list of allowed agencies is not used");
+        tracing::warn!("ignoring the list of allowed agencies: the council decides membership");
     }
     match replica.set_policy(policy, now()) {
         // There is nobody yet to be told anything.
         Ok(_) => {}
         Err(PolicyError::Store(error)) => return Err(error.into()),
-        Err(error) => tracing::warn!(%error, "the policy of this node is not in force"),
+        Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
     }
     let is_first = confirming.has_founded && is_alone(replica.federation(), &identity.agency.id());
     if confirming.must_confirm && !is_first {
@@ -765,8 +770,8 @@ fn hosts(config: &Config, address: SocketAddr) -> Vec<String> {
 
 fn seed() -> Result<u64, StartError> {
     getrandom::u64().map_err(|_| StartError::System {
-        what: "asking the system for random bytes".to_owned(),
-        source: io::Error::other("none given"),
+        what: "getting random bytes from the system".to_owned(),
+        source: io::Error::other("none are available"),
     })
 }
 

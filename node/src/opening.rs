@@ -1,8 +1,8 @@
-//! The first publication after a start: the agency's profile, its records from a restored
-//! backup, and its records from a federation that it has left.
+//! The first publication after startup: the agency's profile, its records from a restored backup,
+//! and its records from a federation that it has left.
 //!
-//! Invariant: it is said in one publication, as soon as the agency may publish
-//! here, and not twice.
+//! Invariant: these are published once, in a single publication, as soon as the agency may publish
+//! in its current federation.
 
 use dela_protocol::agency::profile_iri;
 use dela_protocol::head::Head;
@@ -64,8 +64,8 @@ impl Opening {
             (None, _) => Arrival::Complete,
             (Some(_), None) => Arrival::Waiting,
             (Some(carry), Some((reason, _))) => Arrival::Refused(format!(
-                "what the agency published in {} cannot be published here: {reason}. The council \
-                 can raise its quota, and the node can go back",
+                "the agency's catalogue from {} cannot be published in this federation: {reason}. \
+                 The council can raise the agency's quota, or the node can move back",
                 carry.from()
             )),
         }
@@ -106,19 +106,19 @@ impl Opening {
             Ok((published, outputs)) => {
                 self.profile = None;
                 if let Some(restored) = self.restored.take() {
-                    tracing::info!(signed_again = published.signed, "the backup is restored");
+                    tracing::info!(signed_again = published.signed, "restored the backup");
                     restored.done();
                 }
                 if let Some(carry) = self.carry.take() {
                     let (from, signed) = (carry.from().to_string(), published.signed);
-                    tracing::info!(from, signed, "what the agency published elsewhere is here now");
+                    tracing::info!(from, signed, "republished the catalogue after the move");
                     carry.done();
                 }
                 Ok(outputs)
             }
             Err(PublishError::Store(error)) => Err(error),
             Err(error) => {
-                tracing::error!(%error, "the agency cannot publish what it has to say here");
+                tracing::error!(%error, "cannot publish the agency's pending records");
                 self.refused = Some((error.to_string(), decided));
                 Ok(Vec::new())
             }

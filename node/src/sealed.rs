@@ -1,13 +1,12 @@
-//! What a node remembers beside the store, in files that are replaced whole: each is either
-//! the old one or the new one.
+//! Checksummed JSON state files, kept outside the store and replaced atomically.
 //!
-//! The first line names the form and has the BLAKE3 hash of the rest, which is
-//! JSON. The files are not in the store, because they must survive it: what a
-//! source keeps would otherwise be nobody's after a repair, and never withdrawn.
-//! Only their owner can read them: addresses may be internal, or carry a key.
+//! The first line holds the format name and the BLAKE3 hash of the rest, which is JSON. These files
+//! must survive the loss of the store: otherwise a repair would orphan the records harvested from a
+//! source, and they would never be withdrawn. Only the owner can read the files, because URLs in
+//! them may be internal or contain an API key.
 //!
-//! Invariant: reading is bounded, and what is damaged is told and left in its
-//! place, never taken for something else.
+//! Invariant: reads have a size limit. A damaged file is reported and left in place, never
+//! misinterpreted.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -27,13 +26,13 @@ const BYTES_MAX: u64 = 128 * 1024 * 1024;
 pub(crate) enum SealError {
     #[error(transparent)]
     System(#[from] io::Error),
-    #[error("it is longer than {BYTES_MAX} bytes")]
+    #[error("it is larger than {BYTES_MAX} bytes")]
     TooLong,
-    #[error("it is nothing that this version knows")]
+    #[error("its format is unknown to this version")]
     OtherForm,
-    #[error("it is damaged: its hash is another than it says")]
+    #[error("it is damaged: its checksum does not match")]
     Damaged,
-    #[error("it cannot be read: {0}")]
+    #[error("it cannot be parsed: {0}")]
     Content(#[from] serde_json::Error),
 }
 

@@ -1,8 +1,8 @@
-//! Full-text search over the index: the only user of tantivy.
+//! Full-text search over the catalogues. This is the only module that uses tantivy.
 //!
-//! Invariant: what is here is derived from the store and can be made again from
-//! it. So an index that is damaged or of another version is not repaired: it is
-//! emptied, and whoever fills it sees that it begins at 0.
+//! Invariant: the search index is derived from the store and can be rebuilt from it. An index that
+//! is damaged or has another version is therefore emptied instead of repaired, and the indexer
+//! starts again from change 0.
 
 use std::fs;
 use std::panic::{self, AssertUnwindSafe};
@@ -94,24 +94,25 @@ struct Inner {
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
     /// A longer text than anybody asks for.
-    #[error("a query of {bytes} bytes, where at most {} are allowed", words::QUERY_BYTES_MAX)]
+    #[error("the query is {bytes} bytes long, but the limit is {}", words::QUERY_BYTES_MAX)]
     TooLong {
         /// Its length.
         bytes: usize,
     },
     /// More words than anybody asks for.
-    #[error("a query of more than {} words", words::WORDS_MAX)]
+    #[error("the query has more than {} words", words::WORDS_MAX)]
     TooManyWords,
     /// A filter with more or longer values than there can be.
     #[error(
-        "a filter on {facet} beyond {FILTER_VALUES_MAX} values of {FILTER_BYTES_MAX} bytes each"
+        "a filter on {facet} exceeds the limit of {FILTER_VALUES_MAX} values of \
+         {FILTER_BYTES_MAX} bytes each"
     )]
     FilterTooLarge {
         /// The facet.
         facet: &'static str,
     },
     /// A cursor of another query, or none at all.
-    #[error("the cursor is not one of this query: ask for the first page, without a cursor")]
+    #[error("the cursor does not belong to this query: request the first page without a cursor")]
     BadCursor,
     /// Another writer has the index.
     #[error("the search index in {} is being written to by another process", dir.display())]
@@ -121,7 +122,7 @@ pub enum SearchError {
     },
     /// The index is not as it was written.
     #[error(
-        "the search index in {} is damaged ({what}): restart delad, which makes it again",
+        "the search index in {} is damaged ({what}): restart delad to rebuild it",
         dir.display()
     )]
     Damaged {
@@ -229,7 +230,7 @@ impl Search {
             match open_existing(dir) {
                 Ok(search) => return Ok(search),
                 Err(SearchError::Damaged { what, .. }) => {
-                    tracing::warn!(what, "the search index is damaged: making it again");
+                    tracing::warn!(what, "the search index is damaged; rebuilding it");
                 }
                 Err(error) => return Err(error),
             }
@@ -481,11 +482,11 @@ fn open_existing(dir: &Path) -> Result<Search, SearchError> {
     let damaged = |what: String| SearchError::Damaged { dir: dir.to_owned(), what };
     let (index, broken) = opened.map_err(|error| damaged(error.to_string()))?;
     if let Some(file) = broken.iter().next() {
-        return Err(damaged(format!("{} does not have its checksum", file.display())));
+        return Err(damaged(format!("{} has a wrong checksum", file.display())));
     }
     let (schema, fields) = schema::schema();
     if index.schema() != schema {
-        return Err(damaged("its fields are not those of its version".to_owned()));
+        return Err(damaged("its schema does not match its version".to_owned()));
     }
     Search::of(dir, index, fields)
 }
@@ -508,7 +509,10 @@ fn make(dir: &Path) -> Result<Search, SearchError> {
                 .find(|path| !path.exists());
             let aside = aside.unwrap_or_else(|| dir.with_extension("aside"));
             fs::rename(dir, &aside).map_err(io)?;
-            tracing::warn!(aside = %aside.display(), "moved aside what was no search index");
+            tracing::warn!(
+                aside = %aside.display(),
+                "moved aside files that are not a search index"
+            );
         }
     }
     fs::create_dir_all(dir).map_err(io)?;
@@ -554,7 +558,7 @@ impl Inner {
                 OpenReadError::FileDoesNotExist(_) | OpenReadError::IncompatibleIndex(_),
             ) => {
                 if let Err(error) = fs::remove_file(self.dir.join(VERSION_FILE)) {
-                    tracing::error!(%error, "could not note that the search index is damaged");
+                    tracing::error!(%error, "cannot mark the search index as damaged");
                 }
                 SearchError::Damaged { dir: self.dir.clone(), what: error.to_string() }
             }

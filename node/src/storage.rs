@@ -1,14 +1,12 @@
-//! The store on disk: the only user of sled.
+//! The on-disk store for records. This is the only module that uses sled.
 //!
-//! Invariant: a batch is one transaction over all tables, so that after a crash
-//! at any moment they agree; and only what [`Store::flush`] returned for counts
-//! as kept.
+//! Invariant: a batch is one transaction across all tables, so the tables are consistent after a
+//! crash at any point. Data counts as durable only once [`Store::flush`] has returned.
 //!
-//! Damage is expected, as disks are: it is found by the checksums of the
-//! engine, reported as what it is, and repaired by moving the folder aside and
-//! beginning an empty one, which the peers fill again. We delete
-//! nothing; what the engine cannot read it may itself have cleared.
-//! Decision 0002 says why sled, and what would change our mind.
+//! Disk corruption is expected. The engine's checksums detect it, and it is reported as damage. The
+//! repair is to move the folder aside and start an empty store, which peers fill again. Dela
+//! deletes nothing, although the engine may itself clear data that it cannot read. Decision 0002
+//! explains why sled was chosen and when to reconsider.
 
 use std::panic::{self, AssertUnwindSafe};
 use std::path::{Path, PathBuf};
@@ -146,7 +144,10 @@ impl SledStore {
         let folder = Folder::take(dir)?;
         compaction::clear(dir)?;
         if !folder.holds_store() && mark != HighWater::default() {
-            tracing::warn!(dir = %dir.display(), "there is no store: what it held comes back from other nodes");
+            tracing::warn!(
+                dir = %dir.display(),
+                "the store is missing; its records will be fetched from peers"
+            );
         }
         let (found, set_aside) = open_or_set_aside(&folder, &federation, options)?;
         folder.end()?;
@@ -200,7 +201,7 @@ impl SledStore {
         let held = self.shared.directory().catalogues.iter().map(|catalogue| catalogue.bytes).sum();
         let dir = self.shared.folder.dir();
         if let Err(error) = compaction::note_growth(dir, held) {
-            tracing::debug!(%error, "how much room the store takes is not known");
+            tracing::debug!(%error, "cannot determine the size of the store");
         }
     }
 
@@ -242,7 +243,7 @@ fn open_or_set_aside(
         let deep = condition == Condition::Doubtful;
         match attempt(folder, federation, options, deep) {
             Err(StoreError::Damaged { what, .. }) => {
-                tracing::warn!(what, "the store is damaged: trying to repair it");
+                tracing::warn!(what, "the store is damaged; trying to repair it");
             }
             other => return other.map(|found| (found, None)),
         }
@@ -256,7 +257,7 @@ fn open_or_set_aside(
         // The log may be damaged as well, so everything is read once.
         match attempt(folder, federation, options, true) {
             Err(StoreError::Damaged { what, .. }) => {
-                tracing::warn!(what, "the store is beyond repair");
+                tracing::warn!(what, "the store cannot be repaired");
             }
             other => return other.map(|found| (found, None)),
         }
@@ -293,7 +294,7 @@ fn attempt(
         Ok((tables, directory, origin))
     };
     panic::catch_unwind(AssertUnwindSafe(open))
-        .unwrap_or_else(|_| Err(tables::damaged("the storage engine panicked on opening it")))
+        .unwrap_or_else(|_| Err(tables::damaged("the storage engine panicked while opening it")))
         .map_err(|error| error.of(dir))
 }
 
@@ -318,7 +319,7 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     let flushed = folder.flushed();
     if let Some(bytes) = tables.meta.get(ORIGIN)? {
         let origin = bytes.as_ref().try_into().map(u64::from_be_bytes);
-        let origin = origin.map_err(|_| tables::damaged("the store's number"))?;
+        let origin = origin.map_err(|_| tables::damaged("the store's id is invalid"))?;
         let last_change = tables.last_commit()?.map_or(0, |commit| commit.last());
         return match flushed {
             Some(flushed) if flushed.origin != origin || flushed.last_change > last_change => {
@@ -328,7 +329,7 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
         };
     }
     if flushed.is_some() || !tables.agencies.is_empty() {
-        return Err(tables::damaged("the store's number is missing"));
+        return Err(tables::damaged("the store's id is missing"));
     }
     let number = getrandom::u64()
         .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;

@@ -1,11 +1,10 @@
-//! Work that may end the process that does it, in a process of its own.
+//! Subprocesses that isolate work which may crash.
 //!
-//! What strangers wrote can make a parser fill its stack or the memory, and a
-//! damaged store can make its library panic. Neither can be caught, so this
-//! program starts itself anew for them, and looks at how that process ended.
+//! Untrusted input can make a parser overflow its stack or run out of memory, and a damaged store
+//! can make the storage engine panic. These failures cannot be caught, so the program runs a new
+//! copy of itself for such work and inspects how that process exited.
 //!
-//! Invariant: nothing is done here instead because the other process could not be
-//! started.
+//! Invariant: if the subprocess cannot be started, the work is never done in this process instead.
 
 use std::ffi::OsStr;
 use std::process::{Command, ExitCode, ExitStatus};

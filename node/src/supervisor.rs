@@ -1,10 +1,10 @@
-//! What a service manager is told: that the node serves, how it is, and that it stops.
+//! Integration with systemd: readiness, status and watchdog notifications (`sd_notify(3)`).
 //!
-//! systemd names a socket, and reads lines of text from it (`sd_notify(3)`). Where nobody
-//! has named one, nobody is told.
+//! Notifications are lines of text sent to the socket in `NOTIFY_SOCKET`. Nothing is sent if that
+//! variable is not set.
 //!
-//! Invariant: the watchdog hears that the loop of the node turns, not that the process
-//! is there. A node that hangs is started anew.
+//! Invariant: a watchdog ping proves that the driver loop is responsive, not just that the process
+//! exists, so systemd restarts a node that hangs.
 
 use core::convert::Infallible;
 use core::time::Duration;
@@ -79,7 +79,7 @@ impl Supervisor {
         if let Some(socket) = &self.socket
             && let Err(error) = send(socket, lines.as_bytes())
         {
-            tracing::warn!(%error, "the service manager cannot be told how the node is");
+            tracing::warn!(%error, "cannot notify the service manager");
         }
     }
 }

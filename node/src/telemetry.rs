@@ -1,7 +1,7 @@
-//! What the node tells its operator: logs and metrics.
+//! Logging and Prometheus metrics.
 //!
-//! Invariant: neither carries secrets, bodies or what people search for, and
-//! the number of metrics' labels does not grow with what strangers send.
+//! Invariant: neither contains secrets, request or response bodies, or search queries, and
+//! untrusted input cannot increase the cardinality of metric labels.
 
 use core::time::Duration;
 use std::io::{self, IsTerminal as _};
@@ -40,7 +40,7 @@ pub enum LogFormat {
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
     /// The filter is not one.
-    #[error("{filter} is not a log filter: {source}")]
+    #[error("{filter} is not a valid log filter: {source}")]
     Filter {
         /// What was given.
         filter: String,
@@ -48,7 +48,7 @@ pub enum LogError {
         source: ParseError,
     },
     /// Logging has begun already.
-    #[error("logging could not begin: {0}")]
+    #[error("cannot start logging: {0}")]
     Begun(#[from] TryInitError),
 }
 
@@ -126,23 +126,39 @@ impl Counts {
     fn all(&self) -> [(&'static str, &'static str, u64); 13] {
         let Self { replica, bytes, dropped } = self;
         [
-            ("peer_bytes_received", "Bytes from peers, of whatever kind", bytes.received),
-            ("peer_bytes_sent", "Bytes to peers, of whatever kind", bytes.sent),
-            ("peer_records_received", "Records taken in from peers", replica.records_received),
-            ("peer_records_sent", "Records served to peers", replica.records_sent),
-            ("peer_announcements", "Announcements from peers", replica.announcements),
-            ("peer_requests", "Requests from peers", replica.requests),
-            ("peer_throttled", "Messages of peers that were over a budget", replica.throttled),
-            ("peer_strikes", "Messages of peers that no honest node sends", replica.strikes),
-            ("peer_cut_offs", "Peers cut off", replica.cut_offs),
+            (
+                "peer_bytes_received",
+                "Bytes received from peers, over all protocols",
+                bytes.received,
+            ),
+            ("peer_bytes_sent", "Bytes sent to peers, over all protocols", bytes.sent),
+            ("peer_records_received", "Records accepted from peers", replica.records_received),
+            ("peer_records_sent", "Records sent to peers", replica.records_sent),
+            ("peer_announcements", "Announcements received from peers", replica.announcements),
+            ("peer_requests", "Requests received from peers", replica.requests),
+            ("peer_throttled", "Peer messages that exceeded a rate limit", replica.throttled),
+            ("peer_strikes", "Protocol violations (strikes) by peers", replica.strikes),
+            ("peer_cut_offs", "Peers blocked after repeated protocol violations", replica.cut_offs),
             (
                 "peer_hushed",
-                "Times that gossip of a peer was not heard for a while",
+                "Times a peer's gossip was muted for exceeding a rate limit",
                 dropped.hushed,
             ),
-            ("dropped_questions", "Questions that found no place in a table", dropped.questions),
-            ("dropped_announcements", "Announcements left unjudged", dropped.announcements),
-            ("malformed_messages", "Messages refused while they were read", dropped.malformed),
+            (
+                "dropped_questions",
+                "Peer requests dropped because too many were pending",
+                dropped.questions,
+            ),
+            (
+                "dropped_announcements",
+                "Announcements dropped before validation because too many were pending",
+                dropped.announcements,
+            ),
+            (
+                "malformed_messages",
+                "Peer messages rejected as oversized or malformed",
+                dropped.malformed,
+            ),
         ]
     }
 }
@@ -179,18 +195,20 @@ impl SourceGauges {
         for (name, help, gauge) in [
             (
                 "source_age_seconds",
-                "Time since a source was last read, or was added if it never was",
+                "Seconds since the source was last harvested successfully, or else since it was \
+                 added",
                 &self.age,
             ),
-            ("source_failures", "Runs of a source that failed in a row", &self.failures),
+            ("source_failures", "Consecutive failed harvests of the source", &self.failures),
             (
                 "source_missing",
-                "Records that vanished from a source and are still published",
+                "Records that have disappeared from the source but are still published",
                 &self.missing,
             ),
             (
                 "source_suspicious",
-                "Whether so much vanished from a source that somebody must agree",
+                "1 if so many records disappeared from the source that withdrawing them needs \
+                 approval",
                 &self.suspicious,
             ),
         ] {
@@ -246,33 +264,48 @@ impl Metrics {
     pub fn new() -> Self {
         let mut registry = Registry::with_prefix("dela");
         let requests = Family::default();
-        registry.register("http_requests", "Requests answered", requests.clone());
+        registry.register(
+            "http_requests",
+            "HTTP requests, by method, route and status",
+            requests.clone(),
+        );
         let seconds: Seconds = Family::new_with_constructor(histogram);
-        registry.register("http_request_seconds", "Time to the answer", seconds.clone());
+        registry.register(
+            "http_request_seconds",
+            "HTTP response time in seconds, by route",
+            seconds.clone(),
+        );
         let uses = Family::default();
         registry.register(
             "data_uses",
-            "Datasets opened, files fetched, tables asked",
+            "Dataset page views (opened), file downloads (files) and table queries (tables)",
             uses.clone(),
         );
         let gauges = Gauges::default();
         for (name, help, gauge) in [
-            ("ready", "Whether the node holds all that was announced", &gauges.ready),
-            ("recovering", "Whether the node waits for its own catalogue", &gauges.recovering),
+            ("ready", "1 if the node holds every record that has been announced", &gauges.ready),
+            ("recovering", "1 if the node is recovering its own catalogue", &gauges.recovering),
             ("agencies", "Agencies in the index", &gauges.agencies),
-            ("datasets", "Live datasets in the index", &gauges.datasets),
-            ("records", "Live records of any kind in the index", &gauges.records),
-            ("peers", "Peers connected", &gauges.peers),
-            ("behind", "Agencies that announced more than is held", &gauges.behind),
-            ("search_behind", "Changes the search has yet to take in", &gauges.search_behind),
-            ("own_sequence", "The own catalogue's sequence number", &gauges.sequence),
+            ("datasets", "Datasets in the index, excluding withdrawn ones", &gauges.datasets),
+            (
+                "records",
+                "Records of all kinds in the index, excluding withdrawals",
+                &gauges.records,
+            ),
+            ("peers", "Connected peers", &gauges.peers),
+            ("behind", "Agencies with announced records that are not fetched yet", &gauges.behind),
+            (
+                "search_behind",
+                "Changes waiting to be added to the search index",
+                &gauges.search_behind,
+            ),
+            ("own_sequence", "Sequence number of this agency's catalogue", &gauges.sequence),
         ] {
             registry.register(name, help, gauge.clone());
         }
-        let help = "Whether something keeps the node from doing all that it should";
+        let help = "1 while an alert of this kind is active";
         registry.register("trouble", help, gauges.trouble.clone());
-        let help = "How each part is that somebody looks after: 0 good, 1 unknown, 2 look some day, \
-                    3 look now";
+        let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
         registry.register("health", help, gauges.health.clone());
         let counters = Counts::default().all().map(|(name, help, _)| {
             let counter = Counter::default();
@@ -364,6 +397,6 @@ mod tests {
     #[test]
     fn a_filter_that_is_none_is_refused_before_logging_begins() {
         let error = start_logging("dela=loud", LogFormat::Text).unwrap_err();
-        assert!(error.to_string().starts_with("dela=loud is not a log filter"), "{error}");
+        assert!(error.to_string().starts_with("dela=loud is not a valid log filter"), "{error}");
     }
 }

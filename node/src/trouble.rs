@@ -1,7 +1,7 @@
-//! What keeps a node from doing all that it should, in one list for everybody who
-//! looks: the status, the log, the metrics.
+//! Alerts: conditions that impair the node, such as clock skew, low disk space, a duplicate node
+//! identity or a flood of agencies. The status, the log and the metrics all use this one list.
 //!
-//! Invariant: a trouble is logged when it begins and when it has ended, not in between.
+//! Invariant: an alert is logged only when it starts and when it ends.
 
 use core::time::Duration;
 
@@ -55,7 +55,7 @@ impl Troubles {
             .collect();
         for ended in &self.0 {
             if !current.iter().any(|trouble| trouble.kind == ended.kind) {
-                tracing::info!(trouble = ended.kind.name(), "it is over: {}", ended.message);
+                tracing::info!(trouble = ended.kind.name(), "alert resolved: {}", ended.message);
             }
         }
         self.0 = current;
@@ -72,9 +72,9 @@ type Found = (TroubleKind, String, String);
 fn clock(found: &Findings) -> Option<Found> {
     let clock = found.reflection.clock.filter(|clock| clock.off() >= CLOCK_SET_BACK)?;
     let consequence = match clock {
-        _ if !is_cut_off(clock) => "what it publishes has a wrong date",
-        Clock::Ahead(_) => "others would not take what it publishes, so it publishes nothing",
-        Clock::Behind(_) => "it does not take what others publish",
+        _ if !is_cut_off(clock) => "new records get the wrong date",
+        Clock::Ahead(_) => "the node has stopped publishing because they would reject its records",
+        Clock::Behind(_) => "the node rejects the records that they publish",
     };
     let message = format!("the clock is {clock} those of most peers, and {consequence}");
     Some((TroubleKind::Clock, message, HINT_CLOCK.to_owned()))
@@ -95,7 +95,7 @@ pub fn is_out_of_step(reflection: &Reflection) -> bool {
 pub fn refusal(reflection: &Reflection) -> Option<String> {
     let clock = reflection.clock.filter(|clock| is_cut_off(*clock))?;
     matches!(clock, Clock::Ahead(_)).then(|| {
-        format!("the clock of the node is {clock} those of most peers, and they would not take it")
+        format!("the node's clock is {clock} those of most peers, so they would reject its records")
     })
 }
 
@@ -103,7 +103,8 @@ fn disk(found: &Findings) -> Option<Found> {
     let Room::Short { free, wanted } = found.room else { return None };
     let mega = |bytes: u64| bytes / (1024 * 1024);
     let message = format!(
-        "the disk has {} MB left, and nothing that others publish is taken in below {} MB",
+        "the disk has {} MB free, and the node does not replicate other agencies' records below \
+         {} MB",
         mega(free),
         mega(wanted)
     );
@@ -111,10 +112,10 @@ fn disk(found: &Findings) -> Option<Found> {
 }
 
 fn identity(found: &Findings) -> Option<Found> {
-    let message = "a second node runs with the identity of this one, and what either publishes \
-                   may reach nobody";
-    let hint = "stop the copy, but keep its data folder: what was published there may exist nowhere \
-                else, and must be published again at the original";
+    let message = "a second node is running with this node's identity, so records published on \
+                   either may reach no other node";
+    let hint = "stop the copy, but keep its data folder: records published there may exist \
+                nowhere else, and must be published again on the original";
     found.reflection.is_double.then(|| (TroubleKind::Identity, message.to_owned(), hint.to_owned()))
 }
 
@@ -122,10 +123,11 @@ fn agencies(found: &Findings, now: Timestamp) -> Option<Found> {
     let TurnedAway { times, last_at } = found.turned_away;
     last_at.filter(|at| now.since(*at) < TURNED_AWAY_FOR)?;
     let message = format!(
-        "there was no room for agencies that were announced ({times} times): somebody makes them up"
+        "the agency limit is reached and new agencies were rejected ({times} times): somebody is \
+         probably generating fake agencies"
     );
-    let hint = "take only the agencies you name (`dela federation allow`), or found a federation \
-                with a council (`delad found`)";
+    let hint = "accept only the agencies you list (`dela federation allow`), or found a \
+                federation with a council (`delad found`)";
     Some((TroubleKind::Agencies, message, hint.to_owned()))
 }
 

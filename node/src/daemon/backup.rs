@@ -1,7 +1,7 @@
 //! `delad backup`: writes the agency's part of a data folder to one tar archive.
 //!
-//! Invariants: a backup is written whole or not at all; its keys belong together even while they
-//! are being replaced; and it never replaces a backup that has records or files which it lacks.
+//! Invariants: a backup is written completely or not at all; its keys are consistent even during a
+//! key rotation; and it never replaces a backup that contains records or files which it lacks.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -71,18 +71,19 @@ const UNFINISHED: [&str; 4] = ["new", "draft", "partial", "upload"];
 /// How often keys are read again that change meanwhile: to replace them takes milliseconds.
 const TRIES_MAX: usize = 100;
 
-/// Back up the agency: its keys, records, files and settings
+/// Back up the agency's keys, records, files and settings to a tar archive
 ///
-/// Works whether the node runs or not. The backup has the agency's signed records (datasets,
-/// editions, notes and its name), its files and the trash, its keys, membership, sources and
-/// settings. Other agencies' records come back from their nodes.
+/// Works whether or not the node is running. The backup contains the agency's signed records
+/// (datasets, editions, notes and its name), its files and trash, and its keys, membership, sources
+/// and settings. It omits other agencies' records, which are fetched from peers again after a
+/// restore.
 #[derive(Debug, Args)]
 pub(super) struct BackupArgs {
-    /// The file to write, which replaces a backup from before; `-` for stdout
+    /// The archive to write, or `-` for stdout; an earlier backup with this name is replaced
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Encrypt the keys in the backup with the passphrase in this file, where they are not
-    /// encrypted already
+    /// Encrypt the keys in the backup with the passphrase in this file, unless they are already
+    /// encrypted
     #[arg(long, value_name = "FILE")]
     new_passphrase_file: Option<PathBuf>,
 }
@@ -100,21 +101,21 @@ pub(super) enum BackupError {
     #[error("the agency's keys are being replaced: try again in a moment")]
     Changing,
     /// A folder without an agency.
-    #[error("there is no agency in {0}: name the node's data folder with --data")]
+    #[error("there is no agency in {0}: specify the node's data folder with --data")]
     NoAgency(PathBuf),
     /// A folder with one.
     #[error(
-        "there is an agency in {0} already, and nothing is restored over it: give an empty folder \
-         with --data, or move that one away"
+        "cannot restore into {0}, which already contains an agency: choose an empty folder with \
+         --data, or move this one away"
     )]
     Occupied(PathBuf),
     /// A file that would be lost.
-    #[error("{0} is there already, and is no backup of Dela: choose another name")]
+    #[error("{0} already exists and is not a Dela backup: choose another name")]
     Taken(PathBuf),
     /// The records are unavailable, and an earlier backup would be replaced.
     #[error(
-        "the agency's records cannot be read: {why}. {path} is left as it was; to save the keys \
-         and files now, give another file name"
+        "cannot read the agency's records: {why}. {path} was not changed; to save the keys and \
+         files now, choose another file name"
     )]
     WouldLoseRecords {
         /// The earlier backup.
@@ -123,10 +124,10 @@ pub(super) enum BackupError {
         why: String,
     },
     /// The backup was written without the records.
-    #[error("the backup has the keys and files, but not the agency's records: {0}")]
+    #[error("the backup contains the keys and files, but not the agency's records: {0}")]
     WithoutRecords(String),
     /// A file that is no backup.
-    #[error("{path} is no backup that this version can restore: {why}; nothing was restored")]
+    #[error("{path} is not a backup that this version can restore: {why}; nothing was restored")]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -200,8 +201,8 @@ fn summary(file: &Path, keys: &Keys) -> String {
     let mut text = format!("{} is a backup of the agency\n", file.display());
     if keys.are_plain {
         text.push_str(
-            "its keys are not encrypted: whoever reads the file can publish as the agency. Keep it \
-             where few can, or give --new-passphrase-file\n",
+            "its keys are not encrypted, so anyone who can read the file can publish as the \
+             agency. Restrict access to it, or use --new-passphrase-file\n",
         );
     }
     text

@@ -1,7 +1,7 @@
-//! `delad keys`: which keys a data folder has, and how they are kept.
+//! `delad keys`: lists, encrypts and decrypts the key files in a data folder.
 //!
-//! Invariant: no secret is printed. All files change together, so that there is
-//! never a folder of which half opens with one passphrase and half with another.
+//! Invariants: secret keys are never printed. All key files are replaced atomically, so a folder
+//! never ends up with keys under two different passphrases.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -18,17 +18,19 @@ use crate::storage::{self, StoreError};
 /// What is done to the keys.
 #[derive(Debug, Subcommand)]
 pub(super) enum KeysCommand {
-    /// Encrypt the agency's keys with a passphrase, or change the passphrase
+    /// Encrypt the agency's key files with a passphrase, or change the passphrase
     ///
-    /// The node must be stopped. Keys that are encrypted already are opened with the
-    /// passphrase they have (`--passphrase-file`, or asked for) and encrypted again.
+    /// The node must be stopped. Keys that are already encrypted are first decrypted with their
+    /// current passphrase, which is read from `--passphrase-file` or from a prompt.
     Encrypt {
-        /// A file with the new passphrase; where it is not given, `--passphrase-file`
-        /// encrypts what is not encrypted yet, and else the new one is asked for
+        /// Read the new passphrase from this file
+        ///
+        /// Without this flag, unencrypted keys are encrypted with the passphrase in
+        /// `--passphrase-file`. In all other cases you are prompted for the new passphrase.
         #[arg(long, value_name = "FILE")]
         new_passphrase_file: Option<PathBuf>,
     },
-    /// Keep the agency's keys without a passphrase again; the node must be stopped
+    /// Remove the passphrase from the agency's key files; the node must be stopped
     Decrypt,
 }
 
@@ -45,7 +47,7 @@ pub(super) enum KeysError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// A folder without an agency.
-    #[error("there is no agency in {0} yet: the first start of delad makes one")]
+    #[error("there is no agency in {0} yet: start delad or run `delad init` to create one")]
     None(PathBuf),
 }
 
@@ -75,12 +77,10 @@ fn show(config: &Config) -> Result<String, KeysError> {
         let public = match key_file::read(&path, passphrase.as_ref()) {
             Ok(key) => key.public().to_string(),
             Err(KeyFileError::Locked { .. }) if name == identity::AGENCY_KEY => {
-                format!("{} (as stated; not opened)", agency.current().key)
+                format!("{} (from the key statement; not decrypted)", agency.current().key)
             }
-            Err(KeyFileError::Locked { .. }) => "not opened: no --passphrase-file".to_owned(),
-            Err(KeyFileError::WrongPassphrase { .. }) => {
-                "does not open with this passphrase".to_owned()
-            }
+            Err(KeyFileError::Locked { .. }) => "not decrypted: no --passphrase-file".to_owned(),
+            Err(KeyFileError::WrongPassphrase { .. }) => "wrong passphrase".to_owned(),
             Err(error) => error.to_string(),
         };
         let _ = writeln!(text, "{name:<20} {kept:<13} {public}");
@@ -103,12 +103,12 @@ pub(super) fn statements(agency: &Agency) -> String {
     }
     let now = agency.current();
     if now.recovery_keys.is_empty() {
-        text.push_str("no recovery keys: if the keys are lost, so is the agency\n");
+        text.push_str("no recovery keys: the agency cannot be recovered if its keys are lost\n");
         return text;
     }
     let _ = writeln!(
         text,
-        "recovery takes {} of these {} keys:",
+        "recovery requires {} of these {} keys:",
         now.recovery_threshold,
         now.recovery_keys.len()
     );
@@ -144,8 +144,9 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError
     };
     rewrite(folder, &names, before.as_ref(), Some(&after))?;
     Ok(format!(
-        "{} keys are encrypted. Without the passphrase they are lost: keep it where the machine is \
-         not.\nCopies of the data folder from before still have them as they were.\n",
+        "Encrypted {} keys. They are unusable without the passphrase, so keep a copy of it away \
+         from this machine.\nEarlier copies of the data folder still contain the keys as they \
+         were.\n",
         names.len()
     ))
 }
@@ -158,9 +159,9 @@ fn decrypt(config: &Config) -> Result<String, KeysError> {
     let names = of_the_agency(folder)?;
     rewrite(folder, &names, before.as_ref(), None)?;
     let is_set = config.passphrase_file.is_some();
-    let new = "New keys are encrypted as long as `passphrase_file` is set.\n";
+    let new = "New keys will still be encrypted as long as `passphrase_file` is set.\n";
     let set = if is_set { new } else { "" };
-    Ok(format!("{} keys are not encrypted any more.\n{set}", names.len()))
+    Ok(format!("Decrypted {} keys.\n{set}", names.len()))
 }
 
 /// Writes all keys anew. Nothing is written unless all can be opened.

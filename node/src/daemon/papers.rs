@@ -1,5 +1,5 @@
-//! What is made while no node runs: an agency, its card, a federation, the way into one,
-//! and the manual.
+//! Offline subcommands, which need no running node: `init`, `card`, `found`, `join`, `compact` and
+//! `man`.
 
 use std::fs;
 use std::io;
@@ -33,7 +33,10 @@ pub(super) enum PaperError {
     #[error(transparent)]
     Belonging(#[from] BelongingError),
     /// A node runs on the folder.
-    #[error("a node runs with this data folder: use `dela federation join` or `found`, or stop it")]
+    #[error(
+        "a node is running on this data folder: stop it, or use `dela federation join` or `dela \
+         federation found`"
+    )]
     Running,
     /// The card.
     #[error(transparent)]
@@ -55,7 +58,7 @@ pub(super) enum PaperError {
         source: io::Error,
     },
     /// An agency without a name, which nobody would found anything with.
-    #[error("the agency has no name: give it with --agency, or as `agency` in delad.toml")]
+    #[error("the agency has no name: set it with --agency, or with `agency` in delad.toml")]
     NoName,
 }
 
@@ -67,7 +70,7 @@ pub(super) fn init(config: &Config) -> Result<String, PaperError> {
     Ok(if identity.is_new {
         node::made(&agency, &config.data)
     } else {
-        format!("{} has the agency {agency} already\n", config.data.display())
+        format!("{} already contains agency {agency}\n", config.data.display())
     })
 }
 
@@ -75,7 +78,7 @@ pub(super) fn init(config: &Config) -> Result<String, PaperError> {
 pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, PaperError> {
     clap_mangen::generate_to(command, folder)
         .map_err(|source| PaperError::File { path: folder.to_owned(), source })?;
-    Ok(format!("the manual pages are in {}\n", folder.display()))
+    Ok(format!("wrote the man pages to {}\n", folder.display()))
 }
 
 /// Returns the agency's card for founding a federation, as text.
@@ -118,8 +121,8 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, PaperErr
     let Invitation { name, home } = invitation;
     let name = if name.is_empty() { home.federation.to_string() } else { name };
     Ok(format!(
-        "start the node: it goes to {name}, and applies there\n`dela federation` then tells how its \
-         application stands\n"
+        "start the node to move it to {name} and apply for membership\nthen run `dela federation` \
+         to see the status of the application\n"
     ))
 }
 
@@ -129,9 +132,9 @@ pub(super) fn compact(config: &Config) -> Result<String, PaperError> {
     let compacted = storage::compact(&config.data.join(folder::STORE)).map_err(of_store)?;
     let [before, now] = [compacted.before, compacted.now].map(|bytes| bytes.div_ceil(MEGABYTE));
     if now == before {
-        return Ok(format!("the store takes {now} MB, and has nothing to give back\n"));
+        return Ok(format!("the store uses {now} MB; there is no space to free\n"));
     }
-    Ok(format!("the store took {before} MB and takes {now} MB now\n"))
+    Ok(format!("compacted the store from {before} MB to {now} MB\n"))
 }
 
 fn of_store(error: StoreError) -> PaperError {
@@ -150,10 +153,10 @@ fn hold(config: &Config) -> Result<storage::Hold, PaperError> {
 
 fn told_to_sign(federation: &Belonging, founders: usize) -> String {
     format!(
-        "\nIt is founded when all {founders} founders have signed; this node has. Start it, and let \
-         each of the others\nstart theirs with\n\n    delad --federation {federation} --peer \
-         ADDRESS-OF-THIS-NODE\n\nread the charter with `dela federation`, and sign it with `dela \
-         federation vote charter`.\n"
+        "\nThe federation is founded once all {founders} founders have signed its charter. This \
+         node has signed.\nStart it, and ask the other founders to start their nodes with\n\n    \
+         delad --federation {federation} --peer ADDRESS-OF-THIS-NODE\n\nThey can then read the \
+         charter with `dela federation` and sign it with `dela federation vote charter`.\n"
     )
 }
 

@@ -1,12 +1,13 @@
-//! `delad recovery`: keys that can recover an agency, and how they do.
+//! `delad recovery`: creates recovery keys, and uses them to replace an agency's lost or stolen
+//! keys.
 //!
-//! A recovery goes by hand from one machine to the next: whoever runs the agency's
-//! node begins it and gets new keys, each holder of a recovery key signs, and the
-//! agency's node finishes it.
+//! A recovery draft is passed between machines manually. The node's operator begins the recovery,
+//! which creates the new keys. The holders of the recovery keys then sign the draft, and the
+//! operator finishes the recovery.
 //!
-//! Invariant: no secret leaves the machine it was made on; what goes about is a
-//! draft, in which everything is public. The data folder changes in one step, when
-//! enough have signed, and what was there is kept beside.
+//! Invariants: secret keys never leave the machine that created them, and a draft contains only
+//! public data. The data folder changes atomically once there are enough signatures, and the
+//! replaced files are kept next to the new ones.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -32,50 +33,53 @@ use crate::storage::{self, StoreError};
 /// A step of a recovery.
 #[derive(Debug, Subcommand)]
 pub(super) enum RecoveryCommand {
-    /// Make a recovery key, and print the public key that the agency is to name
+    /// Create a recovery key and print its public key
     ///
-    /// On the machine of who is to hold it; no node and no data folder are needed.
-    /// With `--passphrase-file`, or asked at a terminal, it is encrypted.
+    /// Run this on the key holder's own machine; it needs no node or data folder. The agency then
+    /// registers the public key with `dela federation rotate`. The key file is encrypted with
+    /// the passphrase from `--passphrase-file` or, on a terminal, from a prompt.
     Key {
-        /// The file for the key; it must not be there
+        /// The file to write the key to; it must not exist
         file: PathBuf,
     },
-    /// Begin to recover the agency: make new keys, and a draft for the holders
+    /// Start a recovery: create new agency keys and a draft for the key holders to sign
     ///
-    /// In the data folder where the agency is to go on, which may be empty. The node
-    /// must be stopped.
+    /// Run this with the data folder that the agency will use from now on, which may be empty. The
+    /// node must be stopped.
     Begin {
-        /// The file for the draft; it must not be there
+        /// The file to write the draft to; it must not exist
         draft: PathBuf,
-        /// What the agency has stated: its `inception.cose` and `rotation-….cose`
-        /// from a backup (can be repeated), or what
-        /// `dela agencies AGENCY --json` says at any node; without it, what is in the
-        /// data folder
+        /// Read the agency's key statements (its signed key history) from this file instead of the
+        /// data folder; can be repeated
+        ///
+        /// Use `inception.cose` and every `rotation-N.cose` from a backup, or the output of `dela
+        /// agencies AGENCY --json` on any node.
         #[arg(long, value_name = "FILE")]
         statements: Vec<PathBuf>,
-        /// Where a thief has stated another key: the number of the first statement
-        /// that is not the agency's own
+        /// Discard the key statements from this number on, because a thief signed them
+        ///
+        /// Statements are numbered from 0, as `delad keys` lists them.
         #[arg(long, value_name = "NUMBER")]
         before: Option<usize>,
     },
-    /// Show what a draft says, and sign it with a recovery key
+    /// Show a recovery draft and sign it with a recovery key
     ///
-    /// On the machine of who holds the key.
+    /// Run this on the key holder's own machine.
     Sign {
-        /// The draft, into which the signature is written
+        /// The draft from `delad recovery begin`; the signature is added to this file
         draft: PathBuf,
-        /// The file with the recovery key
+        /// Sign with the recovery key in this file
         #[arg(long, value_name = "FILE")]
         key: PathBuf,
-        /// Sign without being asked
+        /// Sign without prompting for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Put the new keys into the data folder, when enough have signed
+    /// Finish a recovery: install the new keys once enough key holders have signed
     ///
-    /// The data folder is the one in which it was begun; the node must be stopped.
+    /// Use the same data folder as for `delad recovery begin`. The node must be stopped.
     Finish {
-        /// The drafts that came back, or one that all have signed
+        /// The signed drafts: one from each key holder, or one that they have all signed
         #[arg(required = true)]
         drafts: Vec<PathBuf>,
     },
@@ -105,7 +109,7 @@ pub(super) enum RecoverError {
     #[error("{0}; nothing was changed")]
     Recovery(#[from] RecoveryError),
     /// A draft that is none, or does not hold.
-    #[error("{path} is no draft of a recovery that holds: {what}")]
+    #[error("{path} is not a valid recovery draft: {what}")]
     Draft {
         /// The file.
         path: PathBuf,
@@ -114,15 +118,18 @@ pub(super) enum RecoverError {
     },
     /// No statements to go on from.
     #[error(
-        "there are no statements of an agency in {0}: name them with --statements; any node tells \
-         them with `dela agencies AGENCY --json`"
+        "there are no key statements in {0}: pass them with --statements; `dela agencies AGENCY \
+         --json` prints them on any node"
     )]
     NoStatements(PathBuf),
     /// Statements that are none of one agency, in order.
-    #[error("these statements are not those of one agency, the inception among them: {0}")]
+    #[error("the key statements must belong to one agency and include its inception: {0}")]
     Statements(AgencyError),
     /// A number of a statement that is not there, or is the first.
-    #[error("--before {number}: there are {count} statements, and the first, number 0, stays")]
+    #[error(
+        "--before {number} is out of range: there are {count} statements, and the first, number \
+         0, cannot be discarded"
+    )]
     Before {
         /// What was asked for.
         number: usize,
@@ -130,7 +137,9 @@ pub(super) enum RecoverError {
         count: usize,
     },
     /// A folder with another agency.
-    #[error("the data folder {folder} has another agency, {agency}: choose another with --data")]
+    #[error(
+        "the data folder {folder} belongs to another agency, {agency}: choose another with --data"
+    )]
     OtherAgency {
         /// The folder.
         folder: PathBuf,
@@ -139,18 +148,18 @@ pub(super) enum RecoverError {
     },
     /// A draft that was begun elsewhere.
     #[error(
-        "{0} does not have the new keys of this draft: finish with the data folder in which \
-         `delad recovery begin` was run"
+        "{0} does not contain the new keys for this draft: use the data folder in which `delad \
+         recovery begin` was run"
     )]
     OtherKeys(PathBuf),
     /// A folder that knows better statements.
     #[error(
-        "the agency has other statements in {0} already, which all nodes prefer to this recovery; \
-         nothing was changed. `delad keys` shows them"
+        "{0} already contains key statements that take precedence over this recovery on all \
+         nodes; nothing was changed. Run `delad keys` to see them"
     )]
     NotPreferred(PathBuf),
     /// Nobody said yes.
-    #[error("not signed: say yes at a terminal, or give --yes")]
+    #[error("the draft was not signed: type yes at the prompt, or pass --yes")]
     NotAgreed,
 }
 
@@ -235,8 +244,8 @@ fn begin(
     let draft = RecoveryDraft::begin(agency, name, stated)?;
     key_file::write_new(draft_file, &to_text(&draft))?;
     Ok(format!(
-        "{}\nSend {} to {} of the holders. Each signs it with\n\n    delad recovery sign DRAFT --key \
-         FILE\n\nand sends it back. Then: delad recovery finish DRAFT …\n",
+        "{}\nSend {} to {} of the key holders. Each of them signs it with\n\n    delad recovery \
+         sign DRAFT --key FILE\n\nand sends it back. Then run: delad recovery finish DRAFT …\n",
         told(&draft),
         draft_file.display(),
         draft.needed()
@@ -268,10 +277,10 @@ fn sign(
     let left = draft.needed().saturating_sub(signed);
     let shown = if confirm.is_none() { text } else { String::new() };
     Ok(format!(
-        "{shown}signed with {}: {signed} of {} have, {}\nSend {} back.\n",
+        "{shown}signed with {}: the draft has {signed} of {} signatures, {}\nSend {} back.\n",
         key.public(),
         draft.needed(),
-        if left == 0 { "which is enough.".to_owned() } else { format!("{left} more must.") },
+        if left == 0 { "which is enough.".to_owned() } else { format!("and needs {left} more.") },
         draft_file.display()
     ))
 }
@@ -296,10 +305,11 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     }
     install(config, &draft, &agency)?;
     Ok(format!(
-        "agency {} has key number {} now: {}\nStart the node, with a peer that holds the agency's \
-         catalogue: it tells everybody of the new key, and\npublishes again when the catalogue has \
-         come back. Where a thief has published meanwhile, it\ncannot come back: start once with \
-         --begin-anew, and import it again. Back up the data folder.\n",
+        "agency {} now uses key number {}: {}\nStart the node with a peer that holds the agency's \
+         catalogue. The node announces the new key, and\ncan publish again once it has fetched \
+         the catalogue. If a thief has published in the meantime,\nthe catalogue cannot be \
+         fetched: start once with --reset-catalogue, and import it again.\nThen back up the data \
+         folder.\n",
         agency.id(),
         agency.key_index(),
         agency.current().key
@@ -349,24 +359,28 @@ fn told(draft: &RecoveryDraft) -> String {
     if !draft.name().is_empty() {
         // Written by who began the draft, and shown at a terminal.
         let name: String = draft.name().chars().filter(|it| !it.is_control()).take(200).collect();
-        let _ = writeln!(text, "which is called \"{name}\", as the draft says");
+        let _ = writeln!(text, "name, according to the draft: \"{name}\"");
     }
-    let _ = writeln!(text, "gets the new key {}", keys.key);
-    let _ = writeln!(text, "as its key number {}, drafted {}", draft.key_index(), keys.issued_at);
+    let _ = writeln!(text, "new key: {}", keys.key);
+    let _ = writeln!(text, "key number: {}, drafted {}", draft.key_index(), keys.issued_at);
     let before = agency.current();
     if (before.recovery_threshold, &before.recovery_keys)
         != (keys.recovery_threshold, &keys.recovery_keys)
     {
         let count = keys.recovery_keys.len();
-        let _ = writeln!(text, "OTHER recovery keys: {} of {count}:", keys.recovery_threshold);
+        let _ = writeln!(
+            text,
+            "the recovery keys CHANGE to {} of these {count}:",
+            keys.recovery_threshold
+        );
         for key in &keys.recovery_keys {
             let _ = writeln!(text, "  {key}");
         }
     }
-    text.push_str("It goes on from:\n");
+    text.push_str("Key history before this recovery:\n");
     text.push_str(&statements(agency));
     let signed = draft.signers().count();
-    let _ = writeln!(text, "{signed} of {} have signed", draft.needed());
+    let _ = writeln!(text, "{signed} of {} required key holders have signed", draft.needed());
     text
 }
 
@@ -374,7 +388,8 @@ fn told(draft: &RecoveryDraft) -> String {
 #[expect(clippy::print_stderr, reason = "a question to the person at the keyboard")]
 fn agrees(text: &str) -> bool {
     let question = format!(
-        "{text}\nIs that the agency, and do you know from its people that this is their key?\n"
+        "{text}\nIs this the right agency, and have its staff confirmed to you that this is their \
+         new key?\n"
     );
     let Some(reply) = terminal::prompt(&format!("{question}Type yes to sign: ")) else {
         eprint!("{question}");
@@ -492,7 +507,7 @@ fn read_draft(path: &Path) -> Result<RecoveryDraft, RecoverError> {
     let text: String = text.split_whitespace().collect();
     let bytes = text.strip_prefix(PREFIX).and_then(|it| BASE64.decode(it.as_bytes()).ok());
     let bytes =
-        bytes.ok_or_else(|| wrong(format!("it does not begin with {PREFIX}, or is cut")))?;
+        bytes.ok_or_else(|| wrong(format!("it does not start with {PREFIX} or is truncated")))?;
     RecoveryDraft::decode(&bytes).map_err(|error| wrong(error.to_string()))
 }
 

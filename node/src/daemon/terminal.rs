@@ -1,4 +1,4 @@
-//! Asks the operator a question at the terminal, even if the standard streams are redirected.
+//! Terminal prompts, which work even if the standard streams are redirected.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read, Write};

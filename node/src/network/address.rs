@@ -1,9 +1,9 @@
-//! Addresses and identities: text to multiaddr, peer id to node id.
+//! Parses and validates multiaddrs, and converts between peer ids and node ids.
 //!
-//! Invariant: an address that got past this file can be dialled or listened on
-//! with the transport in use, and an address a stranger names is only believed
-//! where that stranger could have reached it too ([`reach_of_all`]): nobody on the
-//! internet can make us knock on doors of our own network.
+//! Invariants: an address accepted here can be dialled or listened on with the current transport.
+//! An address from an untrusted peer is used only if that peer could have reached it too
+//! ([`reach_of_all`]). This prevents SSRF: a node on the internet cannot make this node connect to
+//! its private network.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -25,9 +25,9 @@ pub(super) enum Purpose {
 impl Purpose {
     fn text(self) -> &'static str {
         match self {
-            Self::Listen => "an address to listen on",
-            Self::Dial => "the address of a peer",
-            Self::External => "an address others can reach us at",
+            Self::Listen => "a valid listen address",
+            Self::Dial => "a valid peer address",
+            Self::External => "a valid external address",
         }
     }
 
@@ -54,18 +54,18 @@ pub(super) fn parse(
     };
     let address: Multiaddr = text.parse().map_err(|error| wrong(format!("{error}")))?;
     if !has_form(&address, kind) {
-        return Err(wrong("it names no transport that this node speaks".to_owned()));
+        return Err(wrong("its transport is not supported".to_owned()));
     }
     if purpose == Purpose::Listen && is_web(&address) {
-        return Err(wrong("by WebSocket peers come to the address of the page, `http`".to_owned()));
+        return Err(wrong("WebSocket peers connect to the `http` address".to_owned()));
     }
     if purpose != Purpose::Listen && !is_somewhere(&address) {
-        return Err(wrong("it names no place that can be dialled".to_owned()));
+        return Err(wrong("it is not a specific host and port".to_owned()));
     }
     if let Some(Protocol::P2p(peer)) = address.iter().last()
         && node_of(&peer).is_none()
     {
-        return Err(wrong("the node behind it has no Ed25519 key".to_owned()));
+        return Err(wrong("its peer id is not an Ed25519 key".to_owned()));
     }
     Ok(address)
 }
@@ -354,20 +354,20 @@ mod tests {
     fn a_wrong_address_is_shown_beside_a_right_one() {
         assert_eq!(
             refused("kattegatt.example:4001"),
-            "kattegatt.example:4001 is not the address of a peer: invalid multiaddr; \
-             one looks like /dns/kattegatt.example/tcp/4001"
+            "kattegatt.example:4001 is not a valid peer address: invalid multiaddr; \
+             use an address like /dns/kattegatt.example/tcp/4001"
         );
         assert_eq!(
             refused("192.0.2.7:4001"),
-            "192.0.2.7:4001 is not the address of a peer: invalid multiaddr; \
-             one looks like /ip4/192.0.2.7/tcp/4001"
+            "192.0.2.7:4001 is not a valid peer address: invalid multiaddr; \
+             use an address like /ip4/192.0.2.7/tcp/4001"
         );
         assert_eq!(
             refused("/ip4/192.0.2.7/udp/4001/quic-v1"),
-            "/ip4/192.0.2.7/udp/4001/quic-v1 is not the address of a peer: it names no transport \
-             that this node speaks; one looks like /dns/node.example.org/tcp/4001"
+            "/ip4/192.0.2.7/udp/4001/quic-v1 is not a valid peer address: its transport is not \
+             supported; use an address like /dns/node.example.org/tcp/4001"
         );
-        assert!(refused("/ip4/0.0.0.0/tcp/4001").contains("no place that can be dialled"));
+        assert!(refused("/ip4/0.0.0.0/tcp/4001").contains("not a specific host and port"));
         assert!(
             parse("/ip4/0.0.0.0/tcp/0", Purpose::Listen, TransportKind::Tcp).is_ok(),
             "any interface and any port are fine to listen on"
@@ -393,7 +393,7 @@ mod tests {
     fn a_node_that_is_not_named_by_an_ed25519_key_is_refused() {
         // A peer id that is the SHA-256 of a key.
         let hashed = "/ip4/192.0.2.7/tcp/1/p2p/QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N";
-        assert!(refused(hashed).contains("no Ed25519 key"), "{}", refused(hashed));
+        assert!(refused(hashed).contains("not an Ed25519 key"), "{}", refused(hashed));
     }
 
     #[test]

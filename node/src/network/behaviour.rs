@@ -1,8 +1,7 @@
-//! What a node does on its connections: gossip, questions and answers, and the
-//! housekeeping around them.
+//! The libp2p behaviour of a node: gossip, request-response and the supporting protocols.
 //!
-//! Invariant: nodes of different federations share no topic and no protocol
-//! name, so they cannot exchange anything even where they connect.
+//! Invariant: nodes of different federations share no topic or protocol name, so they cannot
+//! exchange data even if they connect.
 
 use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};

@@ -1,22 +1,22 @@
-//! The address book: whom we know, where they are, and how it went.
+//! The address book: known nodes, their addresses and the results of connection attempts.
 //!
-//! What is known of a node is its own signed record, which any peer may pass on,
-//! and the places where we met it ourselves. Records are replicated as data, so
-//! that every node knows every node ([`sharing`]), and all of it is kept on disk
-//! ([`mod@file`]), so that a node that was away finds the others again without its
-//! seeds.
+//! An entry holds the node's own signed record, which any peer may relay, and the addresses at
+//! which this node has reached it. Records are replicated so that every node knows every other
+//! ([`sharing`]). The book is saved to disk ([`mod@file`]), so a node that has been offline can
+//! reconnect without its seed peers.
 //!
-//! A record lists the addresses of the widest reach its node has, and no others
-//! (see [`address::widest`]), and is told and believed only as far as all of them
-//! reach. So a node of the internet never tells where it is in its own network,
-//! and one that has a place there alone is known there alone.
+//! A record lists only its node's most widely reachable addresses (see [`address::widest`]), and is
+//! shared and accepted only where all of them are reachable. A node on the internet therefore never
+//! reveals its private addresses, and a node with only private addresses is known only on its own
+//! network.
 //!
 //! Invariants:
-//! - The book is bounded, and no stranger fills it: what one source told takes
-//!   at most half, and where there is no room, the source that told most loses.
-//! - A node that was reached is not pushed out by hearsay, and the place where
-//!   it answered is not replaced by another's word.
-//! - What strangers put in can cost us dials, never a connection we have.
+//! - The book has a size limit, and no untrusted peer can fill it. Entries from one source take at
+//!   most half, and when the book is full, the largest source loses entries.
+//! - Second-hand information never evicts a node that has been reached, or replaces the address at
+//!   which it responded.
+//! - Entries from untrusted peers can waste connection attempts, but never cost an existing
+//!   connection.
 
 pub(super) mod file;
 mod sharing;

@@ -1,8 +1,8 @@
-//! A transport on which others call: their connections come from the HTTP side, each as a
-//! WebSocket at the address of the page.
+//! The libp2p transport for inbound WebSocket connections, which the HTTP server accepts on the
+//! same address as the web UI.
 //!
-//! Invariant: where a caller is that nobody knows the place of, it counts as far away,
-//! and all such as of one network.
+//! Invariant: peers with an unknown IP address are treated as remote, and as all being on one
+//! network.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};

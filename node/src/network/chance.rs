@@ -1,5 +1,4 @@
-//! Chance, for waiting times and for choosing among equals; nothing secret
-//! depends on it.
+//! A random number generator for jitter and tie-breaking. It is not used for secrets.
 
 use std::time::Duration;
 

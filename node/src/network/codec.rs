@@ -1,14 +1,12 @@
-//! Bytes on a stream: one question and one answer per stream, each a frame.
+//! The wire framing: each stream carries one request frame and one response frame.
 //!
-//! A frame is one byte that says whether the payload is compressed, the length
-//! of the payload, the length it has when unpacked (both 32 bits, big endian),
-//! and the payload. Messages are read and written in the tasks of the
-//! connections, so that neither compression nor CBOR holds up the driver.
+//! A frame consists of a compression flag (one byte), the payload's length, its decompressed length
+//! (both 32 bits, big-endian), and the payload. Messages are encoded and decoded in the connection
+//! tasks, so neither compression nor CBOR blocks the driver.
 //!
-//! Invariant: no frame makes us hold more memory than it brought bytes, plus
-//! what it is allowed to unpack to; a frame that breaks its bounds is
-//! [`Malformed`], which names the one who sent it, and never a mere I/O error,
-//! which can happen to anyone.
+//! Invariants: a frame never takes more memory than the bytes received plus its allowed
+//! decompressed size. A frame that exceeds its limits is reported as [`Malformed`], which counts
+//! against the sender, and never as an I/O error, which can happen to any peer.
 
 use core::fmt::Display;
 use core::marker::PhantomData;
@@ -43,13 +41,13 @@ const HEADER_BYTES: usize = 9;
 /// What a peer must not send.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Malformed {
-    #[error("a frame of {bytes} bytes, where at most {bytes_max} are allowed")]
+    #[error("a frame of {bytes} bytes exceeds the limit of {bytes_max}")]
     TooLarge { bytes: usize, bytes_max: usize },
-    #[error("a frame of unknown kind {0}")]
+    #[error("a frame has the unknown kind {0}")]
     Kind(u8),
-    #[error("a frame that does not unpack to the {0} bytes it promises")]
+    #[error("a frame does not decompress to its declared {0} bytes")]
     Unpack(usize),
-    #[error("a message that cannot be read: {0}")]
+    #[error("a message cannot be decoded: {0}")]
     Message(String),
 }
 

@@ -1,4 +1,4 @@
-//! What a network is started with, and why it may refuse to.
+//! Network configuration and startup errors.
 
 use core::fmt;
 use core::time::Duration;
@@ -163,7 +163,7 @@ impl fmt::Debug for NetworkConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
     /// A text that is no usable address.
-    #[error("{address} is not {purpose}: {reason}; one looks like {example}")]
+    #[error("{address} is not {purpose}: {reason}; use an address like {example}")]
     Address {
         /// The text.
         address: String,
@@ -183,9 +183,9 @@ pub enum NetworkError {
         reason: String,
     },
     /// More peers than can be kept.
-    #[error("more than {TARGETS_MAX} peers to keep dialling")]
+    #[error("more than {TARGETS_MAX} peers are configured")]
     TooManyPeers,
     /// A part of the network cannot be set up.
-    #[error("the network cannot be set up: {0}")]
+    #[error("cannot set up the network: {0}")]
     Setup(String),
 }

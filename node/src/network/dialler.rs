@@ -1,8 +1,6 @@
-//! Keeps the connections that the operator asked for: dials each configured
-//! peer and dials again, ever more patiently, when that fails or ends.
+//! Dials the configured peers, and retries with backoff when a connection fails or closes.
 //!
-//! Invariant: a peer is never given up, except where it turns out to be
-//! ourselves.
+//! Invariant: retries never stop, unless the peer turns out to be this node.
 
 use std::time::{Duration, Instant};
 

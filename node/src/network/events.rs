@@ -1,8 +1,7 @@
-//! From what libp2p reports to what the driver is told.
+//! Translates libp2p swarm events into network events for the driver.
 //!
-//! Invariant: everything here is synchronous. An event that was taken from the
-//! swarm is translated in full before anything is awaited, so a cancelled
-//! [`Network::next`] loses none.
+//! Invariant: this code is synchronous. An event taken from the swarm is fully translated before
+//! anything is awaited, so cancelling [`Network::next`] loses no events.
 
 use std::io;
 
@@ -23,7 +22,7 @@ use super::upkeep::BookDial;
 use super::{Link, Network, NetworkEvent};
 
 /// Why an address of our own is not dialled.
-pub(super) const OURSELVES: &str = "it is our own address; it will not be dialled again";
+pub(super) const OURSELVES: &str = "it is this node's own address and will not be dialled again";
 
 /// The longest name of a software that is passed on.
 const SOFTWARE_CHARS_MAX: usize = 64;
@@ -148,7 +147,7 @@ impl Network {
     pub(super) fn on_dial_failed(&mut self, connection: ConnectionId, error: &DialError) {
         let now = self.now();
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
-            tracing::debug!(%peer, %error, "a node of the book cannot be reached");
+            tracing::debug!(%peer, %error, "cannot reach a node in the address book");
             self.book.failed(&peer, &mut self.chance, now);
             self.seek();
             return;
@@ -177,7 +176,7 @@ impl Network {
             let reason = if info.protocol_version == "/dela/1" {
                 "it belongs to another federation"
             } else {
-                "it is no Dela node"
+                "it is not a Dela node"
             };
             let (reason, is_configured) = (reason.to_owned(), self.dialler.wants(&peer));
             self.events.push_back(NetworkEvent::Foreign { node, reason, is_configured });
@@ -292,16 +291,16 @@ fn failure(error: &OutboundFailure) -> (bool, String) {
         OutboundFailure::Io(error) => match codec::blame(error) {
             Some(malformed) => (true, malformed.to_string()),
             None if error.kind() == io::ErrorKind::UnexpectedEof => {
-                (false, "the node ended the exchange without an answer".to_owned())
+                (false, "the node closed the stream without a response".to_owned())
             }
             None => (false, error.to_string()),
         },
         OutboundFailure::UnsupportedProtocols => {
-            (false, "the node does not speak the protocol of this federation".to_owned())
+            (false, "the node does not support this federation's protocol".to_owned())
         }
-        OutboundFailure::Timeout => (false, "the node did not answer in time".to_owned()),
+        OutboundFailure::Timeout => (false, "the request timed out".to_owned()),
         OutboundFailure::ConnectionClosed | OutboundFailure::DialFailure => {
-            (false, "the connection closed before an answer came".to_owned())
+            (false, "the connection closed before the response arrived".to_owned())
         }
     }
 }
@@ -309,7 +308,7 @@ fn failure(error: &OutboundFailure) -> (bool, String) {
 fn dial_reason(error: &DialError) -> String {
     match error {
         DialError::WrongPeerId { obtained, .. } => {
-            format!("another node answers there: {obtained}")
+            format!("a different node is at that address: {obtained}")
         }
         DialError::Transport(attempts) => {
             let reasons = attempts.iter().map(|(_, error)| transport_reason(error));

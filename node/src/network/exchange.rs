@@ -1,13 +1,12 @@
-//! The exchange of node records with peers: comparing, fetching, answering.
+//! Peer discovery: exchanges node records with connected peers.
 //!
-//! A round is one question after another to one peer: whether it knows the same,
-//! and if not, what is newer in the buckets that differ, page by page. Rounds
-//! begin on connecting, at intervals with a random peer, sooner while there is
-//! news to spread, and when a peer's own question shows that it knows something
-//! else.
+//! A round is a sequence of requests to one peer. It compares root hashes and, if they differ,
+//! fetches the newer records in the differing buckets, page by page. A round starts on connection,
+//! periodically with a random peer (sooner while there are new records to spread), and when a
+//! peer's request shows that its records differ.
 //!
-//! Invariants: a peer makes us begin a round, and answer, only so often; a round
-//! goes on only while it brings something new.
+//! Invariants: a rate limit applies both to the rounds that a peer can trigger and to its requests.
+//! A round continues only while it yields new records.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
@@ -166,7 +165,7 @@ impl Network {
         let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
         if !self.exchange.serves(peer, now.instant) {
             // Without an answer, and without blame: it may ask again later.
-            tracing::debug!(%peer, "a peer asks for nodes too often");
+            tracing::debug!(%peer, "peer exceeded the rate limit for node record requests");
             return;
         }
         let answer = self.book.answer(request, &place, now.wall);
@@ -201,7 +200,7 @@ impl Network {
                 NodesResponse::Same | NodesResponse::Buckets(_) | NodesResponse::Records { .. },
                 _,
             ) => {
-                let problem = "an answer to another question about nodes".to_owned();
+                let problem = "the response does not match the request for node records".to_owned();
                 self.misbehaved(&peer, &Malformed::Message(problem));
             }
         }
@@ -257,7 +256,7 @@ impl Network {
         };
         match NodeRecord::sign(&self.key, &self.federation, &statement) {
             Ok(record) => self.book.introduce(record),
-            Err(error) => tracing::error!(%error, "our own node record cannot be signed"),
+            Err(error) => tracing::error!(%error, "cannot sign this node's node record"),
         }
         moved
     }

@@ -1,8 +1,8 @@
-//! Pieces of files, asked for and answered; see [`dela_protocol::pieces`].
+//! File transfer between peers: requests and serves pieces of files. See [`dela_protocol::pieces`].
 //!
-//! Invariants: files are read where answers are written, in the task of a connection, so
-//! that no disk holds up the network; a peer gets so much in a minute; and a peer that may not
-//! read records gets the same response as for a file that is not here.
+//! Invariants: files are read in the connection task that writes the response, so a slow disk does
+//! not block the network. Each peer has a rate limit per minute. A peer that may not read records
+//! gets the same response as for a missing file.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;

@@ -1,4 +1,4 @@
-//! What must hold for any bytes on a stream of the network. See [`crate::fuzz`].
+//! Fuzz targets for the bytes received on network streams. See [`crate::fuzz`].
 
 use std::io;
 

@@ -1,8 +1,8 @@
-//! Connections that others are making: who says nothing keeps nobody out.
+//! Limits pending inbound handshakes, so that idle connections cannot block new peers.
 //!
-//! Invariant: no more than so many are in the making at a time. Where one more comes,
-//! the oldest gives way of the network that has the most of them: a true node has made
-//! its connection before it is the oldest.
+//! Invariant: the number of concurrent handshakes is limited. When another arrives at the limit,
+//! the oldest one from the network with the most handshakes is aborted. An honest node completes
+//! its handshake before it becomes the oldest.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -128,7 +128,7 @@ impl<T: Send + 'static> Transport for Handshakes<T> {
 }
 
 fn gave_way<T>(_: Aborted) -> io::Result<T> {
-    Err(io::Error::new(io::ErrorKind::TimedOut, "it gave way to others"))
+    Err(io::Error::new(io::ErrorKind::TimedOut, "too many pending handshakes"))
 }
 
 #[cfg(test)]

@@ -1,11 +1,9 @@
-//! Peers whose gossip is not listened to for a while, since they announce more
-//! than anyone has a budget for.
+//! Temporarily mutes the gossip of peers that exceed the rate limit for announcements.
 //!
-//! A hushed peer has done nothing that is provably wrong, so it stays
-//! connected and may ask and be asked. Its gossip is dropped by libp2p before
-//! any memory is taken for it.
+//! A muted peer has not provably misbehaved, so it stays connected and requests still work in both
+//! directions. libp2p drops its gossip before allocating memory for it.
 //!
-//! Invariant: the table is bounded, and whoever is in it leaves it in time.
+//! Invariant: the table has a size limit, and every entry expires.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
-//! The address book as the API shows it, without libp2p's types.
+//! A cached view of the address book for the API, without libp2p types.
 //!
-//! Invariant: what is shown is made anew when the book or the connections have
-//! changed, at most once a tick, and shared from there: asking costs nothing.
+//! Invariant: the view is rebuilt when the address book or the connections change, at most once per
+//! tick, and is then shared, so reading it is cheap.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

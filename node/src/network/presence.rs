@@ -1,12 +1,13 @@
-//! What this node and its peers tell each other of themselves; see
+//! Detects clock skew and duplicate node identities by exchanging presence messages with peers. See
 //! [`dela_protocol::presence`].
 //!
-//! Those that we chose to connect to are believed: whoever connects to us may be one
-//! stranger with many names. Where we chose nobody, three are heard.
+//! Only outbound peers are trusted, because inbound peers may be one attacker with many identities.
+//! A node with no outbound peers requires reports from three.
 //!
-//! Two nodes with one identity are two connections to one peer here. When a peer's life
-//! changes, both connections are probed, and both are notified of the result, so that a copy
-//! learns of the original as it connects and the original recovers as the copy disconnects.
+//! Two nodes with the same identity appear as two connections to one peer. When a peer's life (its
+//! process instance) changes, both connections are probed and both are notified of the result. A
+//! copy thus learns of the original when it connects, and the original recovers when the copy
+//! disconnects.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;

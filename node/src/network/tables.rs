@@ -1,9 +1,8 @@
-//! What waits for the driver: announcements to be judged, questions to be
-//! answered; and who is blocked.
+//! Tables of pending work for the driver (announcements to validate, requests to respond to), and
+//! the list of blocked peers.
 //!
-//! Invariant: each table is bounded, in all and for each peer, so that one who
-//! floods gets in nobody's way but its own; and what does not fit is let go in
-//! the way that blames nobody.
+//! Invariant: each table has a global limit and a limit per peer, so a flooding peer only delays
+//! itself. Items that do not fit are dropped without penalising any peer.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::hash::Hash;

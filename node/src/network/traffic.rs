@@ -1,11 +1,11 @@
-//! How many bytes pass between us and each peer: everything inside the
-//! encryption, questions, answers, gossip and pings alike.
+//! Traffic counters per peer. They cover all bytes inside the encrypted connection: requests,
+//! responses, gossip and pings.
 //!
-//! The counters are in the streams themselves, since what gossip sends on its
-//! own account is seen nowhere else.
+//! The counters wrap the streams, because gossip's own control traffic is not visible anywhere
+//! else.
 //!
-//! Invariant: counting holds nothing up, and the table is bounded by the
-//! connections: a peer's counters go with its last one.
+//! Invariants: counting never blocks, and the number of connections limits the size of the table,
+//! since a peer's counters are removed when its last connection closes.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,5 +1,5 @@
-//! How bytes travel: by TCP and by WebSocket for nodes, in memory for tests, all with the
-//! same encryption and multiplexing.
+//! The libp2p transports: TCP and WebSocket for nodes, and in-memory for tests. All use the same
+//! encryption and multiplexing.
 
 use std::time::Duration;
 
@@ -97,7 +97,11 @@ fn over_tcp(key: &identity::Keypair, traffic: &Traffic) -> Result<Connections, N
     match dns::tokio::Transport::system(tcp()) {
         Ok(named) => secured(named, key, traffic),
         Err(error) => {
-            tracing::warn!(%error, "the resolver's settings cannot be read: addresses with names will not work");
+            tracing::warn!(
+                %error,
+                "cannot read the DNS resolver configuration; addresses with host names will not \
+                 work"
+            );
             secured(tcp(), key, traffic)
         }
     }

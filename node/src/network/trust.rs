@@ -1,7 +1,7 @@
-//! Whose certificates a web server in front of another node may have.
+//! The trusted TLS root certificates for connections to a peer behind a reverse proxy.
 //!
-//! Beside the authorities that browsers know, those that this system trusts: many an agency
-//! has one of its own, and a firewall that looks into HTTPS by it.
+//! These are the authorities that browsers trust, plus those in the system's trust store. Many
+//! agencies have their own certificate authority, and a firewall that uses it to inspect HTTPS.
 
 use std::path::PathBuf;
 
@@ -18,7 +18,7 @@ pub(super) fn of_system() -> tls::Config {
     let mut trusted = tls::Config::builder();
     for certificate in certificates(&text) {
         if let Err(error) = trusted.add_trust(&tls::Certificate::new(certificate)) {
-            tracing::debug!(%error, "a certificate that the system trusts cannot be used");
+            tracing::debug!(%error, "ignoring an unusable system CA certificate");
         }
     }
     trusted.finish()

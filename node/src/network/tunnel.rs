@@ -1,8 +1,8 @@
-//! The way out for who may ask nothing but a proxy of HTTP: it is asked to connect to another
-//! node (`CONNECT`, RFC 9110, section 9.3.6), and carries bytes from then on.
+//! Outbound connections through an HTTP proxy (`CONNECT`, RFC 9110, section 9.3.6), for nodes that
+//! may not connect to peers directly.
 //!
-//! Invariant: the proxy looks names up and learns which node is meant, and nothing of what is
-//! said there.
+//! Invariant: the proxy resolves host names and learns which node is contacted, but cannot read the
+//! traffic.
 
 use std::io;
 use std::pin::Pin;
@@ -49,7 +49,7 @@ fn place(address: &Multiaddr) -> Option<String> {
 
 async fn connect(proxy: String, place: String) -> io::Result<Compat<TcpStream>> {
     let failed = |error: &dyn core::fmt::Display| {
-        io::Error::other(format!("the proxy {proxy} does not connect to {place}: {error}"))
+        io::Error::other(format!("the proxy {proxy} cannot connect to {place}: {error}"))
     };
     let mut stream = TcpStream::connect(&proxy).await.map_err(|error| failed(&error))?;
     stream.set_nodelay(true)?;
@@ -59,7 +59,7 @@ async fn connect(proxy: String, place: String) -> io::Result<Compat<TcpStream>> 
     let mut answer = Vec::new();
     while !answer.ends_with(b"\r\n\r\n") {
         if answer.len() >= ANSWER_BYTES_MAX {
-            return Err(failed(&"its answer has no end"));
+            return Err(failed(&"its response header is too long"));
         }
         answer.push(stream.read_u8().await.map_err(|error| failed(&error))?);
     }

@@ -1,11 +1,11 @@
-//! Keeping the connections we want: enough of them, enough of our own choice,
-//! slowly changing, and soon back after a sleep or a change of address.
+//! Connection management: maintains enough connections, including enough outbound ones, rotates
+//! them slowly, and reconnects quickly after a suspend or an address change.
 //!
 //! Invariants:
-//! - Whoever connects to us is never all we see of the network: a number of the
-//!   connections is chosen by us, spread over networks where that is possible.
-//! - A connection that works is given up only when another stands in its place,
-//!   or to keep room for newcomers; seeds are never given up.
+//! - Inbound peers are never the node's only view of the network, which protects against eclipse
+//!   attacks. It chooses some connections itself, from different networks if possible.
+//! - A working connection is closed only once it has a replacement, or to leave room for new peers.
+//!   Connections to seed peers are never closed.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -85,7 +85,10 @@ impl BookFile {
             && let Err(error) = book.load(path, federation)
         {
             let path = path.display();
-            tracing::warn!(%path, %error, "the address book cannot be read and begins empty");
+            tracing::warn!(
+                %path, %error,
+                "cannot read the address book; starting with an empty one"
+            );
         }
         Self { path, revision: book.revision(), at: Instant::now(), writing: None }
     }
@@ -101,7 +104,7 @@ impl BookFile {
         let text = book.text();
         self.writing = Some(tokio::task::spawn_blocking(move || {
             if let Err(error) = durable::replace(&path, text.as_bytes()) {
-                tracing::warn!(path = %path.display(), %error, "the address book cannot be written");
+                tracing::warn!(path = %path.display(), %error, "cannot save the address book");
             }
         }));
     }
@@ -147,7 +150,7 @@ impl Network {
         let was_known = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
         if self.introduce() {
             if was_known {
-                tracing::info!("our addresses have changed; peers are told");
+                tracing::info!("this node's addresses changed; notifying peers");
                 self.forgive(now.instant);
             }
             self.compare_nodes_with_all();
@@ -164,7 +167,7 @@ impl Network {
 
     /// Comes back after a sleep.
     fn wake(&mut self, gap: Duration, now: Instant) {
-        tracing::info!(seconds = gap.as_secs(), "back after a pause; peers are dialled again");
+        tracing::info!(seconds = gap.as_secs(), "resumed after a pause; reconnecting to peers");
         self.forgive(now);
         if gap >= HUNG_UP {
             let peers: Vec<PeerId> = self.links.keys().copied().collect();

@@ -1,5 +1,5 @@
 //! Prepares the first publication of a starting node: its profile, the records of a restored
-//! backup, and those from a federation that it has left.
+//! backup, and the records from a federation that it has left.
 
 use dela_protocol::agency::profile_iri;
 use dela_protocol::dcat::term;

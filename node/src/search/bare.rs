@@ -1,9 +1,8 @@
-//! The search engine without what we do around it: what `dela-testnet bench`
-//! measures us against.
+//! The benchmark baseline for search: plain tantivy, which `dela-testnet bench` compares Dela with.
 //!
-//! Invariant: the engine is given the same documents, fields and settings as by
-//! us, so that what differs is our own work: following the log, removing what
-//! is replaced, ways to find a word, paging, counting facets.
+//! Invariant: the baseline gets the same documents, fields and settings as Dela's index, so the
+//! difference is Dela's own work: following the change log, deleting replaced documents, matching
+//! alternative word forms, pagination and facet counts.
 
 use tantivy::aggregation::agg_req::Aggregations;
 use tantivy::aggregation::{AggContextParams, AggregationCollector};

@@ -1,8 +1,7 @@
-//! How the datasets divide by licence, format and theme.
+//! Dataset counts by licence, format and theme.
 //!
-//! Agencies make such values up, so how many there are has no bound but what
-//! can be searched. The counts are made from all of them, and only the most
-//! frequent are kept, until the search shows something else.
+//! These values are free-form, so their number is limited only by the size of the index. All values
+//! are counted, but only the most frequent are cached, until the index changes.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,10 +1,12 @@
-//! The values that the entries of a segment have of one term, in a form that is quick to count.
+//! Speeds up facet counting by numbering the distinct combinations of a field's values in a
+//! segment.
 //!
-//! Where entries have no value or several, the engine takes many steps to find those of one: two
-//! thirds of the slowest searches. But most entries have the same as others, CSV and JSON for
-//! instance. So each combination gets a number, and hits are counted by these.
+//! The engine is slow to look up an entry's values in optional or multi-valued fields; this took
+//! two thirds of the time of the slowest searches. Most entries share their combination with others
+//! (CSV and JSON, for instance), so hits are counted by combination number instead.
 //!
-//! Invariant: an entry has the number of exactly its values, or none; then the engine is asked.
+//! Invariant: an entry's number stands for exactly its values. For an entry without a number, the
+//! values are read from the engine.
 
 use std::collections::HashMap;
 

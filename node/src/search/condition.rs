@@ -1,8 +1,8 @@
-//! What hits must fulfil, as a tree: what a query language is translated to.
+//! Search conditions as a tree, which query languages are translated into.
 //!
-//! Invariant: a condition is answered as it stands or refused, never bent into
-//! another. How deep and how wide it may be is for whoever reads the language:
-//! nobody else makes conditions out of what a stranger wrote.
+//! Invariant: a condition is evaluated exactly or rejected, never approximated. Each query
+//! language's parser must limit the depth and width of the tree, since no other code builds
+//! conditions from untrusted input.
 
 use core::ops::Bound;
 

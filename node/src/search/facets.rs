@@ -1,9 +1,9 @@
-//! How hits divide by agency, theme, licence and the like.
+//! Facet counts: the number of hits per agency, theme, licence and so on.
 //!
-//! The counts of a facet ignore the filter on that same facet, so that one sees
-//! what choosing another value would give. All facets are counted in one pass
-//! over what the words find: a document that all filters let through counts
-//! everywhere, and one that a single filter stops counts in that facet alone.
+//! A facet's counts ignore the filter on that same facet, so users can see the result of choosing
+//! another value. All facets are counted in one pass over the text matches. A document that passes
+//! all filters counts in every facet, and one that fails exactly one filter counts in that filter's
+//! facet only.
 
 use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

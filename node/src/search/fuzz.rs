@@ -1,5 +1,4 @@
-//! What must hold for whatever is searched for, and for whatever is indexed.
-//! See [`crate::fuzz`].
+//! Fuzz targets for search queries and indexed documents. See [`crate::fuzz`].
 
 use data_encoding::BASE64URL_NOPAD;
 use dela_protocol::api::DatasetKind;

@@ -1,13 +1,11 @@
-//! Follows the log of changes and keeps the index current, on a thread of its
-//! own.
+//! The search indexer: a background thread that follows the change log and updates the index.
 //!
-//! Invariant: what is committed is exactly what the log says up to the cursor
-//! in the same commit. A change that is met twice leads to the same document,
-//! because what is indexed is what the store holds now.
+//! Invariant: each commit reflects exactly the changes up to the cursor stored in that commit.
+//! Replaying a change is idempotent, because the indexer reads the store's current content.
 //!
-//! A commit costs some ten milliseconds, whatever it holds. So after a pause
-//! the first change is committed at once, and under load changes gather until
-//! half a second after the last commit; while very many come, until they pause.
+//! A commit costs about ten milliseconds regardless of its size. The first change after an idle
+//! period is therefore committed at once. Under load, changes are batched until half a second after
+//! the previous commit, and under very heavy load until they pause.
 
 use core::fmt;
 use core::time::Duration;
@@ -79,13 +77,13 @@ pub trait Source: Send + 'static {
 #[derive(Debug, thiserror::Error)]
 pub enum IndexerError {
     /// What is followed could not be read.
-    #[error("the index cannot be read to search it: {0}")]
+    #[error("cannot read the store to update the search index: {0}")]
     Source(SourceError),
     /// The search index could not be written.
     #[error(transparent)]
     Search(#[from] SearchError),
     /// The system gave no thread.
-    #[error("no thread for the search index: {0}")]
+    #[error("cannot start the search indexer thread: {0}")]
     Thread(std::io::Error),
 }
 
@@ -305,7 +303,7 @@ impl Shared {
         let mut state = self.lock();
         let failure = step.as_ref().err().map(ToString::to_string);
         if let Some(failure) = failure.as_deref().filter(|_| state.indexed.failure.is_none()) {
-            tracing::error!(failure, "the search index does not follow");
+            tracing::error!(failure, "cannot update the search index");
         }
         let current = matches!(step, Ok(Step::Idle)) && !state.notified;
         state.indexed = Indexed { change, read, current, failure };
@@ -320,7 +318,7 @@ fn settle(writer: &mut Writer, shared: &Shared) {
             return;
         }
         if let Err(error) = writer.settle() {
-            tracing::warn!(%error, "the search index stays in more pieces than it needs");
+            tracing::warn!(%error, "cannot merge the segments of the search index");
             return;
         }
     }
@@ -374,7 +372,7 @@ impl Indexer {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::error!("the indexer had panicked");
+            tracing::error!("the search indexer panicked");
         }
     }
 }

@@ -1,12 +1,12 @@
-//! Texts taken apart once, for all the fields that they go into.
+//! Tokenises each text once for all its index fields, with a cache of stems.
 //!
-//! A text is indexed as Swedish stems, as English stems, as words and as words without their dots.
-//! Left to the engine, each of these parts it anew and stems the same words over and over. Here it
-//! is parted once, and what a word becomes is remembered. The engine gets terms with a space after
-//! each, and [`Spaced`] to read them.
+//! A text is indexed as Swedish stems, English stems, plain words and words without diacritics. The
+//! engine would tokenise it again for each field and stem the same words repeatedly. This module
+//! splits it once and caches the forms of each word. The engine receives space-terminated terms,
+//! and [`Spaced`] to tokenise them.
 //!
-//! Invariant: terms and positions are those that the analyzers of [`text`] give, which queries go
-//! through.
+//! Invariant: terms and positions are identical to those from the analyzers in [`text`], which
+//! process queries.
 
 use std::collections::HashMap;
 

@@ -1,8 +1,8 @@
-//! What is found, in the order of ids: for whoever walks through all of it.
+//! Lists all matches in id order, for clients that iterate over the complete result.
 //!
-//! Invariant: an id never changes and a commit replaces a document whole, so
-//! whoever asks page after page for what follows the last id sees each thing
-//! that was there throughout exactly once, whatever comes and goes meanwhile.
+//! Invariant: ids never change and a commit replaces a document atomically. A client that
+//! repeatedly requests the page after the last id therefore sees each entry that existed throughout
+//! exactly once, regardless of concurrent changes.
 
 use std::collections::BinaryHeap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Where in a text the words of a search stand: why something is a hit.
+//! Search highlighting: finds the query's words in a text, to show why it matched.
 
 use core::ops::Range;
 use std::collections::BTreeSet;

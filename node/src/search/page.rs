@@ -1,9 +1,8 @@
-//! One page of hits, and where the next one begins.
+//! Cursor pagination of search results.
 //!
-//! Invariant: hits have a total order (what they are sorted by, then their id),
-//! and a page is what comes next after a place in that order. So no hit is seen
-//! twice or missed by paging while the index stays as it is, and a page far back
-//! costs what the first one costs.
+//! Invariant: hits have a total order (sort key, then id), and a page holds the hits that follow a
+//! cursor in that order. Paging therefore never repeats or skips a hit while the index is
+//! unchanged, and a deep page costs the same as the first.
 
 use std::collections::BinaryHeap;
 

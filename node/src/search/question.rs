@@ -1,12 +1,11 @@
-//! What people ask, as a query: words may be missing, and others may stand for them.
+//! Query expansion for natural-language searches: adds synonyms and allows partial matches.
 //!
-//! Titles do not speak as people do: "hur många bor i Umeå" is answered by "Folkmängd
-//! efter region". So each word is also looked for by what catalogues call the same, and
-//! where few entries have all words, those with most of them follow.
+//! Titles rarely use the searcher's words: "hur många bor i Umeå" should find "Folkmängd efter
+//! region". Each word is therefore also searched by its catalogue synonyms, and if few entries
+//! match all the words, those that match most of them follow.
 //!
-//! Invariant: who has more of the words comes first, and who has them as they were typed
-//! before who has them otherwise. What a program asks goes by [`words::query`], which
-//! demands every word.
+//! Invariant: entries that match more words rank first, and words as typed rank above their
+//! alternatives. Queries from programs use [`words::query`], which requires every word.
 
 use tantivy::collector::Count;
 use tantivy::query::{BooleanQuery, BoostQuery, Occur, Query, TermQuery};

@@ -1,9 +1,8 @@
-//! The fields of the index, and how a dataset fills them.
+//! The search index schema, and the mapping from a dataset to its fields.
 //!
-//! Text is indexed by weight (title, keywords, the rest) and by language: as
-//! Swedish stems, as English stems, and as words as they are written, for the
-//! beginnings of words. A text that does not say its language counts as both.
-//! Nothing is stored but what hits are ordered, counted and named by.
+//! Text is indexed by weight (title, keywords, other text) and by language: as Swedish stems, as
+//! English stems, and unstemmed for prefix matches. Text without a language tag is indexed in both
+//! languages. The index stores only the values needed to sort, count and identify hits.
 
 use std::collections::{BTreeMap, BTreeSet};
 

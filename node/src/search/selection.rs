@@ -1,8 +1,8 @@
-//! A selection: what fulfils a condition, in an order, from an offset on.
+//! Offset pagination: selects the entries that match a condition, in a given order.
 //!
-//! For clients that page by numbers. They read on until a page is empty, so
-//! there is no offset too large; a page costs what all pages before it cost
-//! together. Who can follow a cursor has [`Query`](super::Query).
+//! This serves clients that page by number. They continue until a page is empty, so the offset has
+//! no limit; a page costs as much as all the preceding pages together. Clients that can follow a
+//! cursor should use [`Query`](super::Query).
 
 use dela_protocol::id::EntityId;
 

@@ -1,7 +1,7 @@
-//! Collects hits in any order, from an offset on.
+//! A collector that sorts hits by arbitrary keys and skips to an offset.
 //!
-//! Invariant: hits have a total order (their keys, then their id), so that pages
-//! by offset neither repeat nor miss one as long as the index stays as it is.
+//! Invariant: hits have a total order (sort keys, then id), so offset pagination never repeats or
+//! skips a hit while the index is unchanged.
 
 use core::cmp::Reverse;
 use std::collections::BinaryHeap;

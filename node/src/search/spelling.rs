@@ -1,8 +1,8 @@
-//! What somebody may have meant whose words find nothing.
+//! Spelling correction ("did you mean") for queries without results.
 //!
-//! Only words that nothing has are replaced, each by the word of the index that
-//! is nearest to it, or by the beginning of one: Swedish has many words that
-//! stand in compounds only. So a question that finds something is never bent.
+//! Only words with no matches are replaced, so a query that has results is never changed. Each is
+//! replaced by the nearest indexed word or word prefix, because many Swedish words occur only in
+//! compounds.
 
 use std::collections::BTreeMap;
 

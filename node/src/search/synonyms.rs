@@ -1,10 +1,10 @@
-//! What people say, and what catalogues call the same.
+//! Search synonyms: maps everyday words to the terms that catalogues use.
 //!
-//! The list is beside this file, and says in its head how it is written. It was written
-//! for this search; whoever misses a word adds a line.
+//! The list is `synonyms.tsv`, whose header describes the format. It was written for this search;
+//! to add a missing word, add a line.
 //!
-//! Invariant: it adds ways to find a word and takes none away, and never more than
-//! `MEANT_MAX` for one word.
+//! Invariant: synonyms only add matches and never remove any, and a word has at most `MEANT_MAX` of
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

@@ -1,12 +1,11 @@
-//! How many of the datasets there are, and what they meet, added up.
+//! Dataset statistics per agency: how many datasets there are, and how many meet each criterion.
 //!
-//! The marks of each dataset stand in columns of the index, so they are added
-//! up for all agencies in one pass over some numbers, and are as current as the
-//! search is. The sums are kept until the search shows something else: a page
-//! that is asked for twice costs one pass.
+//! Each dataset's marks are stored in columns of the search index, so one pass over numeric columns
+//! sums them for all agencies, and the totals are as current as the search. They are cached until
+//! the index changes, so repeated requests cost one pass.
 //!
-//! Invariant: what is kept is a fixed number of counts for each agency. Values
-//! that agencies make up themselves are counted elsewhere.
+//! Invariant: the cache holds a fixed number of counters per agency. Free-form values are counted
+//! elsewhere.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

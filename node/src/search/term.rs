@@ -1,4 +1,4 @@
-//! What entries have values of, each compared as a whole.
+//! Exact-match fields of the search index, used for filters and facets.
 
 use std::collections::BTreeMap;
 

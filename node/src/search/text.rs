@@ -1,7 +1,6 @@
-//! What becomes of text before it is searched: words, stems, and the order of
-//! the Swedish alphabet.
+//! Text analysis for search: tokenisation, stemming and Swedish collation.
 //!
-//! Invariant: documents and queries go through the same functions here.
+//! Invariant: documents and queries are analysed by the same functions.
 
 use core::ops::Range;
 use std::borrow::Cow;

@@ -1,8 +1,8 @@
-//! The best of the many ways to find one word.
+//! A fast disjunction-max query, which scores a word by the best of its alternative matches.
 //!
-//! Invariant: hits and scores are those of the engine's `DisjunctionMaxQuery`. That asks each way
-//! about each entry, through three dynamic calls, and a word has fourteen ways. Here a way gives
-//! its entries a block at a time, as they lie in the index.
+//! Invariant: hits and scores equal those of the engine's `DisjunctionMaxQuery`. That query makes
+//! three dynamic calls per alternative and entry, and a word has fourteen alternatives. This one
+//! reads each alternative's entries a block at a time, in index order.
 
 use std::sync::Arc;
 

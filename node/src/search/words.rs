@@ -1,15 +1,17 @@
-//! From what a user types to a query.
+//! Builds a search query from the text that a user typed.
 //!
-//! Invariant: every text is a valid query. It is never parsed as a language:
-//! quotes, colons and brackets part words like any other sign.
+//! Invariant: any text is a valid query. There is no query syntax: quotes, colons and brackets
+//! separate words like other punctuation.
 //!
-//! Every word must be found, in any order: as a stem in Swedish or English, or
-//! as the beginning of a word as it is written, so that `väg` finds `vägnät`, or
-//! as the end of a long word of a title or keyword, so that `kvalitet` finds
-//! `luftkvalitet`.
-//! What is typed without dots also finds what is written with them (`forskola`),
-//! not the other way round, or at least further down. Stop words only help the
-//! order. What names a dataset exactly (id, IRI, identifier) finds it too.
+//! Every word must match, in any order, in one of these ways:
+//!
+//! - as a Swedish or English stem;
+//! - as the prefix of an unstemmed word, so that `väg` finds `vägnät`;
+//! - as the suffix of a long word in a title or keyword, so that `kvalitet` finds `luftkvalitet`.
+//!
+//! A word typed without diacritics (`forskola`) also matches the word with them. The reverse does
+//! not match, or at least ranks lower. Stop words only affect ranking. A dataset's exact id, IRI or
+//! identifier also finds it.
 
 use core::ops::Bound;
 

@@ -1,7 +1,7 @@
-//! The side of the index that is written to.
+//! The search index writer.
 //!
-//! Invariant: a commit holds the documents and how far the log of changes was
-//! followed, together; after a crash the index goes on from exactly there.
+//! Invariant: a commit stores the documents together with the position reached in the change log,
+//! so indexing resumes from exactly that position after a crash.
 
 use core::fmt;
 

@@ -1,10 +1,8 @@
-//! The acts of the federation's council, in a file of its own: they must survive
-//! the store, since the first node of a federation has nobody to ask for its
-//! charter.
+//! The append-only log of the council's acts. It is a separate file so that it survives the loss of
+//! the store: the first node of a federation has no peer to fetch its charter from.
 //!
-//! Invariant: what was added is on the disk before [`Acts::add`] returns. The
-//! file is only added to; an act whose writing was cut short is not there, and
-//! every act is verified by itself when it is read.
+//! Invariant: an act is durable before [`Acts::add`] returns. A partly written act is ignored, and
+//! each act is verified individually when it is read.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -68,7 +66,7 @@ impl Acts {
     }
 
     fn foreign(&self) -> StoreError {
-        let what = "not a file of a council's acts; move it aside, and they come back from peers";
+        let what = "not a file of council acts; move it aside to fetch them from peers again";
         StoreError::io(&self.path, io::Error::new(io::ErrorKind::InvalidData, what))
     }
 }

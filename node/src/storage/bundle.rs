@@ -1,7 +1,7 @@
-//! Records that follow each other in a catalogue, packed together as one value.
+//! Record bundles: consecutive records of a catalogue, compressed together as one value.
 //!
-//! Neighbours say much the same: publisher, contact, licence, half of each address. Together they
-//! pack to less than half, and the engine has a tenth as many entries to keep; see
+//! Neighbouring records repeat a lot: publisher, contact, licence and half of each URL. Compressed
+//! together they take less than half the space, and the engine has a tenth as many entries. See
 //! docs/decisions/0017-bundles.md.
 //!
 //! | value              | bytes                                                             |
@@ -10,8 +10,9 @@
 //! | a label            | epoch, 4; seq, 8; length, 4; kind, 1; standing, 1                 |
 //! | format 1, one each | kind, 1; codec with its standing, 1; the record, packed           |
 //!
-//! Invariant: a bundle stands under the position of its last record, and all its records after the
-//! bundle before it. So a position is in the first bundle at or after it, or nowhere.
+//! Invariant: a bundle's key is the position of its last record, and all its records come after
+//! those of the previous bundle. A position can therefore only be in the first bundle whose key is
+//! at or after it.
 
 use core::cell::{OnceCell, RefCell};
 use core::ops::Range;
@@ -132,7 +133,7 @@ impl Bundle {
         let bytes = known
             .map_or_else(|| compression::unpack(self.codec, &self.packed).map(Arc::new), Ok)
             .map_err(|error| {
-                TableError::Damaged(format!("a record cannot be unpacked: {error}"))
+                TableError::Damaged(format!("a record cannot be decompressed: {error}"))
             })?;
         if bytes.len() <= BYTES_MAX {
             LAST.set((self.codec, self.packed.clone(), Arc::clone(&bytes)));
@@ -177,7 +178,7 @@ const fn standing(bits: u8) -> Standing {
 }
 
 fn damaged() -> TableError {
-    tables::damaged("a bundle of records")
+    tables::damaged("a bundle of records is invalid")
 }
 
 /// Bundles the records of one agency, which it is given by position.

@@ -1,9 +1,8 @@
-//! One change of one catalogue, worked out first and then written in one
-//! transaction.
+//! Commits: each change to a catalogue is computed first and then written in one transaction.
 //!
-//! Invariant: the closure of the transaction only writes what was worked out
-//! before, so it may run any number of times. That is sound because the store
-//! has one writer: nothing changes between working out and writing.
+//! Invariant: the transaction's closure only writes precomputed values, so the engine can safely
+//! retry it. This is sound because the store has a single writer, so nothing changes between
+//! computing and writing.
 
 use core::ops::Bound;
 use std::collections::{BTreeMap, BTreeSet};

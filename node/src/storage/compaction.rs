@@ -1,8 +1,8 @@
-//! Writing a store anew, without the room that its engine has taken and does not give back, and
-//! with its records packed as small as they get.
+//! Store compaction: rewrites the store to reclaim the disk space that the engine never releases,
+//! and recompresses the records as tightly as possible.
 //!
-//! Invariant: at every moment the folder of the store holds all of it, the old one or the new one;
-//! what a crash leaves beside it is thrown away when the store is next opened.
+//! Invariant: the store's folder always holds a complete store, either the old or the new one.
+//! Files left over from a crash are deleted when the store is next opened.
 
 use std::ffi::OsString;
 use std::fs;
@@ -61,7 +61,7 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
         return Ok(Compacted { before: 0, now: 0 });
     }
     if folder.begin()? == Condition::Damaged {
-        return Err(StoreError::damaged(dir, "it could not be read before"));
+        return Err(StoreError::damaged(dir, "an earlier read failed"));
     }
     clear(dir)?;
     // Where an operator has put a link to another disk, the store stays on that.
@@ -140,10 +140,7 @@ pub(crate) fn compact_grown(program: Program, dir: &Path) {
     if free < before.saturating_add(SPARE_BYTES) || fs::remove_file(&mark).is_err() {
         return;
     }
-    tracing::info!(
-        bytes = before,
-        "the store has grown: it is written anew before the node serves"
-    );
+    tracing::info!(bytes = before, "the store has grown; compacting it before the node starts");
     let begun = Instant::now();
     let written = program.command(Role::Compactor).and_then(|mut command| {
         let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
@@ -153,12 +150,12 @@ pub(crate) fn compact_grown(program: Program, dir: &Path) {
     });
     match (written, size(dir)) {
         (Ok(status), Ok(bytes)) if status.success() => {
-            tracing::info!(bytes, before, took = ?begun.elapsed(), "the store was written anew");
+            tracing::info!(bytes, before, took = ?begun.elapsed(), "compacted the store");
         }
         (written, _) => {
-            tracing::warn!(?written, "the store could not be written anew, and is as it was");
+            tracing::warn!(?written, "cannot compact the store; it is unchanged");
             if let Err(error) = fs::write(dir.join(COMPACTED), format!("{before}\n")) {
-                tracing::debug!(%error, "it will be tried again at the next start");
+                tracing::debug!(%error, "compaction will be retried at the next start");
             }
         }
     }
@@ -209,7 +206,7 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
             written.len() == read.len()
         };
         if !is_whole {
-            return Err(tables::damaged("a table was not copied whole"));
+            return Err(tables::damaged("a table was not copied completely"));
         }
     }
     new.flush()?;
@@ -219,7 +216,7 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
     let begun = Instant::now();
     while !(has_let_go(from) && has_let_go(to)) {
         if begun.elapsed() > LET_GO_WITHIN {
-            let held = io::Error::new(io::ErrorKind::TimedOut, "the engine does not let go of it");
+            let held = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
             return Err(sled::Error::Io(held).into());
         }
         thread::sleep(LET_GO_POLL);

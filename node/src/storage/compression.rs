@@ -1,12 +1,11 @@
-//! How bundles of records are compressed: with a dictionary.
+//! Dictionary compression (zstd) for bundles of records.
 //!
-//! A bundle is short, and may be one record; a dictionary of what descriptions
-//! have in common (vocabularies, Swedish) makes up for that. See
+//! A bundle is short and may hold a single record, so it compresses poorly by itself. A dictionary
+//! of text that descriptions share (vocabularies, Swedish) compensates. See
 //! docs/decisions/0002-sled-behind-a-port.md.
 //!
-//! Invariant: a stored value names its codec, and a codec never changes. A
-//! better dictionary is a new codec beside the old ones;
-//! `examples/train_dictionary.rs` makes one.
+//! Invariant: each stored value identifies its codec, and a codec never changes. A better
+//! dictionary is added as a new codec; `examples/train_dictionary.rs` trains one.
 
 use std::cell::RefCell;
 use std::io;
@@ -93,7 +92,7 @@ pub(super) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
             let claimed = claimed.and_then(|length| usize::try_from(length).ok());
             unpacker.decompress(bytes, claimed.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
         }),
-        _ => Err(io::Error::other(format!("a record stored with codec {codec}"))),
+        _ => Err(io::Error::other(format!("a record uses the unknown codec {codec}"))),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Why the store could not answer, and what to do about it.
+//! Store errors, with advice for the operator.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -32,7 +32,7 @@ pub enum StoreError {
         known: u32,
     },
     /// The disk has no room.
-    #[error("no room left on the disk of {}: make room and restart delad", dir.display())]
+    #[error("no space left on the disk of {}: free some space and restart delad", dir.display())]
     DiskFull {
         /// The folder.
         dir: PathBuf,
@@ -58,9 +58,9 @@ pub enum StoreError {
     },
     /// The high-water mark cannot be read.
     #[error(
-        "the high-water mark in {} is damaged ({what}): restore the file from a backup, or \
-         delete it: then the agency's catalogue comes back from other nodes before anything is \
-         signed", path.display()
+        "the high-water mark in {} is damaged ({what}): restore the file from a backup, or delete \
+         it so that the node fetches the agency's catalogue from peers before it signs anything",
+        path.display()
     )]
     HighWater {
         /// The file.
@@ -105,12 +105,12 @@ impl StoreError {
             error if is_locked(&error) => Self::InUse { dir: dir.to_owned() },
             // The engine reads files of a length it wrote itself.
             sled::Error::Io(source) if source.kind() == io::ErrorKind::UnexpectedEof => {
-                Self::damaged(dir, "a file is shorter than it was")
+                Self::damaged(dir, "a file is truncated")
             }
             sled::Error::Io(source) => Self::io(dir, source),
             sled::Error::Corruption { at, .. } => {
                 let place = at.map_or_else(|| "a file".to_owned(), |at| format!("page {at:?}"));
-                Self::damaged(dir, format!("{place} does not have its checksum"))
+                Self::damaged(dir, format!("{place} has a wrong checksum"))
             }
             // A bug of the engine, and its own settings file read as those of
             // another version or none: both are met on damaged files.
@@ -138,8 +138,8 @@ mod tests {
         let denied = io::Error::from(io::ErrorKind::PermissionDenied);
         let short = io::Error::from(io::ErrorKind::UnexpectedEof);
         let cases = [
-            (StoreError::io(dir, full()), "make room and restart delad"),
-            (StoreError::engine(dir, sled::Error::Io(full())), "make room and restart delad"),
+            (StoreError::io(dir, full()), "free some space and restart delad"),
+            (StoreError::engine(dir, sled::Error::Io(full())), "free some space and restart delad"),
             (StoreError::io(dir, denied), "the user that runs delad must be able to write there"),
             (StoreError::engine(dir, sled::Error::Io(short)), "is damaged"),
             (StoreError::engine(dir, sled::Error::ReportableBug("oops".to_owned())), "(oops)"),

@@ -1,11 +1,11 @@
-//! Looking at a store in a process that may die of it.
+//! Checks a store in a subprocess before the node opens it.
 //!
-//! The engine panics on some damage, sometimes on a thread of its own and after the
-//! store was opened, and in the released program a panic ends the process. So a store
-//! is opened, read and closed by a process of its own first.
+//! Some kinds of corruption make the engine panic, sometimes on a background thread after the store
+//! has been opened, and in release builds a panic aborts the process. A separate process therefore
+//! opens, reads and closes the store first.
 //!
-//! Invariant: only death counts. What can be told as an error, the node meets itself
-//! when it opens the store, and knows what to do about it.
+//! Invariant: only a crash of the subprocess counts as a failure. The node runs into ordinary
+//! errors itself when it opens the store, and handles them there.
 
 use std::ffi::OsString;
 use std::io::{Read as _, Write as _};
@@ -46,8 +46,8 @@ pub(super) fn ask(
     if status.success() {
         return Ok(());
     }
-    tracing::warn!(%status, said = said.trim(), "opening the store ended the process that tried it");
-    Err(StoreError::damaged(dir, "opening it ends the process that does it"))
+    tracing::warn!(%status, said = said.trim(), "the process that checks the store crashed");
+    Err(StoreError::damaged(dir, "opening it crashes the process"))
 }
 
 /// Does what an examiner is started for: opens the store, and closes it again.
@@ -55,7 +55,7 @@ pub(crate) fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode
     let dir = arguments.next();
     let federation = arguments.next().and_then(|id| id.to_str()?.parse().ok());
     let (Some(dir), Some(federation)) = (dir, federation) else {
-        drop(writeln!(std::io::stderr(), "a store and its federation are to be given"));
+        drop(writeln!(std::io::stderr(), "expected a store path and a federation id"));
         return ExitCode::FAILURE;
     };
     let deep = arguments.next().is_some_and(|word| word == DEEP);

@@ -1,14 +1,16 @@
-//! The folder that holds the store: who has it, what is in it, and moving it
-//! aside when it is damaged.
+//! The store's folder: locking, marker files, and moving a damaged store aside.
 //!
-//! Invariant: nothing is ever deleted but the engine's snapshots, which it
-//! makes again from its log; a damaged folder is kept under another name.
+//! Invariant: nothing is deleted except the engine's snapshots, which it rebuilds from its log. A
+//! damaged folder is kept under another name.
 //!
-//! In the released program a panic ends the process, so what cannot be caught
-//! must be noticed at the next start: `opening` counts the opens that began and
-//! did not end, and `damaged` is left when a read failed. The engine takes a
-//! log that was cut for an older one and says nothing, so `witness` keeps what
-//! was flushed: which log of changes, and how far. `version` is the format.
+//! In release builds a panic aborts the process, so such failures must be detected at the next
+//! start. Marker files make that possible:
+//!
+//! - `opening` counts the attempts to open the store that did not finish.
+//! - `damaged` is written when a read fails.
+//! - `witness` records which change log was flushed, and how far, because the engine silently
+//!   treats a truncated log as an older one.
+//! - `version` holds the store's format version.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
@@ -127,7 +129,7 @@ impl Folder {
     /// is met again.
     pub(super) fn mark_damaged(&self, what: &str) {
         if let Err(error) = replace(&self.dir.join(DAMAGED), what.as_bytes()) {
-            tracing::error!(%error, "could not note that the store is damaged");
+            tracing::error!(%error, "cannot mark the store as damaged");
         }
     }
 

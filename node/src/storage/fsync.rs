@@ -1,10 +1,10 @@
-//! Makes the engine's files durable.
+//! Calls `fsync` on the storage engine's files to make them durable.
 //!
-//! On Linux sled's `flush` only calls `sync_file_range`, which writes neither metadata nor the
-//! disk's cache, and sled never syncs its blobs: the files that hold its large pages.
+//! On Linux, sled's `flush` only calls `sync_file_range`, which flushes neither metadata nor the
+//! disk's cache, and sled never syncs its blobs (the files that hold its large pages).
 //!
-//! Invariant: when [`EngineFiles::sync`] returns, everything committed before
-//! [`EngineFiles::blobs`] was called, and flushed since, survives a power cut.
+//! Invariant: when [`EngineFiles::sync`] returns, everything that was committed before the call to
+//! [`EngineFiles::blobs`], and flushed since, survives a power cut.
 
 use std::collections::HashSet;
 use std::ffi::OsString;

@@ -1,9 +1,8 @@
-//! The high-water mark: how far the own sequence is used, in a file of its own.
+//! The high-water mark: the highest position that this agency has used, stored in a separate file.
 //!
-//! Invariant: the file is replaced whole and is on the disk before
-//! [`write()`] returns. What cannot be read is an error and never counts as
-//! zero: an agency that forgot the mark would sign two records for one
-//! position.
+//! Invariant: the file is replaced atomically and is durable before [`write()`] returns. An
+//! unreadable file is an error and is never treated as zero, because an agency that forgot the mark
+//! would sign two records for the same position.
 
 use std::fs;
 use std::io;
@@ -68,7 +67,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     let [known @ .., version] = MAGIC;
     let [name @ .., found] = magic;
     if name != known {
-        return Err("it is some other file".to_owned());
+        return Err("it is not a high-water mark file".to_owned());
     }
     if found > version {
         return Err(format!("version {found}, written by a newer delad"));
@@ -78,7 +77,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     }
     let (body, checksum) = bytes.split_at(BODY_BYTES);
     if blake3::hash(body).as_bytes() != checksum {
-        return Err("it does not have its checksum".to_owned());
+        return Err("its checksum does not match".to_owned());
     }
     let position = |at: usize| {
         let epoch = body.get(at..at + 4)?.try_into().ok()?;
@@ -87,7 +86,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
     };
     match (position(8), position(20)) {
         (Some(reserved), Some(published)) => Ok(HighWater { reserved, published }),
-        _ => Err("it is cut short".to_owned()),
+        _ => Err("it is truncated".to_owned()),
     }
 }
 

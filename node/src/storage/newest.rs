@@ -1,10 +1,10 @@
-//! Where the newest record about each entity stands.
+//! An in-memory index from each entity to the position of its newest record.
 //!
-//! Ids of entities are hashes, and small keys in no order are what the engine does worst: a page
-//! read and written for each. So they are looked up in memory, at some 65 bytes each, and lie on
-//! the disk in the order in which they come: in rows of [`ROW`] positions.
+//! Entity ids are hashes, and small random keys are the engine's worst case: it reads and writes a
+//! page for each. Lookups therefore use memory, at about 65 bytes per entity, and the ids are
+//! stored on disk in arrival order, in rows of [`ROW`] positions.
 //!
-//! Invariant: what is in memory is what the rows say, whenever it can be looked at.
+//! Invariant: the in-memory index matches the stored rows whenever a reader can see it.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -150,6 +150,6 @@ fn cell(number: u32, position: Position, entity: &EntityId) -> ([u8; 16], Cell) 
 fn cells(row: &[u8]) -> Result<&[Cell], TableError> {
     match row.as_chunks() {
         (cells, []) => Ok(cells),
-        _ => Err(tables::damaged("a row of entities")),
+        _ => Err(tables::damaged("a row of entities is invalid")),
     }
 }

@@ -1,8 +1,8 @@
-//! The side of the store that other threads read from.
+//! Read access to the store from other threads.
 //!
-//! Invariants: a reader sees each commit whole in each single lookup, also in
-//! that of an entity and then its record. And a reader sees no record whose own
-//! signature has not been found to hold.
+//! Invariants: each lookup sees a commit either completely or not at all, including a lookup of an
+//! entity followed by its record. A reader never sees a record whose own signature has not been
+//! verified.
 
 use std::sync::Arc;
 
@@ -200,7 +200,8 @@ impl Reader {
             let (key, value) = entry?;
             let commit = tables::commit(&key, &value)?;
             let agency = self.shared.agency(commit.agency);
-            let agency = agency.ok_or_else(|| tables::damaged("a change of an unknown agency"))?;
+            let agency =
+                agency.ok_or_else(|| tables::damaged("a change refers to an unknown agency"))?;
             for (number_of, entity) in (commit.first..).zip(commit.entities) {
                 if changes.len() >= limit || number_of > last {
                     return Ok(changes);

@@ -1,8 +1,8 @@
-//! Records that are about to be read again: what was checked or published is made searchable a
-//! moment later, and need not be unpacked for that.
+//! A cache of recently verified or published records. The search indexer reads them moments later,
+//! and the cache saves decompressing them.
 //!
-//! Invariant: what is here is what the table of records has. Only the owner of the store adds to
-//! it, and a commit takes out what it changes.
+//! Invariant: the cache agrees with the records table. Only the store's writer adds entries, and a
+//! commit evicts the records that it changes.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! The tables of the store, and the bytes of their keys and values.
+//! The store's schema: its tables and the encoding of their keys and values.
 //!
 //! | table        | key                                  | value                                   |
 //! | ------------ | ------------------------------------ | --------------------------------------- |
@@ -10,16 +10,15 @@
 //! | `versions`   | entity id, 16; agency number, 4      | [earlier records](super::versions)      |
 //! | `changes`    | number of the first change, 8        | time, 8; agency number, 4; entity ids   |
 //!
-//! All numbers are big-endian, so keys sort as numbers do. Agencies are
-//! numbered as they come: a key of 16 bytes instead of 44, and records of one
-//! agency arrive in the order of their keys, which the engine takes three times
-//! faster than random order. The agency is part of an entity's
-//! key because the id of an entity in a record of a later kind cannot be
-//! checked: an agency that takes another's id must not hide the other's record.
-//! Changes are kept by commit: the engine takes 150 bytes for the smallest
-//! entry.
+//! All numbers are big-endian, so keys sort numerically. Agencies are numbered in order of arrival.
+//! This shortens a record's key from 44 to 16 bytes, and one agency's records arrive in key order,
+//! which the engine writes three times faster than random order.
 //!
-//! Invariant: the tables change together, in one transaction.
+//! An entity's key includes the agency because the entity id in a record of an unknown, newer kind
+//! cannot be validated: an agency that reuses another's id must not hide the other's record.
+//! Changes are stored per commit, because even the smallest entry costs the engine 150 bytes.
+//!
+//! Invariant: all tables are updated together, in one transaction.
 
 use core::ops::Bound;
 use std::collections::BTreeMap;
@@ -179,13 +178,13 @@ impl Tables {
             let (key, value) = entry?;
             let id = array(&key).map(AgencyId::from_bytes);
             let number = array(&value).map(u32::from_be_bytes);
-            pairs.push((number.zip(id)).ok_or_else(|| damaged("an agency's number"))?);
+            pairs.push((number.zip(id)).ok_or_else(|| damaged("an agency's number is invalid"))?);
         }
         pairs.sort_unstable();
         let mut directory = Directory::default();
         for (number, id) in pairs {
             if number != directory.next() {
-                return Err(damaged("the numbers of the agencies have gaps"));
+                return Err(damaged("the agency numbers have gaps"));
             }
             directory.add(id);
         }
@@ -216,9 +215,9 @@ impl Tables {
         let mut verified = Verified::default();
         for (number, id) in (0..).zip(directory.ids.clone()) {
             let catalogue = self.catalogue(number, federation)?;
-            let catalogue = catalogue.ok_or_else(|| damaged("an agency without a catalogue"))?;
+            let catalogue = catalogue.ok_or_else(|| damaged("an agency has no catalogue"))?;
             if catalogue.id() != id {
-                return Err(damaged("a catalogue under another agency's number"));
+                return Err(damaged("a catalogue is stored under another agency's number"));
             }
             verified.agencies += 1;
             let last_change = directory.last_change;
@@ -228,7 +227,7 @@ impl Tables {
             }
         }
         if self.catalogues.len() != directory.ids.len() {
-            return Err(damaged("a catalogue without an agency"));
+            return Err(damaged("a catalogue has no agency"));
         }
         if deep {
             self.check_entities()?;
@@ -278,14 +277,14 @@ impl Tables {
             for packed in bundle?.records() {
                 let record = packed.unpack()?;
                 if record.position() != packed.label.position || record.agency() != catalogue.id() {
-                    return Err(damaged("a record in another record's place"));
+                    return Err(damaged("a record is stored at the wrong position"));
                 }
                 set.add(&record.id());
                 count += 1;
             }
         }
         if set != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
-            return Err(damaged("the records are not those the catalogue counts"));
+            return Err(damaged("the records do not match their catalogue"));
         }
         Ok(count)
     }
@@ -406,7 +405,7 @@ impl Commit {
 
 /// Reads a commit in the log of changes.
 pub(super) fn commit(key: &[u8], value: &[u8]) -> Result<Commit, TableError> {
-    Commit::decode(key, value).ok_or_else(|| damaged("the log of changes"))
+    Commit::decode(key, value).ok_or_else(|| damaged("the change log is invalid"))
 }
 
 /// Returns the key of a record.
@@ -419,12 +418,15 @@ pub(super) fn record_key(number: u32, position: Position) -> [u8; 16] {
 
 /// Reads the number of the agency out of the key of a record.
 pub(super) fn key_number(key: &[u8]) -> Result<u32, TableError> {
-    key.first_chunk().copied().map(u32::from_be_bytes).ok_or_else(|| damaged("the key of a record"))
+    key.first_chunk()
+        .copied()
+        .map(u32::from_be_bytes)
+        .ok_or_else(|| damaged("a record's key is invalid"))
 }
 
 /// Reads the position out of the key of a record.
 pub(super) fn key_position(key: &[u8]) -> Result<Position, TableError> {
-    key.get(4..).map_or_else(|| Err(damaged("the key of a record")), read_position)
+    key.get(4..).map_or_else(|| Err(damaged("a record's key is invalid")), read_position)
 }
 
 /// Returns the key of an entity.
@@ -437,11 +439,12 @@ pub(super) fn entity_key(entity: &EntityId, number: u32) -> [u8; 20] {
 
 /// Reads the key of an entity.
 pub(super) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
-    let (entity, number) = key.split_at_checked(16).ok_or_else(|| damaged("an entity's key"))?;
+    let (entity, number) =
+        key.split_at_checked(16).ok_or_else(|| damaged("an entity's key is invalid"))?;
     array(entity)
         .map(EntityId::from_bytes)
         .zip(array(number).map(u32::from_be_bytes))
-        .ok_or_else(|| damaged("an entity's key"))
+        .ok_or_else(|| damaged("an entity's key is invalid"))
 }
 
 /// Returns the bytes of a position.
@@ -454,17 +457,17 @@ pub(super) fn position_value(position: Position) -> [u8; 12] {
 
 /// Reads the bytes of a position.
 pub(super) fn read_position(value: &[u8]) -> Result<Position, TableError> {
-    let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position"))?;
+    let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position is invalid"))?;
     match (array(epoch), array(seq)) {
         (Some(epoch), Some(seq)) => {
             Ok(Position { epoch: u32::from_be_bytes(epoch), seq: u64::from_be_bytes(seq) })
         }
-        _ => Err(damaged("a position")),
+        _ => Err(damaged("a position is invalid")),
     }
 }
 
 fn missing() -> TableError {
-    damaged("an entity whose record is missing")
+    damaged("an entity's record is missing")
 }
 
 /// Says that a table holds what we would not write.

@@ -1,4 +1,4 @@
-//! What a reader sees between the steps of a commit.
+//! Tests of read isolation between the steps of a commit.
 
 use dela_protocol::store::conformance::{Publisher, at};
 

@@ -1,8 +1,8 @@
-//! The records that an entity had before its newest, as far as this node saw
-//! them: not the records themselves, which are gone, but what names them.
+//! The version history of each entity, as far as this node has seen it. Only identifying details
+//! are kept; the superseded records themselves are gone.
 //!
-//! Kept beside the catalogue and no part of it: nodes that came later have seen
-//! less, and nothing is replicated from here.
+//! The history is local and is not part of the catalogue. It is never replicated, so nodes that
+//! joined later have less of it.
 
 use dela_protocol::id::RecordId;
 use dela_protocol::record::{Position, Record};
@@ -68,7 +68,7 @@ pub(super) fn encode(mut versions: Vec<Version>) -> Vec<u8> {
 /// Reads versions, the newest last.
 pub(super) fn decode(value: &[u8]) -> Result<Vec<Version>, TableError> {
     let versions = value.chunks(BYTES).map(Version::decode).collect::<Option<_>>();
-    versions.ok_or_else(|| tables::damaged("the earlier versions of an entity"))
+    versions.ok_or_else(|| tables::damaged("an entity's version history is invalid"))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! What a process gives up before it looks at what strangers wrote.
+//! The sandbox for processes that parse untrusted input: resource limits and a seccomp filter.
 //!
-//! Invariant: limits hold or the process ends; the filter of system calls holds
-//! where the system lets it be set, and where it does not, that is said.
+//! Invariant: the process exits if the resource limits cannot be set. The seccomp filter is applied
+//! if the system allows it; otherwise a warning is printed.
 
 use std::io;
 

@@ -1,4 +1,5 @@
-//! Ways to die, each tried by a process that does: this test itself, started anew.
+//! Tests of crash classification. Each test runs a copy of the test binary that crashes in a
+//! particular way.
 
 use std::io::{Read as _, Write as _};
 use std::process::Stdio;

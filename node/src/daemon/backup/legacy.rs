@@ -1,7 +1,7 @@
-//! Backups of release 0.1.0, which have the catalogue only as Turtle.
+//! Converts backups from release 0.1.0, which contain the catalogue only as Turtle.
 //!
-//! That file has the datasets and notes under their IRIs, and so under their ids, and usually the
-//! agency's name. It does not have the names of files.
+//! The Turtle file preserves the IRIs of datasets and notes, and therefore their ids, and usually
+//! the agency's name. It does not contain file names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;

@@ -1,4 +1,4 @@
-//! Gets the agency's signed records for a backup: from the running node, or else from a copy of
+//! Exports the agency's signed records for a backup, from the running node or else from a copy of
 //! its store. The store itself is never opened, because opening may migrate or repair it.
 
 use std::error::Error;
@@ -60,7 +60,7 @@ fn address_of(config: &Config) -> SocketAddr {
 
 fn from_node(data: &Path, address: SocketAddr) -> Result<File, Failure> {
     if !data.join(folder::HTTP_ADDRESS).exists() {
-        return Err("the running node is of an earlier version; stop it or restart it".into());
+        return Err("the running node is an earlier version; stop it or restart it".into());
     }
     let token = key_file::read_secret(&data.join(folder::TOKEN))?;
     download(data, address, "/api/v1/backup/records", Some(&token))

@@ -1,7 +1,6 @@
 //! `delad restore`: unpacks a backup into an empty data folder.
 //!
-//! Invariant: nothing is restored over an existing agency, and a backup that was cut short
-//! restores nothing.
+//! Invariant: an existing agency is never overwritten, and a truncated backup restores nothing.
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
@@ -27,11 +26,11 @@ const LABEL_BYTES_MAX: u64 = 64 * 1024;
 
 /// Restore a backup into an empty data folder
 ///
-/// Start the node afterwards. A node that had no peers comes back from the backup alone. Any
-/// other node first fetches its catalogue from its peers, whose newer records win.
+/// Start the node afterwards. A node that had no peers is restored from the backup alone. Any other
+/// node first fetches its catalogue from its peers, and their newer records take precedence.
 #[derive(Debug, Args)]
 pub(in crate::daemon) struct RestoreArgs {
-    /// The backup; `-` for stdin
+    /// The archive written by `delad backup`, or `-` for stdin
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
 }
@@ -59,7 +58,7 @@ pub(in crate::daemon) fn restore(
     let unpacked = unpack(input, &draft).and_then(|label| {
         let agency = identity::stated(&draft).map_err(|error| error.to_string())?;
         if agency.id() != label.agency {
-            return Err("its keys are another agency's".to_owned());
+            return Err("its keys belong to another agency".to_owned());
         }
         let contents = prepare(&draft, &label, &agency).map_err(|error| error.to_string())?;
         Ok((label, contents))
@@ -69,10 +68,15 @@ pub(in crate::daemon) fn restore(
         BackupError::Unreadable { path: args.file.clone(), why }
     })?;
     let kept = place(&draft, data).map_err(at(data))?;
-    let mut text =
-        format!("{} has the agency {} as of {}\n", data.display(), label.agency, label.made_at);
+    let mut text = format!(
+        "{} now contains agency {} as of {}\n",
+        data.display(),
+        label.agency,
+        label.made_at
+    );
     for name in kept {
-        let _ = writeln!(text, "{name} lies beside what was there already");
+        let _ =
+            writeln!(text, "{name} was saved under this name because the original name was taken");
     }
     Ok(text + &contents + TOKENS)
 }
@@ -86,14 +90,14 @@ fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
     let (path, mut text) = (draft.join(folder::RESTORED_RECORDS), String::new());
     if !path.exists() {
         text.push_str(
-            "this backup has no signed records. Files that no peer has a record of move to the \
-             trash, without their names: `dela trash restore` shares them again\n",
+            "this backup contains no signed records. Files for which no peer has a record move to \
+             the trash and lose their names; share them again with `dela trash restore`\n",
         );
         if let Err(error) = legacy::convert(&draft.join(CATALOGUE), agency.id(), &path) {
             let _ = writeln!(
                 text,
                 "it has no usable catalogue either ({error})\nnext: start delad, which fetches the \
-                 catalogue from its peers. If it has none, start it once with --begin-anew"
+                 catalogue from its peers. If it has none, start it once with --reset-catalogue"
             );
             return Ok(text);
         }
@@ -109,10 +113,10 @@ fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
     }
     text.push_str(if records.had_peers() {
         "next: start delad. It fetches its catalogue from its peers, whose newer records win over \
-         the backup's. If no peer is left, start it once with --begin-anew\n"
+         the backup's. If no peer is left, start it once with --reset-catalogue\n"
     } else {
         "next: start delad. If it knows other nodes it waits for them, until it is started once \
-         with --begin-anew\n"
+         with --reset-catalogue\n"
     });
     Ok(text)
 }
@@ -132,14 +136,18 @@ fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
         let kind = entry.header().entry_type();
         let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
         if !is_inside || !(kind.is_file() || kind.is_dir()) {
-            return Err(format!("it has something else than files: {}", path.display()));
+            return Err(format!(
+                "it contains an entry that is not a regular file or folder within the data \
+                 folder: {}",
+                path.display()
+            ));
         }
         let target = draft.join(&path);
         let written =
             fs::create_dir_all(durable::folder_of(&target)).and_then(|()| entry.unpack(&target));
         written.map_err(|error| format!("{}: {error}", path.display()))?;
     }
-    Err("it was cut short".to_owned())
+    Err("it is truncated".to_owned())
 }
 
 fn read_label(first: Entry<'_, impl Read>) -> Result<Label, String> {
@@ -147,9 +155,9 @@ fn read_label(first: Entry<'_, impl Read>) -> Result<Label, String> {
     let mut text = Vec::new();
     first.take(LABEL_BYTES_MAX).read_to_end(&mut text).map_err(|error| error.to_string())?;
     let label = serde_json::from_slice::<Label>(&text).ok().filter(|_| is_label);
-    let label = label.ok_or("it does not begin as one")?;
+    let label = label.ok_or("it does not start with a Dela backup label")?;
     if label.version > VERSION {
-        return Err(format!("it was made by a later version, {}", label.software));
+        return Err(format!("it was created by a later version, {}", label.software));
     }
     Ok(label)
 }

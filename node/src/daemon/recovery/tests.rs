@@ -1,4 +1,4 @@
-//! The whole way of a recovery, from machine to machine.
+//! End-to-end tests of key recovery across several machines.
 
 use dela_protocol::agency::RecoveryKeys;
 use dela_protocol::key::PublicKey;
@@ -69,7 +69,7 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
     let files = scene.statements(&["rotation-1.cose", "inception.cose"]);
     let told = begin(&config, &scene.path("draft"), &files, None).unwrap();
     assert!(told.contains(&before.agency.id().to_string()), "{told}");
-    assert!(told.contains("recovery takes 2 of these 3 keys"), "{told}");
+    assert!(told.contains("recovery requires 2 of these 3 keys"), "{told}");
 
     let one = scene.signed("draft", HOLDERS[0]).unwrap();
     let refused = finish(&config, std::slice::from_ref(&one)).unwrap_err().to_string();
@@ -161,7 +161,7 @@ fn a_draft_is_finished_only_where_it_was_begun() {
     assert!(matches!(empty, RecoverError::NoStatements(_)), "{empty}");
     fs::write(scene.path("cut"), &fs::read(scene.path("draft")).unwrap()[..300]).unwrap();
     let cut = finish(&scene.config("data"), &[scene.path("cut")]).unwrap_err();
-    assert!(cut.to_string().contains("no draft of a recovery"), "{cut}");
+    assert!(cut.to_string().contains("not a valid recovery draft"), "{cut}");
 }
 
 #[test]

@@ -1,12 +1,11 @@
-//! The book on disk: one file, replaced whole, so that it is either the old one
-//! or the new one.
+//! The address book file, which is replaced atomically.
 //!
-//! The first line names the form and has the BLAKE3 hash of the rest, which is
-//! JSON. What cannot be read is not guessed at: the book begins empty, which
-//! costs nothing but the time to hear of the others again.
+//! The first line holds the format name and the BLAKE3 hash of the rest, which is JSON. If the file
+//! is unreadable, the address book starts empty, which only costs the time to rediscover the other
+//! nodes.
 //!
-//! Invariant: reading is bounded, and a record from the file is believed like
-//! any other, by its signature.
+//! Invariant: reads have a size limit, and node records from the file are verified by their
+//! signatures like any others.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -33,15 +32,15 @@ const BYTES_MAX: usize = NODES_MAX * (2 * NODE_RECORD_BYTES_MAX + 2048);
 pub(in super::super) enum FileError {
     #[error(transparent)]
     System(#[from] io::Error),
-    #[error("it is longer than {BYTES_MAX} bytes")]
+    #[error("it is larger than {BYTES_MAX} bytes")]
     TooLong,
-    #[error("it is no address book that this version knows")]
+    #[error("its format is unknown to this version")]
     OtherForm,
-    #[error("it is damaged: its hash is another than it says")]
+    #[error("it is damaged: its checksum does not match")]
     Damaged,
-    #[error("it cannot be read: {0}")]
+    #[error("it cannot be parsed: {0}")]
     Content(#[from] serde_json::Error),
-    #[error("it names more than {NODES_MAX} nodes")]
+    #[error("it lists more than {NODES_MAX} nodes")]
     TooMany,
 }
 

@@ -1,9 +1,9 @@
-//! What of the book is told to whom, and what is asked for: the answers to the
-//! exchange of node records, from what is held and nothing else.
+//! Selects the node records to share with a peer and to request from it. Responses in the node
+//! record exchange are built from the address book alone.
 //!
-//! Invariant: a record is counted in a root and told only to a peer that every
-//! address of it reaches, and only while it holds. Two nodes that see each other
-//! the same way therefore have one root when they hold the same.
+//! Invariant: a record is included in a root hash and sent to a peer only while it is valid, and
+//! only if all its addresses are within that peer's reach. Two nodes that classify each other the
+//! same way therefore compute the same root from the same records.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The book against strangers, time and a damaged disk.
+//! Tests of the address book with hostile peers, expiry and damaged files.
 
 use dela_protocol::id::FederationId;
 use dela_protocol::key::SecretKey;
@@ -375,9 +375,9 @@ fn a_book_that_is_missing_is_empty_and_a_damaged_one_is_refused() {
     let damage: [(String, &str); 5] = [
         (text.replace("4801", "4802"), "damaged"),
         (text[..text.len() - 1].to_owned(), "damaged"),
-        (String::new(), "no address book"),
-        (text.replace("book 1", "book 2"), "no address book"),
-        ("x".repeat(20 << 20), "longer than"),
+        (String::new(), "format is unknown"),
+        (text.replace("book 1", "book 2"), "format is unknown"),
+        ("x".repeat(20 << 20), "larger than"),
     ];
     for (text, reason) in damage {
         std::fs::write(&path, &text).unwrap();
