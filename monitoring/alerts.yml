@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: what somebody has to look at, with what to do. Check them with
-# `promtool check rules monitoring/alerts.yml`, and try them with
+# Prometheus alert rules for Dela nodes. Validate them with
+# `promtool check rules monitoring/alerts.yml`, and test them with
 # `promtool test rules monitoring/alerts_test.yml`.
 groups:
   - name: dela
@@ -10,7 +10,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "The Dela node {{ $labels.instance }} does not answer"
+          summary: "The Dela node {{ $labels.instance }} is not responding"
           description: "See `systemctl status dela` and `journalctl -u dela`."
       - alert: DelaHealthBad
         expr: dela_health == 3
@@ -18,20 +18,20 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.part }} of the Dela node {{ $labels.instance }} needs somebody now"
-          description: "`dela doctor` on the node tells what is wrong and what to do."
+          summary: "The {{ $labels.part }} check is failing on the Dela node {{ $labels.instance }}"
+          description: "Run `dela doctor` on the node to see the cause and how to fix it."
       - alert: DelaHealthWarning
         expr: dela_health == 2
         for: 1d
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.part }} of the Dela node {{ $labels.instance }} needs a look"
-          description: "`dela doctor` on the node tells what is wrong and what to do."
+          summary: "The {{ $labels.part }} check has a warning on the Dela node {{ $labels.instance }}"
+          description: "Run `dela doctor` on the node to see the cause and how to fix it."
       - alert: DelaSourceStale
         expr: dela_source_age_seconds > 3 * 24 * 60 * 60
         labels:
           severity: ticket
         annotations:
-          summary: "The source {{ $labels.source }} has not been read for three days"
-          description: "`dela sources` on the node tells why."
+          summary: "The source {{ $labels.source }} has not been harvested for three days"
+          description: "Run `dela sources` on the node to see the cause."

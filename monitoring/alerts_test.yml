@@ -19,12 +19,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, job: dela, instance: node }
             exp_annotations:
-              summary: "The Dela node node does not answer"
+              summary: "The Dela node node is not responding"
               description: "See `systemctl status dela` and `journalctl -u dela`."
       - eval_time: 15m
         alertname: DelaHealthBad
         exp_alerts:
           - exp_labels: { severity: page, instance: node, part: disk }
             exp_annotations:
-              summary: "disk of the Dela node node needs somebody now"
-              description: "`dela doctor` on the node tells what is wrong and what to do."
+              summary: "The disk check is failing on the Dela node node"
+              description: "Run `dela doctor` on the node to see the cause and how to fix it."
