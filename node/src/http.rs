@@ -1,15 +1,14 @@
-//! The HTTP side: the API, the page and what operators need, over axum.
+//! The HTTP server: the API, the web UI and the operations endpoints, built on axum.
 //!
-//! One file per resource; each handler carries its own OpenAPI. Answers are
-//! made by [`Index`] and [`Publisher`]; nothing here knows how anything is
-//! stored, found or sent.
+//! Each resource has its own file, and each handler carries its own OpenAPI annotation. Handlers
+//! call [`Index`] and [`Publisher`], and do not depend on how data is stored, searched or
+//! replicated.
 //!
 //! Invariants:
-//! - axum's types stop here.
-//! - Whatever is asked, an error is a problem with a hint.
-//! - What a client can take, and all together, is bounded: connections, work, time,
-//!   memory (`allowance`).
-//! - Nothing that works needs JavaScript.
+//! - No axum type is used outside the HTTP layer.
+//! - Every error response is a problem with a hint.
+//! - Connections, work, time and memory are limited, both per client and in total (`allowance`).
+//! - Every feature works without JavaScript.
 
 use core::time::Duration;
 use std::sync::Arc;
@@ -104,8 +103,8 @@ pub use connection::serve;
 use allowance::Allowances;
 use answers::Answers;
 
-/// How long a request may take: the slowest search over a million records
-/// takes a second, so whatever reaches this is stuck.
+/// The request timeout. A search over a million records takes tens of milliseconds, so a request
+/// that runs this long is stuck.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long an import of what a client sends may take: a million records are

@@ -1,15 +1,15 @@
-//! Who may ask what: names of the node, and what a token lets do.
+//! Authentication and authorisation: host validation, API tokens, roles and the audit log.
 //!
 //! Invariants:
-//! - A page on another site can read what is open data anyway, and can do nothing else. Names
-//!   that are not the node's are refused, so that no site can point its own name at this address
-//!   (DNS rebinding) and be taken for the node's page; writing by the API needs a token that no
-//!   browser sends by itself, and on the page a session (`session`, `page/share`) with a secret
+//! - A page on another site can read open data and do nothing else. Unknown host names are
+//!   rejected, so that a site cannot point its own name at this node and pass for its web UI (DNS
+//!   rebinding). To prevent CSRF, an API write needs a token, which browsers never send by
+//!   themselves, and a write in the web UI needs a session (`session`, `page/share`) and a secret
 //!   in every form.
-//! - Which role a request of the API takes stands in the description of its endpoint, and
-//!   nowhere else: [`within_role`] goes by what everybody reads there.
-//! - Whatever somebody with a token changes, or is refused, is in the trace, also where the
-//!   client has gone before the end.
+//! - The role that an API request needs is declared only in the endpoint's OpenAPI annotation.
+//!   [`within_role`] enforces that published description.
+//! - Every change that a token holder makes or is denied is recorded in the audit log, even if the
+//!   client disconnects early.
 
 use core::fmt::Display;
 use core::net::{IpAddr, SocketAddr};
@@ -161,11 +161,15 @@ impl Access {
             .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
             .map(|(_, token)| token.trim());
         let Some(token) = token else {
-            return Err(Refusal::new(Kind::Unauthorized, "that is not a Bearer token", HINT_TOKEN)
-                .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
+            return Err(Refusal::new(
+                Kind::Unauthorized,
+                "the Authorization header does not contain a Bearer token",
+                HINT_TOKEN,
+            )
+            .with(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")));
         };
         self.holder(&hash(token)).ok_or_else(|| {
-            let detail = "that is no token of this node, or one that has ended";
+            let detail = "the token is unknown, expired or revoked";
             Refusal::new(Kind::Forbidden, detail, HINT_TOKEN)
         })
     }
@@ -215,8 +219,8 @@ pub(crate) async fn check_host(State(app): State<App>, request: Request, next: N
         let name = shown(without_port(host));
         return Refusal::new(
             Kind::WrongHost,
-            format!("{name} is not a name of this node"),
-            format!("if it should be, add {name} to `hosts` in the node's configuration"),
+            format!("{name} is not a configured host name of this node"),
+            format!("to allow it, add {name} to `hosts` in the node's configuration"),
         )
         .into_response();
     }
@@ -252,12 +256,12 @@ fn lacks(holder: &Holder, role: Role) -> Refusal {
     Refusal::new(
         Kind::Forbidden,
         format!(
-            "the token `{}` has the role `{}`, and this takes `{role}`",
+            "the token `{}` has the role `{}`, but this request needs `{role}`",
             holder.name, holder.role
         ),
         format!(
-            "who may govern this node, first of all its operator, gives out another: \
-             `dela token add NAME --role {role}`"
+            "the node's operator, or anyone with the role `govern`, can create another token: \
+            `dela token add NAME --role {role}`"
         ),
     )
 }

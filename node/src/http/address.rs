@@ -1,11 +1,10 @@
-//! The address by which clients reach the node, for links that leave it.
+//! The node's public URL, used to build absolute links.
 //!
-//! Feeds, pages of catalogues and sitemaps are kept and followed elsewhere, so
-//! their links are absolute. Behind a proxy the node cannot see its own
-//! address: then `public_url` says it. Otherwise it is what the client called
-//! the node, which [`check_host`](super::access::check_host) has found to be
-//! one of its names; headers that a proxy may or may not have set are not
-//! believed.
+//! Feeds, catalogue pages and sitemaps are stored and followed elsewhere, so their links must be
+//! absolute. Behind a reverse proxy the node cannot see its own URL, so the `public_url` setting
+//! supplies it. Otherwise the URL comes from the request's host, which
+//! [`check_host`](super::access::check_host) has validated. Forwarding headers are not trusted,
+//! because a proxy may or may not have set them.
 
 use axum::extract::FromRequestParts;
 use axum::http::header::HOST;

@@ -1,4 +1,4 @@
-//! Who takes part.
+//! API endpoints for agencies and their catalogues.
 
 use axum::Json;
 use axum::extract::State;
@@ -35,20 +35,21 @@ pub(super) const STATES: [(&str, AgencyState); 5] = [
     ("conflicting", AgencyState::Conflicting),
 ];
 
-/// The agencies in the index, by name unless asked otherwise
+/// List the agencies in the index
 #[utoipa::path(
     get,
     path = "/api/v1/agencies",
+    operation_id = "agencies",
     tag = "agencies",
     params(
-        ("state" = Option<Vec<AgencyState>>, Query, description = "Only those in this state (can \
-         be repeated)"),
-        ("sort" = Option<AgencySort>, Query, description = "The order; by name by default"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000, description = "How many, 100 \
-         by default"),
-        ("after" = Option<String>, Query, description = "The `next` of the page before"),
+        ("state" = Option<Vec<AgencyState>>, Query,
+            description = "Only agencies in this state (repeatable)"),
+        ("sort" = Option<AgencySort>, Query, description = "The sort order (default: by name)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of agencies to return (default: 100)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = AgencyList), Problems)
+    responses((status = 200, body = AgencyList, description = "A page of agencies"), Problems)
 )]
 pub(super) async fn agencies(
     State(app): State<App>,
@@ -68,17 +69,18 @@ pub(super) fn request(parameters: &mut Parameters, limit: usize) -> Result<Agenc
         state: states.collect::<Result<_, _>>()?,
         sort: parameters.word("sort", &SORTS)?.unwrap_or_default(),
         limit,
-        after: parameters.parsed("after", "the `next` of the page before")?,
+        after: parameters.parsed("after", "the `next` value of the previous page")?,
     })
 }
 
-/// One agency and the state of its catalogue
+/// Get an agency and the state of its catalogue
 #[utoipa::path(
     get,
     path = "/api/v1/agencies/{id}",
+    operation_id = "agency",
     tag = "agencies",
-    params(("id" = String, Path, description = "Its id, or the first 8 or more digits of it")),
-    responses((status = 200, body = AgencySummary), Problems)
+    params(("id" = String, Path, description = "The agency's id, or its first 8 or more digits")),
+    responses((status = 200, body = AgencySummary, description = "The agency"), Problems)
 )]
 pub(super) async fn agency(
     State(app): State<App>,
@@ -89,27 +91,31 @@ pub(super) async fn agency(
     blocking(move || app.index.agency(&app.index.agency_named(&id)?)).await.map(Json)
 }
 
-/// An agency's whole catalogue as RDF
+/// Export an agency's catalogue as RDF
 ///
-/// Each description is given back as it was published, with all its properties.
+/// Each description is returned as it was published, with all its properties.
 #[utoipa::path(
     get,
     path = "/api/v1/agencies/{id}/catalogue",
+    operation_id = "catalogue",
     tag = "agencies",
     params(
-        ("id" = String, Path, description = "As for the agency"),
-        ("format" = Option<String>, Query, description = "rdf-xml (the default), turtle, json-ld, \
-         n-triples, n-quads or trig; `Accept` does the same"),
-        ("profile" = Option<String>, Query, description = "dcat-ap-se, as published (the \
-         default), or dcat-ap"),
+        ("id" = String, Path, description = "The agency's id, or its first 8 or more digits"),
+        ("format" = Option<String>, Query,
+            description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
+            n-quads or trig. The `Accept` header can also select it"),
+        ("profile" = Option<String>, Query,
+            description = "The application profile: dcat-ap-se (as published, the default) or \
+            dcat-ap"),
     ),
     responses(
-        (status = 200, content(
+        (status = 200, description = "The catalogue", content(
             (String = "application/rdf+xml"), (String = "text/turtle"),
             (Object = "application/ld+json"), (String = "application/n-triples"),
             (String = "application/n-quads"), (String = "application/trig")
         )),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]

@@ -1,13 +1,12 @@
-//! How much of the node each client may take, and all together.
+//! Rate limits: how much concurrent work and memory each client may use, and all clients together.
 //!
-//! A bound on all clients alone lets one of them shut out the others; a bound on
-//! each alone lets many fill the node. So everything that costs has both, and who
-//! is slow holds its own share only.
+//! A global limit alone would let one client shut out the others, and a per-client limit alone
+//! would let many clients exhaust the node. Every costly resource therefore has both, and a slow
+//! client ties up only its own share.
 //!
 //! Invariants:
-//! - What was taken is held until the work has ended, and not until the client has
-//!   hung up.
-//! - The agency, which has the token, shares nothing with strangers.
+//! - A permit is held until the work ends, even if the client disconnects earlier.
+//! - Authenticated requests have their own share and do not compete with anonymous clients.
 
 use core::net::IpAddr;
 use core::time::Duration;
@@ -200,7 +199,7 @@ pub(crate) async fn turn(of: impl Fn(&Allowances) -> &Allowance) -> Result<Optio
 
 /// Says that there is no room now.
 pub(crate) fn busy(detail: &str) -> Refusal {
-    Refusal::new(Kind::Unavailable, detail, "ask again in a few seconds, and for less at a time")
+    Refusal::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
-//! Long answers, made once for a state of what they are made of, and shared by all
-//! who read them.
+//! A response cache for large responses, each built once per version and shared by all clients.
 //!
-//! Invariant: whole catalogues are in memory once, however many clients read them and
-//! however slowly; and who asked first answers for the room they take.
+//! Invariant: a whole catalogue is in memory only once, however many clients download it and
+//! however slowly. Its memory counts against the client that requested it first.
 
 use core::time::Duration;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -60,7 +59,7 @@ impl Answers {
         let bytes = make()?;
         let taken = asker.map(|asker| {
             let taken = asker.allowances.answered.take(asker.client, kibibytes(bytes.len()));
-            taken.ok_or_else(|| busy("clients have not read the long answers they asked for"))
+            taken.ok_or_else(|| busy("too many large responses are still being downloaded"))
         });
         let bytes = Bytes::from_owner(Made { bytes, _taken: taken.transpose()? });
         let mut kept = self.current();

@@ -1,7 +1,9 @@
-//! What holds for every request, before and after its handler: whose share it takes
-//! of, what it may send, and how long its answer may be.
+//! Middleware for every request: client identification, the CSRF check and body limits.
 //!
-//! Invariant: no handler has to know of any of this.
+//! It identifies the client, also behind a trusted reverse proxy, and applies the timeout for
+//! request bodies and the memory limits for request and response bodies.
+//!
+//! Invariant: handlers do not need to know about any of this.
 
 use core::net::IpAddr;
 use core::pin::Pin;
@@ -41,10 +43,10 @@ pub(super) struct Counted;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SendError {
     /// The client was too slow.
-    #[error("nothing more of the body came for {} seconds", PIECE_WITHIN.as_secs())]
+    #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
     Slow,
     /// There is no room for it.
-    #[error("clients are sending more than the node has room for")]
+    #[error("the node has reached its memory limit for request bodies")]
     NoRoom,
     /// The connection broke.
     #[error(transparent)]
@@ -64,8 +66,12 @@ pub(super) async fn within_share(
     }
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
-        return Refusal::new(Kind::BadRequest, "the request has two hosts", "send `Host` once")
-            .into_response();
+        return Refusal::new(
+            Kind::BadRequest,
+            "the request has more than one Host header",
+            "send `Host` once",
+        )
+        .into_response();
     }
     let has_token = app.access.who(headers).is_ok();
     let is_of_agency = has_token || page::who_is_signed_in(&app, headers).is_some();
@@ -73,9 +79,9 @@ pub(super) async fn within_share(
     if !has_token && changes(&parts) && !is_own(&mut parts, &app).await {
         return Refusal::new(
             Kind::Forbidden,
-            "a page of another web site asks for this",
-            "other sites may read what is open; to publish, use the node's own page, `dela`, or \
-             the API with its token",
+            "cross-site requests that can change data are not allowed",
+            "other sites can only read open data; to publish, use the node's web UI, `dela`, or \
+             the API with a token",
         )
         .into_response();
     }
@@ -175,7 +181,7 @@ fn within_room(response: Response, asker: &Asker) -> Response {
     let length = usize::try_from(length).unwrap_or(usize::MAX);
     match asker.allowances.answered.take(asker.client, kibibytes(length)) {
         Some(taken) => response.map(|body| Body::new(Holding { body, _taken: taken })),
-        None => busy("clients have not read the long answers they asked for").into_response(),
+        None => busy("too many large responses are still being downloaded").into_response(),
     }
 }
 

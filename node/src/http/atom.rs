@@ -1,13 +1,12 @@
-//! Atom feeds: what changed last, of a search, an agency, a tag or everything.
+//! Atom feeds of the latest changes: for a search, an agency, a tag or the whole index.
 //!
-//! Under the addresses at which CKAN has them (`/feeds/dataset.atom`,
-//! `/feeds/tag/luft.atom`), and at `/feeds/search.atom` with the parameters of
-//! the page, so that any search can be followed.
+//! The feeds are served at CKAN's URLs (`/feeds/dataset.atom`, `/feeds/tag/luft.atom`).
+//! `/feeds/search.atom` accepts the search page's parameters, so any search can be subscribed to.
 //!
 //! Invariants:
-//! - The id of a feed depends on what it is about and on this node's agency, that
-//!   of an entry on the dataset alone: neither on the address it was asked at.
-//! - What a reader has is not sent again.
+//! - A feed's id depends only on its topic and this node's agency, and an entry's id only on its
+//!   dataset. Neither depends on the request URL.
+//! - A feed that the client already has is not sent again.
 
 use std::borrow::Cow;
 
@@ -390,8 +389,8 @@ fn page_number(query: &str) -> Result<usize, Refusal> {
     let page = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "page");
     let Some((_, page)) = page.filter(|(_, value)| !value.is_empty()) else { return Ok(1) };
     page.parse().ok().filter(|page| *page > 0).ok_or_else(|| {
-        let detail = format!("page={} cannot be read", shown(&page));
-        Refusal::new(Kind::BadRequest, detail, "expected a number from 1")
+        let detail = format!("invalid value in page={}", shown(&page));
+        Refusal::new(Kind::BadRequest, detail, "expected a page number, starting at 1")
     })
 }
 
@@ -410,11 +409,12 @@ fn nothing_there(name: &str) -> Refusal {
 
 impl From<Failure> for Refusal {
     fn from(failure: Failure) -> Self {
-        let hint = "docs/reference/ckan.md has the query language; /feeds/search.atom takes words";
+        let hint = "docs/reference/ckan.md describes the query language; /feeds/search.atom \
+            accepts plain search terms";
         match failure {
             Failure::Unready(status, detail) => {
                 let kind = if status == 503 { Kind::Unavailable } else { Kind::Internal };
-                Self::new(kind, detail, "ask again in a few seconds")
+                Self::new(kind, detail, "retry in a few seconds")
             }
             Failure::BadRequest(detail)
             | Failure::Denied(detail)

@@ -1,4 +1,4 @@
-//! What should be mended in a file before it is published.
+//! The API endpoint that validates a catalogue file before it is published.
 
 use axum::Json;
 use axum::body::Body;
@@ -19,27 +19,31 @@ use dela_catalogue::check::CheckOptions;
 use dela_catalogue::language::Language;
 use dela_catalogue::reading::Place;
 
-/// Check a file
+/// Validate a catalogue file
 ///
-/// Reads it as an import would and lists what should be mended by DCAT-AP-SE
-/// or DCAT-AP: where, in which line, why it matters and what to do. Changes
-/// nothing and needs no token, unless the node is to fetch the file itself from
-/// `address`.
+/// Parses the file as an import would, and lists its violations of DCAT-AP-SE or DCAT-AP. Each
+/// finding has a location, a line number, an explanation and a remedy. Nothing is changed. A token
+/// is needed only if the node is to fetch the file from `address`.
 #[utoipa::path(
     post,
     path = "/api/v1/check",
+    operation_id = "check",
     tag = "publishing",
     params(
-        ("address" = Option<String>, Query, description = "Where the node fetches it; needs the token"),
-        ("format" = Option<String>, Query, description = "As for imports"),
-        ("base" = Option<String>, Query, description = "What relative IRIs are relative to"),
-        ("profile" = Option<String>, Query, description = "By whose rules: dcat-ap-se (with the \
-         law on high-value datasets and the national portal's rules; the default) or dcat-ap"),
-        ("language" = Option<String>, Query, description = "Of the findings: sv or en; else by \
-         Accept-Language, else English"),
+        ("address" = Option<String>, Query,
+            description = "A URL to fetch the file from, instead of a request body; needs a token"),
+        ("format" = Option<String>, Query,
+            description = "The file's format, as for POST /api/v1/imports"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se (the default, which includes \
+            the law on high-value datasets and the national portal's rules) or dcat-ap"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings: sv or en (default: from Accept-Language, \
+            otherwise English)"),
     ),
     request_body(content = String, content_type = "text/turtle", description = "The file"),
-    responses((status = 200, body = CheckReport), Problems)
+    responses((status = 200, body = CheckReport, description = "The findings"), Problems)
 )]
 pub(super) async fn check(
     State(app): State<App>,

@@ -1,15 +1,15 @@
-//! CKAN's Action API, for reading: what CKAN's clients find at any CKAN site.
+//! A read-only implementation of CKAN's Action API, for existing CKAN clients.
 //!
-//! Datasets are packages, agencies organisations, themes groups, keywords tags.
-//! `docs/reference/ckan.md` says what is supported and what is not.
+//! Datasets map to packages, agencies to organisations, themes to groups and keywords to tags.
+//! `docs/reference/ckan.md` lists the supported features.
 //!
 //! Invariants:
-//! - Nothing is written here, and there is no login: what changes a site is
-//!   refused, with the way to publish.
-//! - An action or query that is not understood is an error in CKAN's own form.
-//!   There is no answer to another question than was asked.
-//! - These paths are not part of the native API and its description: CKAN takes
-//!   any argument in any form, which there would be a mistake.
+//! - There are no writes and no login. An action that would change a site is rejected with
+//!   instructions for publishing.
+//! - An unsupported action or query returns an error in CKAN's format, never the result of a
+//!   different query.
+//! - These paths are not part of the native API or its OpenAPI document, because CKAN accepts any
+//!   argument in any form and the native API rejects such requests.
 
 use axum::Router;
 use axum::body::Body;
@@ -114,14 +114,14 @@ async fn answer(
 ) -> Result<(Vec<u8>, Option<String>), Failure> {
     let action = Action::named(name)?;
     let body = axum::body::to_bytes(body, ARGUMENTS_BYTES_MAX).await.map_err(|_| {
-        Failure::BadRequest(format!("a body of more than {ARGUMENTS_BYTES_MAX} bytes"))
+        Failure::BadRequest(format!("the request body is larger than {ARGUMENTS_BYTES_MAX} bytes"))
     })?;
     let query = parts.uri.query().unwrap_or_default();
     let arguments = Arguments::read(&parts.method, &parts.headers, query, &body)?;
     let callback = match arguments.text("callback")? {
         Some(name) if parts.method != Method::POST => {
             let refused =
-                || Failure::BadRequest("callback is not the name of a function".to_owned());
+                || Failure::BadRequest("callback is not a valid function name".to_owned());
             Some(Some(name).filter(|name| is_callback(name)).ok_or_else(refused)?)
         }
         _ => None,

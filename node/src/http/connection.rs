@@ -1,7 +1,7 @@
-//! Taking connections: how many, for how long, and how they end.
+//! The HTTP listener: connection limits, idle timeouts and graceful shutdown.
 //!
-//! Invariant: connections on which nothing happens keep nobody out. Where there are
-//! as many as there may be, the one that has waited longest for its client gives way.
+//! Invariant: idle connections cannot block new clients. At the connection limit, the connection
+//! that has waited longest for its client is closed.
 
 use core::future::Future as _;
 use core::pin::Pin;
@@ -53,7 +53,7 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
     tokio::select! {
         served = serving => served,
         () = overdue => {
-            tracing::warn!("requests were still under way when the node stopped");
+            tracing::warn!("shutdown timed out with requests still in progress");
             Ok(())
         }
     }
@@ -192,11 +192,11 @@ impl Listener for Bounded {
             let (stream, address) = Listener::accept(&mut self.listener).await;
             let doing = Arc::new(Doing::new(Client::at(address.ip())));
             let Some(number) = locked(&self.open).add(&doing) else {
-                tracing::debug!(%address, "a connection was refused: all that are open are in use");
+                tracing::debug!(%address, "rejected a connection: all open connections are busy");
                 continue;
             };
             if let Err(error) = stream.set_nodelay(true) {
-                tracing::debug!(%error, "a connection could not be set to send at once");
+                tracing::debug!(%error, "could not set TCP_NODELAY on a connection");
             }
             let ended = Box::pin(doing.end.clone().cancelled_owned());
             let look = Box::pin(tokio::time::sleep(WAIT_MAX));

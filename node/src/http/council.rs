@@ -1,4 +1,4 @@
-//! The council: what it decides, and what this node's people move and vote.
+//! API endpoints for governance: the council, motions, votes, membership, keys and node policy.
 
 use axum::Json;
 use axum::body::Body;
@@ -25,19 +25,23 @@ impl App {
     /// Returns who tells of the council.
     pub(super) fn council(&self) -> Result<Council, Refusal> {
         self.council.clone().ok_or_else(|| {
-            Refusal::new(Kind::Unavailable, "this node takes part in no federation", HINT_API)
+            Refusal::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
         })
     }
 }
 
-/// The charter, the members, and what the council decides
+/// Get the charter, the members and the council's motions
 ///
-/// As this node counts it by itself, from votes that are signed.
+/// This node computes the results itself from the signed votes.
 #[utoipa::path(
     get,
     path = "/api/v1/federation/council",
+    operation_id = "council",
     tag = "agencies",
-    responses((status = 200, body = CouncilReport), Problems)
+    responses(
+        (status = 200, body = CouncilReport, description = "The state of the council"),
+        Problems
+    )
 )]
 pub(super) async fn council(
     State(app): State<App>,
@@ -48,15 +52,16 @@ pub(super) async fn council(
     blocking(move || Ok::<_, Refusal>(council.report())).await.map(Json)
 }
 
-/// All that the council has signed, byte for byte
+/// List the council's signed acts
 ///
-/// For others to verify: motions and votes are `COSE_Sign1`, and the hash of the first
-/// charter is the federation's id.
+/// Returns the exact signed bytes, for independent verification. Motions and votes are `COSE_Sign1`
+/// messages, and the hash of the first charter is the federation's id.
 #[utoipa::path(
     get,
     path = "/api/v1/federation/acts",
+    operation_id = "acts",
     tag = "agencies",
-    responses((status = 200, body = ActList), Problems)
+    responses((status = 200, body = ActList, description = "The signed acts"), Problems)
 )]
 pub(super) async fn acts(
     State(app): State<App>,
@@ -67,16 +72,20 @@ pub(super) async fn acts(
     blocking(move || Ok::<_, Refusal>(council.acts())).await.map(Json)
 }
 
-/// The card by which this node's agency applies
+/// Get this agency's card
 ///
-/// Anybody with a seat on the council can admit the agency by it. The card for
-/// founding another federation is asked for by itself.
+/// The agency applies for membership with its card, and any agency with a council seat can use the
+/// card to admit it. Founding a federation needs a different card: set `to_found`.
 #[utoipa::path(
     get,
     path = "/api/v1/federation/card",
+    operation_id = "card",
     tag = "agencies",
-    params(("to_found" = Option<bool>, Query, description = "Whether to return the card for founding a federation")),
-    responses((status = 200, body = CardText), Problems)
+    params(
+        ("to_found" = Option<bool>, Query,
+            description = "Return the card for founding a federation"),
+    ),
+    responses((status = 200, body = CardText, description = "The agency card"), Problems)
 )]
 pub(super) async fn card(
     State(app): State<App>,
@@ -88,22 +97,27 @@ pub(super) async fn card(
     blocking(move || council.card(to_found, now())).await.map(|card| Json(CardText { card }))
 }
 
-/// Move something before the council
+/// Propose a motion to the council
 ///
-/// With the agency's seat, which has voted for it by that. Others see the motion
-/// as soon as it reaches them. With `dry_run` nothing is done: the answer is how it
-/// would stand, and what people should know before.
+/// The motion is signed with this agency's seat and counts as its vote in favour. Other nodes show
+/// it as soon as they receive it. With `dry_run`, nothing is signed, and the response shows the
+/// state that the motion would have, with any warnings.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/motions",
+    operation_id = "motion",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(("dry_run" = Option<bool>, Query, description = "Only tell what would follow")),
-    request_body(content = NewMotion, description = "What is moved"),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
+    request_body(content = NewMotion, description = "The motion"),
     responses(
-        (status = 200, body = Voted, description = "What would follow"),
-        (status = 201, body = Voted, description = "Done"),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "The agency has no seat, or there is no council"),
+        (status = 200, body = Voted, description = "The outcome of a dry run"),
+        (status = 201, body = Voted, description = "The motion was proposed"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency has no seat, or the federation has no council"),
         Problems
     )
 )]
@@ -126,21 +140,26 @@ pub(super) async fn motion(
     Ok((StatusCode::CREATED, Json(voted)))
 }
 
-/// Vote on a motion, or for the first charter
+/// Vote on a motion or sign the first charter
 ///
-/// A vote for something is never taken back. With `dry_run` nothing is done: the answer
-/// is how the motion would stand, and what people should know before.
+/// A vote in favour cannot be retracted. With `dry_run`, nothing is signed, and the response shows
+/// the state that the motion would have, with any warnings.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/votes",
+    operation_id = "vote",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(("dry_run" = Option<bool>, Query, description = "Only tell what would follow")),
-    request_body(content = NewVote, description = "On what, and how"),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
+    request_body(content = NewVote, description = "The motion and the vote on it"),
     responses(
-        (status = 200, body = Voted, description = "What would follow"),
-        (status = 201, body = Voted, description = "Done"),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "The agency has no seat, or there is no council"),
+        (status = 200, body = Voted, description = "The outcome of a dry run"),
+        (status = 201, body = Voted, description = "The vote was cast"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency has no seat, or the federation has no council"),
         Problems
     )
 )]
@@ -165,21 +184,27 @@ pub(super) async fn vote(
 
 /// Leave the federation
 ///
-/// By the agency's own signature: nobody has to agree, and it holds at once. All other
-/// nodes delete what they hold of the agency; it is a member again only where the council
-/// admits it by a new card. A seat on the council is given up by an amendment that is moved
-/// with it. With `dry_run` nothing is done: the answer is what would follow.
+/// The resignation needs only this agency's signature and takes effect immediately. All other nodes
+/// delete the agency's data. To rejoin, the agency must be admitted by the council with a new card.
+/// If it has a council seat, an amendment that removes the seat is proposed at the same time. With
+/// `dry_run`, nothing is signed, and the response shows the consequences.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/resignation",
+    operation_id = "resignation",
     tag = "agencies",
     security(("token" = ["govern"])),
-    params(("dry_run" = Option<bool>, Query, description = "Only tell what would follow")),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
     request_body = Option<NewResignation>,
     responses(
-        (status = 200, body = Resignation, description = "What would follow"),
-        (status = 201, body = Resignation, description = "Done"),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "The agency is no member, or nobody else could decide anything"),
+        (status = 200, body = Resignation, description = "The outcome of a dry run"),
+        (status = 201, body = Resignation, description = "The agency has resigned"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency is not a member, or the remaining council could not make \
+            decisions"),
         Problems
     )
 )]
@@ -199,19 +224,20 @@ pub(super) async fn resignation(
     Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
 }
 
-/// Replace the agency's key
+/// Rotate the agency's key
 ///
-/// By the one it committed to, which a thief of the present one does not have.
-/// Whatever the old key signs from now on is worth nothing; what it signed before
-/// stays as it is. The body says who can recover the agency from then on; without a
-/// body that stays. Back up the data folder afterwards.
+/// Switches to the next key, which the agency committed to earlier and which a thief of the current
+/// key does not have. New signatures by the old key are invalid from then on, and earlier ones stay
+/// valid. The optional body sets who can recover the agency; without a body, that is unchanged.
+/// Back up the data folder afterwards.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/key",
+    operation_id = "key",
     tag = "agencies",
     security(("token" = ["govern"])),
     request_body = Option<NewKey>,
-    responses((status = 201, body = KeyChange), Problems)
+    responses((status = 201, body = KeyChange, description = "The key was rotated"), Problems)
 )]
 pub(super) async fn key(
     State(app): State<App>,
@@ -223,17 +249,19 @@ pub(super) async fn key(
     Ok((StatusCode::CREATED, Json(app.council()?.rotate(new, now()).await?)))
 }
 
-/// Ask the domain of an agency whether the agency is its own
+/// Verify an agency's domain
 ///
-/// By `https://<domain>/.well-known/dela.json` and the text at `_dela.<domain>`. Takes
-/// up to half a minute. What it says is shown with its date, and decides nothing.
+/// Checks whether `https://<domain>/.well-known/dela.json` or the DNS TXT record at
+/// `_dela.<domain>` names the agency. This takes up to 30 seconds. The result is displayed with its
+/// date and is informational only.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/domains",
+    operation_id = "domain",
     tag = "agencies",
     security(("token" = ["govern"])),
-    request_body(content = WhoseDomain, description = "Whose domain"),
-    responses((status = 200, body = DomainCheck), Problems)
+    request_body(content = WhoseDomain, description = "The agency whose domain to verify"),
+    responses((status = 200, body = DomainCheck, description = "The result of the check"), Problems)
 )]
 pub(super) async fn domain(
     State(app): State<App>,
@@ -247,12 +275,16 @@ pub(super) async fn domain(
     blocking(check).await.map(Json)
 }
 
-/// What this node takes, whatever the federation would have it take
+/// Get this node's policy
+///
+/// The policy controls which agencies' records this node accepts, regardless of the federation's
+/// decisions.
 #[utoipa::path(
     get,
     path = "/api/v1/federation/policy",
+    operation_id = "policy",
     tag = "agencies",
-    responses((status = 200, body = NodePolicy), Problems)
+    responses((status = 200, body = NodePolicy, description = "The policy"), Problems)
 )]
 pub(super) async fn policy(
     State(app): State<App>,
@@ -262,17 +294,19 @@ pub(super) async fn policy(
     Ok(Json(app.council()?.policy()))
 }
 
-/// Replace the policy of this node
+/// Replace this node's policy
 ///
-/// At once: the records of who is blocked are deleted here, and come back from peers
-/// when it no longer is. Other nodes are not told, and take what they like.
+/// The policy takes effect immediately. A blocked agency's records are deleted from this node, and
+/// are fetched from peers again when it is unblocked. Other nodes are not notified and follow their
+/// own policies.
 #[utoipa::path(
     put,
     path = "/api/v1/federation/policy",
+    operation_id = "set_policy",
     tag = "agencies",
     security(("token" = ["govern"])),
-    request_body(content = NodePolicy, description = "The whole policy"),
-    responses((status = 200, body = NodePolicy), Problems)
+    request_body(content = NodePolicy, description = "The complete policy"),
+    responses((status = 200, body = NodePolicy, description = "The new policy"), Problems)
 )]
 pub(super) async fn set_policy(
     State(app): State<App>,
@@ -290,15 +324,16 @@ pub(super) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
     Json(domain::proof(app.index.own()))
 }
 
-/// How others find this node's federation
+/// Get an invitation to this node's federation
 ///
-/// As one line that can be sent, printed or scanned. It is no secret and admits
-/// nobody.
+/// The invitation is one line of text that can be sent, printed or scanned. It is not secret and
+/// does not grant membership.
 #[utoipa::path(
     get,
     path = "/api/v1/federation/invitation",
+    operation_id = "invitation",
     tag = "agencies",
-    responses((status = 200, body = InvitationText), Problems)
+    responses((status = 200, body = InvitationText, description = "The invitation"), Problems)
 )]
 pub(super) async fn invitation(
     State(app): State<App>,
@@ -309,19 +344,23 @@ pub(super) async fn invitation(
     blocking(move || Ok::<_, Refusal>(council.invitation())).await.map(Json)
 }
 
-/// Move the node to the federation it is invited to
+/// Join the federation in an invitation
 ///
-/// It starts anew at once, and applies there. What its agency has published goes
-/// with it; what it holds of others stays behind, for when it comes back.
+/// The node restarts immediately and applies for membership there. This agency's catalogue moves
+/// with it. Other agencies' data from the previous federation is set aside in case the node
+/// returns.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/join",
+    operation_id = "join",
     tag = "agencies",
     security(("token" = ["govern"])),
     request_body(content = Join, description = "The invitation"),
     responses(
-        (status = 202, body = Moving),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "It belongs there already, or cannot leave"),
+        (status = 202, body = Moving, description = "The node is switching federation"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The node is already in that federation, or cannot leave its current \
+            one"),
         Problems
     )
 )]
@@ -337,19 +376,21 @@ pub(super) async fn join(
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }
 
-/// Found a federation, and move the node there
+/// Found a federation and move this node to it
 ///
-/// With the cards of the other founders, or alone. It is founded when all of them
-/// have signed.
+/// Include the cards of the other founders, if there are any. The federation is founded once every
+/// founder has signed.
 #[utoipa::path(
     post,
     path = "/api/v1/federation/found",
+    operation_id = "found",
     tag = "agencies",
     security(("token" = ["govern"])),
-    request_body(content = NewFederation, description = "What its founders agree on"),
+    request_body(content = NewFederation, description = "The terms that the founders agree on"),
     responses(
-        (status = 202, body = Moving),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "The node cannot leave where it is"),
+        (status = 202, body = Moving, description = "The node is switching federation"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The node cannot leave its current federation"),
         Problems
     )
 )]
@@ -365,21 +406,22 @@ pub(super) async fn found(
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }
 
-const HINT_COUNCIL: &str = "`dela federation` (GET /api/v1/federation/council) tells the council, its members and its motions";
+const HINT_COUNCIL: &str = "`dela federation` (GET /api/v1/federation/council) shows the council, \
+    its members and its motions";
 
-const HINT_ANYWAY: &str = "look at it, and say `anyway` (`--anyway`) if that is meant";
+const HINT_ANYWAY: &str = "to proceed regardless, repeat with --force (`anyway` in the API)";
 
 const HINT_INVITATION: &str =
-    "`dela federation` (GET /api/v1/federation/invitation) tells where the node belongs";
+    "`dela federation` (GET /api/v1/federation/invitation) shows the node's current federation";
 
-const HINT_ASK: &str = "who invites finds the line with `dela federation invite`";
+const HINT_ASK: &str = "the sender can print the invitation with `dela federation invite`";
 
 const HINT_DOMAIN: &str =
-    "the agency names its domain in its settings, and applies with a new card";
+    "the agency must set its domain in its configuration and apply with a new card";
 
-const HINT_HIDDEN: &str = "`dela hide` (GET /api/v1/hidden) lists them";
+const HINT_HIDDEN: &str = "`dela hide` (GET /api/v1/hidden) lists the hidden entries";
 
-const HINT_STATUS: &str = "`dela status` (GET /api/v1/status) tells what the node waits for";
+const HINT_STATUS: &str = "`dela status` (GET /api/v1/status) shows what the node is waiting for";
 
 impl From<CouncilError> for Refusal {
     fn from(error: CouncilError) -> Self {

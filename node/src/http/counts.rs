@@ -1,4 +1,4 @@
-//! How much data are used.
+//! API endpoints for usage counts and for searches without results.
 
 use axum::Json;
 use axum::extract::State;
@@ -14,24 +14,28 @@ use crate::clock::now;
 pub(super) const LIMIT_MAX: usize = 1_000;
 const LIMIT: usize = 20;
 
-/// How often data were used at least
+/// Get usage counts
 ///
-/// In the last twelve whole months, by what agencies have counted at their own nodes and signed:
-/// of all agencies, of one, or of one dataset with who has counted what. As CSV at
+/// Returns the counts for the last twelve complete months: for all agencies, for one agency, or for
+/// one dataset broken down by the agency that counted. They are lower bounds, taken from the counts
+/// that agencies recorded on their own nodes and signed. They are also available as CSV at
 /// `/insight/uses.csv` and `/insight/uses-by-month.csv`.
 #[utoipa::path(
     get,
     path = "/api/v1/counts",
+    operation_id = "counts",
     tag = "insight",
     params(
-        ("agency" = Option<String>, Query, description = "An agency's id, or the first 8 or more \
-         digits of it; all agencies without"),
-        ("dataset" = Option<String>, Query, description = "A dataset: its id, the first 8 or more \
-         digits of it, or its IRI"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000, description = "How many \
-         datasets are named, 20 by default"),
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("dataset" = Option<String>, Query,
+            description = "Only this dataset: its id, the first 8 or more digits of its id, or its \
+            IRI"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of datasets to list (default: 20)"),
     ),
-    responses((status = 200, body = CountReport), Problems)
+    responses((status = 200, body = CountReport, description = "The usage counts"), Problems)
 )]
 pub(super) async fn counts(
     State(app): State<App>,
@@ -53,15 +57,17 @@ pub(super) async fn counts(
     .map(Json)
 }
 
-/// What people look for and nobody shares
+/// List searches without results
 ///
-/// Words that were searched for in vain in the last twelve whole months, by several people on at
-/// least five days of a month, and still find nothing. As CSV at `/insight/sought.csv`.
+/// Returns search terms from the last twelve complete months that still find nothing. A term is
+/// listed only if several people searched for it, on at least five days of a month. The list is
+/// also available as CSV at `/insight/sought.csv`.
 #[utoipa::path(
     get,
     path = "/api/v1/counts/searches",
+    operation_id = "searches",
     tag = "insight",
-    responses((status = 200, body = SoughtList), Problems)
+    responses((status = 200, body = SoughtList, description = "The search terms"), Problems)
 )]
 pub(super) async fn searches(
     State(app): State<App>,
@@ -72,14 +78,15 @@ pub(super) async fn searches(
     Ok(Json(SoughtList { searches: found.await?.to_vec() }))
 }
 
-/// What this node has counted, day by day
+/// Get this node's daily usage counts
 ///
-/// Also what its agency has not signed yet. Nothing, where the node does not count.
+/// Includes counts that this agency has not signed yet. The list is empty if counting is disabled.
 #[utoipa::path(
     get,
     path = "/api/v1/counts/days",
+    operation_id = "days",
     tag = "insight",
-    responses((status = 200, body = DayList), Problems)
+    responses((status = 200, body = DayList, description = "The counts for each day"), Problems)
 )]
 pub(super) async fn days(
     State(app): State<App>,

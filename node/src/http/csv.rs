@@ -1,7 +1,7 @@
-//! Tables as comma-separated values (RFC 4180), in UTF-8.
+//! A CSV writer (RFC 4180, UTF-8).
 //!
-//! Invariants: every row has as many cells as the first, which names the
-//! columns; and no cell runs as a formula in a spreadsheet ([`spreadsheet_field`]).
+//! Invariants: every row has as many cells as the header row, and no cell can run as a formula in a
+//! spreadsheet ([`spreadsheet_field`]).
 
 use dela_tables::spreadsheet_field;
 

@@ -1,4 +1,4 @@
-//! `/data.json`: the own agency's datasets as portals harvest them that know no RDF.
+//! `/data.json`: this agency's datasets as DCAT-US, for portals that do not harvest RDF.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -13,17 +13,20 @@ use super::graph::version_of;
 use super::parameters::{Parameters, blocking_large};
 use super::version::Asked;
 
-/// The own agency's datasets as DCAT-US 1.1
+/// Export this agency's datasets as DCAT-US 1.1
 ///
-/// For data.gov and portals like it. Where DCAT has several of something and DCAT-US has
-/// room for one, it is the first; the whole is at `/datasets/dcat`.
+/// This is the format of data.gov and similar portals. If DCAT has several values where DCAT-US
+/// allows one, the first is used. The complete catalogue is at `/datasets/dcat`.
 #[utoipa::path(
     get,
     path = "/data.json",
+    operation_id = "data_json",
     tag = "rdf",
     responses(
-        (status = 200, body = Object, description = "By the schema of Project Open Data"),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 200, body = Object,
+            description = "The catalogue, in the Project Open Data schema"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]

@@ -1,6 +1,7 @@
-//! The datasets as a table, for spreadsheets and for programs that read tables.
+//! CSV export of the dataset list, for spreadsheets and scripts.
 //!
-//! Invariant: a table is whole, or it says where the next one begins; none ends in silence.
+//! Invariant: a response is either complete or links to the next page. It is never silently
+//! truncated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,23 +60,25 @@ const COLUMNS: [&str; 18] = [
     "files",
 ];
 
-/// The datasets as a table
+/// Export datasets as CSV
 ///
-/// What a search finds, by id, as comma-separated values. Where there is more than one
-/// table has, `Link` names the next.
+/// Returns the datasets that match the filters, ordered by id. If there are more rows than fit in
+/// one response, the `Link` header has the URL of the next page.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets.csv",
+    operation_id = "table",
     tag = "datasets",
     params(
         Filters,
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 10000, description = "How many \
-         rows, 10,000 by default"),
-        ("after" = Option<String>, Query, description = "The last id of the table before"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 10000,
+            description = "The maximum number of rows to return (default: 10,000)"),
+        ("after" = Option<String>, Query, description = "The last id on the previous page"),
     ),
     responses(
-        (status = 200, body = String, content_type = "text/csv"),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 200, body = String, content_type = "text/csv", description = "The datasets"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]
@@ -87,7 +90,7 @@ pub(super) async fn table(
 ) -> Result<Response, Refusal> {
     let search = filters(&mut parameters)?;
     let rows_max = parameters.limit(ROWS_MAX, ROWS_MAX)?;
-    let after = parameters.parsed("after", "the last id of the table before")?;
+    let after = parameters.parsed("after", "the last id on the previous page")?;
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;

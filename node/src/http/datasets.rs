@@ -1,4 +1,4 @@
-//! What the catalogues offer, for reading.
+//! API endpoints for searching and reading datasets.
 
 use axum::Json;
 use axum::extract::State;
@@ -39,53 +39,63 @@ pub(super) const KINDS: [(&str, DatasetKind); 5] = [
 
 /// Search datasets
 ///
-/// Finds what has most of the words, or all of them with `match=all`; the last may be the
-/// beginning of one. Values of one filter are alternatives, different filters all hold.
+/// Finds datasets that match most of the search terms, or all of them with `match=all`. The last
+/// term may be a prefix. Values of the same filter are combined with OR, and different filters with
+/// AND.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets",
+    operation_id = "search",
     tag = "datasets",
     params(
-        ("q" = Option<String>, Query, description = "Words to search for"),
-        ("iri" = Option<String>, Query, description = "Instead of searching: what each agency \
-         says about this IRI"),
-        ("agency" = Option<Vec<String>>, Query, description = "An agency's id, or its first 8 or \
-         more digits (can be repeated)"),
-        ("theme" = Option<Vec<String>>, Query, description = "A theme by its EU code: ENVI (can \
-         be repeated)"),
-        ("licence" = Option<Vec<String>>, Query, description = "A licence: CC-BY-4.0 (can be \
-         repeated)"),
-        ("format" = Option<Vec<String>>, Query, description = "A format: CSV (can be repeated)"),
-        ("kind" = Option<Vec<DatasetKind>>, Query, description = "A kind (can be repeated)"),
-        ("api" = Option<bool>, Query, description = "Only what can be asked over an API, if true"),
-        ("access_rights" = Option<Vec<String>>, Query, description = "Who may have it, by the \
-         EU's code: PUBLIC (can be repeated)"),
-        ("frequency" = Option<Vec<String>>, Query, description = "How often it is updated, by \
-         the EU's code: MONTHLY (can be repeated)"),
-        ("high_value" = Option<Vec<String>>, Query, description = "A category of high-value \
-         data, by its code (can be repeated)"),
-        ("language" = Option<Vec<String>>, Query, description = "A language of the data, by the \
-         EU's code: SWE (can be repeated)"),
-        ("quality" = Option<Vec<String>>, Query, description = "How well it is described: \
-         excellent, good, sufficient or bad (can be repeated)"),
-        ("publisher" = Option<Vec<String>>, Query, description = "Who publishes it, by name: \
-         another than the agency where that one passes on (can be repeated)"),
-        ("conforms_to" = Option<Vec<String>>, Query, description = "A specification it \
-         follows, by its IRI (can be repeated)"),
-        ("address" = Option<Vec<String>>, Query, description = "A word in one of its \
-         addresses: pxweb, wfs (can be repeated)"),
-        ("note" = Option<Vec<NoteKind>>, Query, description = "A kind of note; finds notes (can \
-         be repeated)"),
-        ("about" = Option<Vec<String>>, Query, description = "What a note is about, by its IRI; \
-         finds notes (can be repeated)"),
-        ("match" = Option<String>, Query, description = "Whether all words must occur (`all`), \
-         or, where that leaves few hits, most of them, also by other names (`most`, the default)"),
-        ("sort" = Option<Sort>, Query, description = "The order; best match first by default"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100, description = "How many hits, \
-         20 by default"),
-        ("after" = Option<String>, Query, description = "The `next` of the page before"),
+        ("q" = Option<String>, Query, description = "The search terms"),
+        ("iri" = Option<String>, Query,
+            description = "Instead of searching, return each agency's description of this IRI"),
+        ("agency" = Option<Vec<String>>, Query,
+            description = "Filter by agency id, or its first 8 or more digits (repeatable)"),
+        ("theme" = Option<Vec<String>>, Query,
+            description = "Filter by EU theme code, such as ENVI (repeatable)"),
+        ("licence" = Option<Vec<String>>, Query,
+            description = "Filter by licence, such as CC-BY-4.0 (repeatable)"),
+        ("format" = Option<Vec<String>>, Query,
+            description = "Filter by data format, such as CSV (repeatable)"),
+        ("kind" = Option<Vec<DatasetKind>>, Query,
+            description = "Filter by kind of entry (repeatable)"),
+        ("api" = Option<bool>, Query,
+            description = "If true, only entries that are available through an API"),
+        ("access_rights" = Option<Vec<String>>, Query,
+            description = "Filter by EU access rights code, such as PUBLIC (repeatable)"),
+        ("frequency" = Option<Vec<String>>, Query,
+            description = "Filter by EU update frequency code, such as MONTHLY (repeatable)"),
+        ("high_value" = Option<Vec<String>>, Query,
+            description = "Filter by high-value dataset category code (repeatable)"),
+        ("language" = Option<Vec<String>>, Query,
+            description = "Filter by EU language code of the data, such as SWE (repeatable)"),
+        ("quality" = Option<Vec<String>>, Query,
+            description = "Filter by metadata quality: excellent, good, sufficient or bad \
+            (repeatable)"),
+        ("publisher" = Option<Vec<String>>, Query,
+            description = "Filter by publisher name, which differs from the agency if the agency \
+            republishes others' data (repeatable)"),
+        ("conforms_to" = Option<Vec<String>>, Query,
+            description = "Filter by the IRI of a specification that the entry conforms to \
+            (repeatable)"),
+        ("address" = Option<Vec<String>>, Query,
+            description = "Filter by a word in one of the entry's URLs, such as pxweb or wfs \
+            (repeatable)"),
+        ("note" = Option<Vec<NoteKind>>, Query,
+            description = "Return notes of this kind (repeatable)"),
+        ("about" = Option<Vec<String>>, Query,
+            description = "Return notes about this IRI (repeatable)"),
+        ("match" = Option<String>, Query,
+            description = "`all` requires every term. `most` (the default) also accepts most of \
+            the terms, and synonyms, if few entries match them all"),
+        ("sort" = Option<Sort>, Query, description = "The sort order (default: best match first)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of results to return (default: 20)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = SearchPage), Problems)
+    responses((status = 200, body = SearchPage, description = "A page of results"), Problems)
 )]
 pub(super) async fn search(
     State(app): State<App>,
@@ -147,19 +157,24 @@ pub(super) fn name(segment: &str) -> Result<DatasetName, Refusal> {
     segment.parse().map_err(|error: crate::index::IndexError| error.into())
 }
 
-/// One dataset, and who vouches for it
+/// Get a dataset and the agency that signed it
 ///
-/// What DCAT says of it, values as published. The whole, with properties that
-/// are not in this view, is served as RDF at `/dataset/{id}.ttl`.
+/// Returns the dataset's DCAT properties with their values as published. The complete description,
+/// including properties that this view omits, is served as RDF at `/dataset/{id}.ttl`.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}",
+    operation_id = "dataset",
     tag = "datasets",
-    params(("id" = String, Path, description = "Its id, the first 8 or more digits of it, or its \
-            IRI, percent-encoded")),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+    ),
     responses(
-        (status = 200, body = DatasetView),
-        (status = 410, body = Problem, content_type = "application/problem+json", description = "It was withdrawn"),
+        (status = 200, body = DatasetView, description = "The dataset"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The dataset was withdrawn"),
         Problems
     )
 )]
@@ -173,13 +188,19 @@ pub(super) async fn dataset(
     blocking(move || app.index.dataset(&name)).await.map(Json)
 }
 
-/// All one needs to check the signature without this software
+/// Get the proof of a dataset's signature
+///
+/// Returns everything needed to verify the signature without Dela.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/proof",
+    operation_id = "proof",
     tag = "datasets",
-    params(("id" = String, Path, description = "As for the dataset")),
-    responses((status = 200, body = Proof), Problems)
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses((status = 200, body = Proof, description = "The proof"), Problems)
 )]
 pub(super) async fn proof(
     State(app): State<App>,
@@ -191,14 +212,19 @@ pub(super) async fn proof(
     blocking(move || app.index.proof(&name)).await.map(Json)
 }
 
-/// The record exactly as it was signed
+/// Download a dataset's signed record
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/record",
+    operation_id = "record",
     tag = "datasets",
-    params(("id" = String, Path, description = "As for the dataset")),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
     responses(
-        (status = 200, body = Vec<u8>, content_type = "application/cose"),
+        (status = 200, body = Vec<u8>, content_type = "application/cose",
+            description = "The record, exactly as it was signed"),
         Problems
     )
 )]

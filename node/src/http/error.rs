@@ -1,10 +1,8 @@
-//! How an error is told over HTTP: the one place where errors become
-//! [`Problem`]s.
+//! Error responses: the one place where errors are converted to [`Problem`]s.
 //!
-//! Invariant: every answer with a status of 400 or more is a
-//! `application/problem+json` with a hint, or an HTML page or an answer in CKAN's
-//! way that says the same; what went wrong inside the node is logged here, once,
-//! and not told.
+//! Invariant: every response with a status of 400 or above is an `application/problem+json` with a
+//! hint, or an HTML page or CKAN error with the same information. Internal errors are logged here,
+//! once, and their details are not sent to the client.
 
 use std::collections::BTreeMap;
 
@@ -89,32 +87,30 @@ impl Kind {
 
     const fn name(self) -> (&'static str, &'static str) {
         match self {
-            Self::BadRequest => ("/problems/bad-request", "The request cannot be understood"),
-            Self::Unauthorized => ("/problems/unauthorized", "This needs a token of the node"),
+            Self::BadRequest => ("/problems/bad-request", "Invalid request"),
+            Self::Unauthorized => ("/problems/unauthorized", "Authentication required"),
             Self::Forbidden => ("/problems/forbidden", "Not allowed"),
-            Self::NotFound => ("/problems/not-found", "Nothing is found there"),
-            Self::MethodNotAllowed => {
-                ("/problems/method-not-allowed", "The method is not possible there")
-            }
-            Self::NotAcceptable => ("/problems/not-acceptable", "Not available in that form"),
-            Self::Timeout => ("/problems/timeout", "The request took too long"),
-            Self::Ambiguous => ("/problems/ambiguous", "More than one fits"),
+            Self::NotFound => ("/problems/not-found", "Not found"),
+            Self::MethodNotAllowed => ("/problems/method-not-allowed", "Method not allowed"),
+            Self::NotAcceptable => ("/problems/not-acceptable", "Format not available"),
+            Self::Timeout => ("/problems/timeout", "Request timed out"),
+            Self::Ambiguous => ("/problems/ambiguous", "More than one match"),
             Self::Shrink => ("/problems/shrink", "The catalogue would lose many datasets"),
-            Self::Exists => ("/problems/exists", "It is there already"),
-            Self::Busy => ("/problems/busy", "It is being done already"),
-            Self::Gone => ("/problems/gone", "No longer there"),
-            Self::TooLarge => ("/problems/too-large", "The request is too large"),
+            Self::Exists => ("/problems/exists", "Already exists"),
+            Self::Busy => ("/problems/busy", "Already in progress"),
+            Self::Gone => ("/problems/gone", "No longer available"),
+            Self::TooLarge => ("/problems/too-large", "Request too large"),
             Self::UnsupportedMediaType => {
-                ("/problems/unsupported-media-type", "The format is not known")
+                ("/problems/unsupported-media-type", "Unsupported format")
             }
-            Self::WrongHost => ("/problems/wrong-host", "Not a name of this node"),
-            Self::BadContent => ("/problems/bad-content", "The content cannot be used"),
+            Self::WrongHost => ("/problems/wrong-host", "Unknown host name"),
+            Self::BadContent => ("/problems/bad-content", "Invalid content"),
             Self::Faulty => ("/problems/faulty", "The description has errors"),
-            Self::NoSay => ("/problems/no-say", "Not for this node to decide"),
-            Self::BadSource => ("/problems/bad-source", "The address cannot be read"),
-            Self::Internal => ("/problems/internal", "The node failed"),
-            Self::Recovering => ("/problems/recovering", "The node recovers its own catalogue"),
-            Self::Unavailable => ("/problems/unavailable", "The node cannot answer now"),
+            Self::NoSay => ("/problems/no-say", "This node cannot make that decision"),
+            Self::BadSource => ("/problems/bad-source", "The URL could not be read"),
+            Self::Internal => ("/problems/internal", "Internal error"),
+            Self::Recovering => ("/problems/recovering", "The node is recovering its catalogue"),
+            Self::Unavailable => ("/problems/unavailable", "Temporarily unavailable"),
         }
     }
 
@@ -122,33 +118,31 @@ impl Kind {
     pub(crate) fn of_status(status: StatusCode) -> Refusal {
         let (kind, detail, hint) = match status {
             StatusCode::UNAUTHORIZED => (Self::Unauthorized, "no token was sent", HINT_TOKEN),
-            StatusCode::FORBIDDEN => (Self::Forbidden, "this is not allowed", HINT_TOKEN),
+            StatusCode::FORBIDDEN => (Self::Forbidden, "this request is not allowed", HINT_TOKEN),
             StatusCode::NOT_FOUND => (Self::NotFound, "no such path", HINT_PATHS),
             StatusCode::METHOD_NOT_ALLOWED => (
                 Self::MethodNotAllowed,
-                "this path does not have that method",
-                "the Allow header lists the methods that are possible",
+                "this path does not support the method",
+                "the Allow header lists the supported methods",
             ),
             StatusCode::REQUEST_TIMEOUT | StatusCode::GATEWAY_TIMEOUT => (
                 Self::Timeout,
-                "the answer was not ready in time",
-                "ask for less at a time, or again when the node has less to do",
+                "the response was not ready in time",
+                "request less at a time, or retry when the node is less busy",
             ),
             StatusCode::PAYLOAD_TOO_LARGE => {
-                (Self::TooLarge, "the body is longer than this path takes", HINT_SPLIT)
+                (Self::TooLarge, "the request body exceeds the limit for this path", HINT_SPLIT)
             }
             StatusCode::UNSUPPORTED_MEDIA_TYPE => {
-                (Self::UnsupportedMediaType, "the format is not known", HINT_FORMATS)
+                (Self::UnsupportedMediaType, "the format is not supported", HINT_FORMATS)
             }
-            StatusCode::SERVICE_UNAVAILABLE => (
-                Self::Unavailable,
-                "the node has more requests than it can answer",
-                "ask again in a few seconds",
-            ),
+            StatusCode::SERVICE_UNAVAILABLE => {
+                (Self::Unavailable, "the node is overloaded", "retry in a few seconds")
+            }
             client if client.is_client_error() => {
-                (Self::BadRequest, "the request cannot be understood", HINT_API)
+                (Self::BadRequest, "the request is invalid", HINT_API)
             }
-            _ => (Self::Internal, "something went wrong inside the node", HINT_LOG),
+            _ => (Self::Internal, "an internal error occurred", HINT_LOG),
         };
         let mut refusal = Refusal::new(kind, detail, hint);
         refusal.problem.status = status.as_u16();
@@ -158,19 +152,21 @@ impl Kind {
 
 /// Where all paths are described.
 pub(crate) const HINT_API: &str = "GET /api/v1/openapi.json describes every path and parameter";
-pub(crate) const HINT_PATHS: &str =
-    "the API begins at /api/v1/status, the page at /; GET /api/v1/openapi.json lists every path";
+pub(crate) const HINT_PATHS: &str = "the API starts at /api/v1/status and the web UI at /; \
+    GET /api/v1/openapi.json lists every path";
 pub(crate) const HINT_LOG: &str =
-    "the node's log says more; search it for the X-Request-Id of this answer";
+    "for details, search the node's log for the X-Request-Id of this response";
 pub(crate) const HINT_RECOVERING: &str =
-    "wait until a peer that holds it is connected; GET /api/v1/status tells the state";
-pub(crate) const HINT_SPLIT: &str = "split the file: an import takes 64 MiB, a JSON body 1 MiB";
-pub(crate) const HINT_TOKEN: &str = "send `Authorization: Bearer TOKEN`: the operator's is in the file `token` of the node's data \
-     folder, and who may govern gives out others with `dela token add`";
-pub(crate) const HINT_ANSWER_FORMATS: &str = "ask with Accept or ?format= for one of turtle, \
-     rdf-xml, json-ld, n-triples, n-quads, trig";
-pub(crate) const HINT_FORMATS: &str = "say which with Content-Type or ?format=: turtle, rdf-xml, \
-     json-ld, n-triples, n-quads or trig";
+    "wait until a peer that has the catalogue is connected; GET /api/v1/status shows the progress";
+pub(crate) const HINT_SPLIT: &str =
+    "split the file: the limit is 64 MiB for an import and 1 MiB for a JSON body";
+pub(crate) const HINT_TOKEN: &str = "send `Authorization: Bearer TOKEN`; the operator's token is \
+    in the file `token` in the node's data folder, and anyone with the role `govern` can create \
+    others with `dela token add`";
+pub(crate) const HINT_ANSWER_FORMATS: &str =
+    "use Accept or ?format= to request one of turtle, rdf-xml, json-ld, n-triples, n-quads, trig";
+pub(crate) const HINT_FORMATS: &str = "set the format with Content-Type or ?format=: turtle, \
+    rdf-xml, json-ld, n-triples, n-quads or trig";
 
 /// An error on its way to the client.
 #[derive(Debug, Clone)]
@@ -235,8 +231,8 @@ impl Refusal {
 
     /// Logs what went wrong inside, and tells the client that something did.
     pub(crate) fn internal(error: &dyn std::error::Error) -> Self {
-        tracing::error!(error = %Causes(error), "a request failed inside the node");
-        Self::new(Kind::Internal, "something went wrong inside the node", HINT_LOG)
+        tracing::error!(error = %Causes(error), "a request failed with an internal error");
+        Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
     }
 }
 
@@ -272,7 +268,7 @@ impl From<IndexError> for Refusal {
             IndexError::Rebuilding { .. } => Self::new(
                 Kind::Unavailable,
                 detail,
-                "ask again in a few seconds; GET /readyz says when the node is ready",
+                "retry in a few seconds; GET /readyz reports when the node is ready",
             ),
             IndexError::OutOfStep(_) => Self::new(Kind::Unavailable, detail, HINT_CLOCK),
             IndexError::Recovering { .. } => Self::new(Kind::Recovering, detail, HINT_RECOVERING),
@@ -282,55 +278,57 @@ impl From<IndexError> for Refusal {
                 "search with GET /api/v1/datasets?q=, or look up an IRI with ?iri=",
             ),
             IndexError::NoNote(_) => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/notes lists the notes there are")
+                Self::new(Kind::NotFound, detail, "GET /api/v1/notes lists the notes")
             }
             IndexError::NotHidden => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/hidden lists those that are")
+                Self::new(Kind::NotFound, detail, "GET /api/v1/hidden lists the hidden entries")
             }
             IndexError::NotScored(_) => Self::new(
                 Kind::NotFound,
                 detail,
-                "search with kind=dataset, or ask GET /api/v1/quality for an agency",
+                "search with kind=dataset, or use GET /api/v1/quality for an agency's score",
             ),
             IndexError::NoAgency(_) => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/agencies lists the agencies known")
+                Self::new(Kind::NotFound, detail, "GET /api/v1/agencies lists the known agencies")
             }
             IndexError::Withdrawn { .. } => Self::new(
                 Kind::Gone,
                 detail,
-                "nothing replaces it here; ask the agency: `dela agencies` and GET /api/v1/agencies \
-                 name them all",
+                "this node knows of no replacement, so contact the agency; `dela agencies` (GET \
+                 /api/v1/agencies) lists all agencies",
             ),
             IndexError::Hidden { .. } => Self::new(
                 Kind::Gone,
                 detail,
-                "who runs this node has hidden it here alone: ask them, or another node of the \
-                 federation",
+                "the operator has hidden it on this node only; contact the operator, or try \
+                 another node in the federation",
             ),
             IndexError::Ambiguous { .. } => {
-                Self::new(Kind::Ambiguous, detail, "write more digits of the id")
+                Self::new(Kind::Ambiguous, detail, "give more digits of the id")
             }
             IndexError::BadName(_) => Self::new(
                 Kind::BadRequest,
                 detail,
-                "a dataset is named by its 32 hexadecimal digits, by the first 8 or more of them, \
-                 or by its IRI, percent-encoded",
+                "identify a dataset by its id (32 hexadecimal digits), the first 8 or more digits \
+                 of its id, or its percent-encoded IRI",
             ),
             IndexError::BadSearch(_) => {
-                Self::new(Kind::BadRequest, detail, "search for fewer words")
+                Self::new(Kind::BadRequest, detail, "use fewer search terms")
             }
             IndexError::BadCursor => Self::new(
                 Kind::BadRequest,
                 detail,
-                "pass the `next` of the page before, with the same other parameters",
+                "pass the `next` value of the previous page, and keep the other parameters \
+                 unchanged",
             ),
             IndexError::CursorTooOld { .. } | IndexError::CursorUnknown { .. } => Self::new(
                 Kind::Gone,
                 detail,
-                "read what there is now with GET /api/v1/datasets, then follow without `after`",
+                "fetch the current state with GET /api/v1/datasets, then subscribe again without \
+                 `after`",
             ),
             IndexError::Unproven(_) | IndexError::Incomplete(_) => {
-                Self::new(Kind::Unavailable, detail, "ask again in a few seconds")
+                Self::new(Kind::Unavailable, detail, "retry in a few seconds")
             }
             IndexError::Storage(_) | IndexError::Search(_) | IndexError::Unreadable { .. } => {
                 Self::internal(&error)
@@ -345,7 +343,7 @@ impl From<PublishError> for Refusal {
         match error {
             PublishError::Import { line, hint, .. } => {
                 let hint = hint.unwrap_or_else(|| {
-                    "mend the file there; `dela check FILE` lists all that should be mended"
+                    "fix the file at that position; `dela check FILE` lists all its problems"
                         .to_owned()
                 });
                 Self::new(Kind::BadContent, detail, hint).at_line(line)
@@ -361,8 +359,8 @@ impl From<PublishError> for Refusal {
                 let mut refusal = Self::new(
                     Kind::Faulty,
                     detail,
-                    "nothing was changed; mend what `findings` lists (POST /api/v1/check lists \
-                     all), or repeat without `strict`",
+                    "nothing was changed; fix the errors in `findings` (POST /api/v1/check lists \
+                     them all), or repeat without `strict`",
                 );
                 refusal.problem.findings = findings;
                 refusal
@@ -370,19 +368,19 @@ impl From<PublishError> for Refusal {
             PublishError::NotOne { .. } => Self::new(
                 Kind::BadContent,
                 detail,
-                "POST /api/v1/imports (`dela import`) takes a whole catalogue",
+                "to publish a whole catalogue, use POST /api/v1/imports (`dela import`)",
             ),
             PublishError::NotOwn(_) => Self::new(
                 Kind::Forbidden,
                 detail,
-                "only the agency that published it can withdraw it, at a node of its own",
+                "only the agency that published it can withdraw it, on its own node",
             ),
             PublishError::Sensitive { findings, language, .. } => {
                 let mut refusal = Self::new(
                     Kind::Faulty,
                     detail,
-                    "nothing was shared; look at what `findings` lists, and repeat with \
-                     --anyway (?anyway=true) if it is meant",
+                    "nothing was shared; review `findings`, and repeat with --force (?anyway=true) \
+                     to share the file regardless",
                 );
                 refusal.problem.findings =
                     findings.iter().map(|one| sensitive(one, language)).collect();
@@ -399,7 +397,7 @@ impl From<PublishError> for Refusal {
             PublishError::Refused(refused) => refused.into(),
             PublishError::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
             PublishError::Stopped => {
-                Self::new(Kind::Unavailable, detail, "ask again when the node has started")
+                Self::new(Kind::Unavailable, detail, "retry when the node has started")
             }
         }
     }
@@ -413,13 +411,15 @@ fn no_file(error: &PublishError) -> Refusal {
                         punctuation, without control or text-direction characters";
             (Kind::BadRequest, hint)
         }
-        PublishError::NoFile(_) => (Kind::NotFound, "`files` of the dataset lists what it shares"),
+        PublishError::NoFile(_) => {
+            (Kind::NotFound, "the dataset's `files` field lists its shared files")
+        }
         PublishError::TooManyFiles => (
             Kind::BadContent,
-            "take back some, put several tables in one workbook, or make several datasets",
+            "remove some files, combine several tables in one workbook, or split the dataset",
         ),
         PublishError::Disk(_) => (Kind::Unavailable, HINT_DISK),
-        _ => (Kind::BadContent, "name one of its datasets"),
+        _ => (Kind::BadContent, "name one of your agency's datasets"),
     };
     Refusal::new(kind, error.to_string(), hint)
 }
@@ -429,22 +429,24 @@ impl From<UploadError> for Refusal {
         let (kind, hint) = match &error {
             UploadError::TooLarge => (
                 Kind::TooLarge,
-                "keep it on a web server, and give its address in the dataset's description",
+                "host the file on a web server, and put its URL in the dataset's description",
             ),
             UploadError::Full => (
                 Kind::Unavailable,
-                "share what waits, or wait: after an hour in which nobody goes on with it, it \
-                 gives way",
+                "share the pending uploads, or wait: an upload that has been idle for an hour is \
+                 dropped to make room",
             ),
             UploadError::NotFound => {
-                (Kind::NotFound, "begin anew: what nobody goes on with is kept for a day")
+                (Kind::NotFound, "start a new upload; idle uploads expire after a day")
             }
             UploadError::Elsewhere(_) => {
-                (Kind::Exists, "ask with HEAD how far it is, and go on there")
+                (Kind::Exists, "get the current offset with HEAD, and resume from there")
             }
-            UploadError::NotWhole { .. } => (Kind::BadContent, "send the rest, and then share it"),
+            UploadError::NotWhole { .. } => {
+                (Kind::BadContent, "upload the rest, then share the file")
+            }
             UploadError::Others => {
-                (Kind::BadContent, "the file has changed on its way: begin anew")
+                (Kind::BadContent, "the file changed during the upload; start a new upload")
             }
             UploadError::Disk(_) => (Kind::Unavailable, HINT_DISK),
         };
@@ -470,15 +472,15 @@ impl From<NotFetched> for Refusal {
     fn from(error: NotFetched) -> Self {
         let hint = match &error {
             NotFetched::Nowhere(_) => {
-                "ask again later: the node of the agency that shares it may be down"
+                "retry later; the node of the agency that shares the file may be down"
             }
             NotFetched::TakenBack => {
-                let hint = "the page of the dataset says what it shares now";
+                let hint = "the dataset's page lists its current files";
                 return Self::new(Kind::Gone, error.to_string(), hint);
             }
-            NotFetched::Coming => "ask again in a few seconds",
+            NotFetched::Coming => "retry in a few seconds",
             NotFetched::Disk(_) => HINT_DISK,
-            NotFetched::Stopped => "ask again when the node has started",
+            NotFetched::Stopped => "retry when the node has started",
         };
         Self::new(Kind::Unavailable, error.to_string(), hint)
     }
@@ -550,6 +552,7 @@ impl utoipa::IntoResponses for Problems {
         let schema = utoipa::openapi::Ref::from_schema_name("Problem");
         let content = utoipa::openapi::ContentBuilder::new().schema(Some(schema)).build();
         let response = utoipa::openapi::ResponseBuilder::new()
+            .description("An error, as an RFC 9457 problem with a hint")
             .content("application/problem+json", content)
             .build();
         BTreeMap::from([("default".to_owned(), RefOr::T(response))])

@@ -1,7 +1,7 @@
-//! What happens, as it happens: server-sent events.
+//! The change stream, as server-sent events (SSE), and the list of latest changes.
 //!
-//! Invariant: a follower that comes back with the id of the last event it saw
-//! misses nothing that is still in the change log, and is told when it is not.
+//! Invariant: a client that reconnects with the id of its last event receives every later change
+//! that is still in the change log, and gets an error if some are no longer there.
 
 use core::convert::Infallible;
 use core::time::Duration;
@@ -29,22 +29,26 @@ const BATCH: usize = 100;
 /// which proxies drop what is silent.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
-/// What happens, as it happens
+/// Stream changes as server-sent events
 ///
-/// Server-sent events: `id` is the number to resume after, `event` is
-/// `published` or `withdrawn`, `data` an `Event` as JSON. Without `after` and
-/// `Last-Event-ID` it begins now; with `after=0` at the oldest change kept.
+/// In each event, `id` is the number to resume after, `event` is `published` or `withdrawn`, and
+/// `data` is an `Event` as JSON. Without `after` or `Last-Event-ID`, the stream starts with the
+/// next change. With `after=0`, it starts with the oldest retained change.
 #[utoipa::path(
     get,
     path = "/api/v1/events",
+    operation_id = "events",
     tag = "datasets",
     params(
-        ("after" = Option<u64>, Query, description = "The number of the last event seen"),
-        ("Last-Event-ID" = Option<String>, Header, description = "The same, as browsers send it"),
+        ("after" = Option<u64>, Query, description = "The number of the last event received"),
+        ("Last-Event-ID" = Option<String>, Header,
+            description = "The same as `after`; browsers send it when they reconnect"),
     ),
     responses(
-        (status = 200, body = Event, content_type = "text/event-stream"),
-        (status = 410, body = Problem, content_type = "application/problem+json", description = "Changes since then are no longer kept"),
+        (status = 200, body = Event, content_type = "text/event-stream",
+            description = "The event stream"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The changes after that event are no longer retained"),
         Problems
     )
 )]
@@ -53,15 +57,15 @@ pub(super) async fn events(
     headers: HeaderMap,
     mut parameters: Parameters,
 ) -> Result<Response, Refusal> {
-    let asked: Option<u64> = parameters.parsed("after", "the number of an event")?;
+    let asked: Option<u64> = parameters.parsed("after", "an event number")?;
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(asked);
     let place = Asker::here().map(|asker| {
         asker.allowances.followers.take(asker.client, 1).ok_or_else(|| {
             Refusal::new(
                 Kind::Unavailable,
-                "as many clients follow events as this node can serve",
-                "follow at another node, or ask again later",
+                "the node has reached its limit of event streams",
+                "subscribe on another node, or retry later",
             )
         })
     });
@@ -99,21 +103,22 @@ pub(super) struct FullEventList {
 const LATEST: usize = 20;
 const LATEST_MAX: usize = 100;
 
-/// What happened last, the newest first
+/// List the latest changes, newest first
 ///
-/// Of each entry only its newest. Fewer than asked for, where the last 2,000
-/// changes have no more.
+/// Returns only the newest event for each entry. Only the last 2,000 changes are searched, so the
+/// list may be shorter than `limit`.
 #[utoipa::path(
     get,
     path = "/api/v1/events/latest",
+    operation_id = "latest",
     tag = "datasets",
     params(
-        ("agency" = Option<String>, Query, description = "Only of this agency: its id, or the \
-         first 8 or more digits of it"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100, description = "How many, 20 by \
-         default"),
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of events to return (default: 20)"),
     ),
-    responses((status = 200, body = EventList), Problems)
+    responses((status = 200, body = EventList, description = "The events"), Problems)
 )]
 pub(super) async fn latest(
     State(app): State<App>,
@@ -137,8 +142,8 @@ fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Refusal> {
     text.parse().map(Some).map_err(|_| {
         Refusal::new(
             Kind::BadRequest,
-            format!("Last-Event-ID {} cannot be read", shown(text)),
-            "expected the number of an event",
+            format!("invalid Last-Event-ID {}", shown(text)),
+            "expected an event number",
         )
     })
 }

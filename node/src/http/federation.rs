@@ -1,4 +1,4 @@
-//! How the federation is.
+//! The API endpoint for the federation's status.
 
 use axum::Json;
 use axum::extract::State;
@@ -8,15 +8,19 @@ use super::App;
 use super::error::{Problems, Refusal};
 use super::parameters::{Parameters, blocking};
 
-/// How the federation is, as this node sees it
+/// Get the federation's status as seen from this node
 ///
-/// How many agencies are current and how many are not, how much they offer, and
-/// how many of the connected nodes hold the same index.
+/// Reports how many agencies are up to date and how many are not, how much they publish, and how
+/// many of the connected nodes have the same index.
 #[utoipa::path(
     get,
     path = "/api/v1/federation",
+    operation_id = "federation",
     tag = "agencies",
-    responses((status = 200, body = FederationReport), Problems)
+    responses(
+        (status = 200, body = FederationReport, description = "The federation's status"),
+        Problems
+    )
 )]
 pub(super) async fn federation(
     State(app): State<App>,

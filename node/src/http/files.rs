@@ -1,7 +1,7 @@
-//! Files that an agency shares: sending one, fetching one, taking one back.
+//! API endpoints for uploading, downloading and removing shared files.
 //!
-//! Invariant: what strangers wrote is never shown by a browser as a page of this site: it
-//! is saved, as what its agency says that it is.
+//! Invariant: a browser never renders an untrusted file as a page of this site (XSS). The file is
+//! served as an attachment, with the media type that its agency declared.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,33 +51,41 @@ pub(super) fn takes_files(path: &str) -> bool {
         || path == "/share/files/send"
 }
 
-/// Share a file of a dataset
+/// Upload a file to a dataset
 ///
-/// Its bytes are kept by this node, and a signed edition tells all others of them, with the
-/// columns and the first rows of its tables. A file of the same name gets a new edition;
-/// the same bytes again change nothing. Where it has personal identity numbers, or what a
-/// workbook hides, it is refused with `findings`, until `anyway` says that it is meant. A dataset
-/// with restricted or non-public access rights takes no files. If the node has lost or damaged
-/// the bytes of the current edition, sending them again repairs it.
+/// This node stores the file and announces it to all other nodes in a signed edition, which
+/// includes the columns and first rows of its tables. Uploading a file with the same name creates a
+/// new edition, and uploading the same bytes again changes nothing. A file with personal identity
+/// numbers or hidden workbook content is rejected with `findings`, unless `anyway` is set. A
+/// dataset with restricted or non-public access rights cannot have files. If the node's copy of the
+/// current edition is lost or damaged, uploading it again repairs it.
 ///
-/// Instead of its bytes, an upload can be named that has come whole before.
+/// Instead of sending a body, you can name a completed resumable upload with `upload`.
 #[utoipa::path(
     post,
     path = "/api/v1/datasets/{id}/files",
+    operation_id = "put",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "The dataset: its id, the first 8 or more digits of it, or its IRI"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
         ("name" = String, Query, description = "The name of the file"),
-        ("anyway" = Option<bool>, Query, description = "Also with what is found in it"),
-        ("upload" = Option<String>, Query, description = "What has come by `/api/v1/uploads`, in place of a body"),
-        ("dry_run" = Option<bool>, Query, description = "Tell what everybody would see, and share nothing"),
-        ("language" = Option<String>, Query, description = "Of what is said of it: sv or en"),
+        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+        ("upload" = Option<String>, Query,
+            description = "The id of a completed upload at `/api/v1/uploads`, instead of a request \
+            body"),
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the edition without sharing the file"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings and warnings: sv or en"),
     ),
-    request_body(content = Vec<u8>, content_type = "application/octet-stream", description = "The file"),
+    request_body(content = Vec<u8>, content_type = "application/octet-stream",
+        description = "The file"),
     responses(
-        (status = 200, body = EditionReport),
-        (status = 422, body = Problem, content_type = "application/problem+json", description = "It has what a person should see first: `findings`"),
+        (status = 200, body = EditionReport, description = "The file's edition"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The file has privacy `findings` that need review"),
         Problems
     )
 )]
@@ -121,7 +129,7 @@ pub(super) fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64
 /// Returns the name of a file, which has to be given.
 pub(super) fn named(parameters: &mut Parameters) -> Result<String, Refusal> {
     parameters.one("name")?.ok_or_else(|| {
-        let hint = "add ?name=prover.csv: the name stays when the file changes";
+        let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
         Refusal::new(Kind::BadRequest, "the file has no name", hint)
     })
 }
@@ -163,21 +171,24 @@ pub(super) async fn pour<E: std::error::Error + 'static>(
     Ok(bytes)
 }
 
-/// Take a file back
+/// Remove a file from a dataset
 ///
-/// Withdraws all its editions, or the one named by `edition`, and deletes them at once. Other
-/// nodes delete their copies when the withdrawal reaches them.
+/// Withdraws all its editions, or the one named by `edition`, and deletes them immediately. Other
+/// nodes delete their cached files when they receive the withdrawal.
 #[utoipa::path(
     delete,
     path = "/api/v1/datasets/{id}/files",
+    operation_id = "take_back",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "The dataset: its id, the first 8 or more digits of it, or its IRI"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
         ("name" = String, Query, description = "The name of the file"),
-        ("edition" = Option<String>, Query, description = "The BLAKE3 hash of one edition; the others stay"),
+        ("edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of the one edition to remove"),
     ),
-    responses((status = 204, description = "It is taken back"), Problems)
+    responses((status = 204, description = "The file or edition was removed"), Problems)
 )]
 pub(super) async fn take_back(
     State(app): State<App>,
@@ -192,21 +203,25 @@ pub(super) async fn take_back(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Fetch a file of a dataset
+/// Download a dataset's file
 ///
-/// The newest edition, or the one with the hash `edition`, which never changes. Parts can be
-/// asked for (`Range`).
+/// Returns the newest edition, or the immutable edition whose hash is given in `edition`. `Range`
+/// requests are supported.
 #[utoipa::path(
     get,
     path = "/dataset/{id}/file/{name}",
+    operation_id = "file",
     tag = "datasets",
     params(
-        ("id" = String, Path, description = "The dataset: its id, the first 8 or more digits of it, or its IRI"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
         ("name" = String, Path, description = "The name of the file"),
-        ("edition" = Option<String>, Query, description = "The BLAKE3 hash of its bytes"),
+        ("edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of the edition to download"),
     ),
     responses(
-        (status = 200, description = "The file, with the media type of its edition", content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
+        (status = 200, description = "The file, with the media type of its edition",
+            content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
         (status = 206, description = "The requested range", content((Vec<u8> = "*/*"))),
         (status = 304, description = "The edition matches `If-None-Match`"),
         Problems
@@ -228,7 +243,13 @@ pub(super) async fn file(
     let shared = blocking(find).await?;
     let shelf = app.shelf(&shared).await?;
     let edition = &shared.edition;
-    let gone = || Refusal::new(Kind::Unavailable, "the file was just removed here", "ask again");
+    let gone = || {
+        Refusal::new(
+            Kind::Unavailable,
+            "the file was just removed from this node",
+            "retry the request",
+        )
+    };
     let path = shelf.find(&edition.file).ok_or_else(gone)?;
     let tag = format!("\"{}\"", edition.file);
     if names(request.headers(), &IF_NONE_MATCH, &tag) {
@@ -481,11 +502,11 @@ pub(super) fn edition(
     };
     let any = || files.first().filter(|_| name.is_none());
     let Some(file) = files.iter().find(is_wanted).or_else(any) else {
-        let detail = "the dataset shares no such file over the federation";
+        let detail = "the dataset has no such shared file";
         let hint = if files.is_empty() {
-            "its description says where its data are".to_owned()
+            "the dataset's description links to its data".to_owned()
         } else {
-            format!("there are: {}", names())
+            format!("the dataset's files are: {}", names())
         };
         return Err(Refusal::new(Kind::NotFound, detail, hint));
     };
@@ -496,8 +517,8 @@ pub(super) fn edition(
     }
     .map(|edition| Shared { named, name: file.name.clone(), edition: edition.clone() })
     .ok_or_else(|| {
-        let hint = "older editions are kept for a while only; leave out `edition` for the newest";
-        Refusal::new(Kind::Gone, "this edition is not kept any more", hint)
+        let hint = "older editions are kept for a limited time; omit `edition` to get the newest";
+        Refusal::new(Kind::Gone, "this edition is no longer available", hint)
     })
 }
 

@@ -1,5 +1,4 @@
-//! What must hold for whatever a client writes into a query, a path or a header.
-//! See [`crate::fuzz`].
+//! Fuzz targets for query strings, paths and headers. See [`crate::fuzz`].
 
 use axum::http::header::{
     ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE, IF_MODIFIED_SINCE, IF_NONE_MATCH,

@@ -1,4 +1,4 @@
-//! Catalogues and datasets as RDF, in the form the client asks for.
+//! RDF export of catalogues and datasets, with content negotiation.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -67,9 +67,9 @@ pub(super) fn negotiate_among(
     best.map(|(_, wanted)| wanted).ok_or_else(|| {
         Refusal::new(
             Kind::NotAcceptable,
-            format!("nothing of {} is offered here", shown(accept)),
+            format!("none of the accepted formats is available: {}", shown(accept)),
             if offered.len() < Format::ALL.len() {
-                format!("ask with Accept for one of {}", media_types(offered))
+                format!("use Accept to request one of {}", media_types(offered))
             } else {
                 HINT_ANSWER_FORMATS.to_owned()
             },
@@ -101,7 +101,7 @@ pub(super) fn format_named(name: &str) -> Result<Format, Refusal> {
         .ok_or_else(|| {
             Refusal::new(
                 Kind::BadRequest,
-                format!("format={} is not known", shown(name)),
+                format!("unknown value in format={}", shown(name)),
                 "expected one of turtle, rdf-xml, json-ld, n-triples, n-quads, trig",
             )
         })
@@ -191,28 +191,32 @@ pub(super) async fn dataset(
     .await
 }
 
-/// The own agency's catalogue, as national portals harvest it
+/// Export this agency's catalogue for national portals
 ///
-/// By the rules of dataportal.se: one main catalogue that lists everything,
-/// names for distributions, publishers and contacts, no catalogue records.
-/// RDF/XML by default; any other form by `Accept` or `format`.
+/// The catalogue follows the harvesting rules of dataportal.se: one main catalogue lists
+/// everything, distributions, publishers and contacts have IRIs, and there are no catalogue
+/// records. The default format is RDF/XML. Select another with `Accept` or `format`.
 #[utoipa::path(
     get,
     path = "/datasets/dcat",
+    operation_id = "own_catalogue",
     tag = "rdf",
     params(
-        ("format" = Option<String>, Query, description = "rdf-xml, turtle, json-ld, n-triples, \
-         n-quads or trig"),
-        ("profile" = Option<String>, Query, description = "dcat-ap-se, as published (the \
-         default), or dcat-ap"),
+        ("format" = Option<String>, Query,
+            description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
+            n-quads or trig"),
+        ("profile" = Option<String>, Query,
+            description = "The application profile: dcat-ap-se (as published, the default) or \
+            dcat-ap"),
     ),
     responses(
-        (status = 200, content(
+        (status = 200, description = "The catalogue", content(
             (String = "application/rdf+xml"), (String = "text/turtle"),
             (Object = "application/ld+json"), (String = "application/n-triples"),
             (String = "application/n-quads"), (String = "application/trig")
         )),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]

@@ -1,4 +1,4 @@
-//! How the node is in each part that somebody has to look after.
+//! The API endpoint for the node's health checks.
 
 use axum::Json;
 use axum::extract::State;
@@ -100,17 +100,22 @@ impl App {
     }
 }
 
-/// How the node is in each part that somebody has to look after
+/// Run the node's health checks
 ///
-/// Each with what to do about it. `dela doctor` shows it.
+/// Returns the state of each area that needs an operator's attention, with advice on fixing
+/// problems. `dela doctor` prints this report.
 #[utoipa::path(
     get,
     path = "/api/v1/health",
+    operation_id = "health",
     tag = "node",
     security(("token" = ["read"])),
-    params(("language" = Option<String>, Query, description = "sv or en; else by Accept-Language, \
-            else English")),
-    responses((status = 200, body = HealthReport), Problems)
+    params(
+        ("language" = Option<String>, Query,
+            description = "The language of messages: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+    ),
+    responses((status = 200, body = HealthReport, description = "The health report"), Problems)
 )]
 pub(super) async fn health(
     State(app): State<App>,

@@ -1,4 +1,4 @@
-//! What the operator hides at this node: single entries, with the reason.
+//! API endpoints for moderation: hiding individual entries on this node, with a reason.
 
 use axum::Json;
 use axum::body::Body;
@@ -12,12 +12,16 @@ use super::error::{Problems, Refusal};
 use super::parameters::{Parameters, Segment, blocking, sent};
 use crate::clock::now;
 
-/// The entries that this node does not show, and why
+/// List the entries hidden on this node
 #[utoipa::path(
     get,
     path = "/api/v1/hidden",
+    operation_id = "list_hidden",
     tag = "datasets",
-    responses((status = 200, body = HiddenList), Problems)
+    responses(
+        (status = 200, body = HiddenList, description = "The hidden entries, each with its reason"),
+        Problems
+    )
 )]
 pub(super) async fn list(
     State(app): State<App>,
@@ -27,19 +31,22 @@ pub(super) async fn list(
     Ok(Json(app.index.hidden().list()))
 }
 
-/// Hide an entry at this node
+/// Hide an entry on this node
 ///
-/// It is in no search, no page, no feed and no export of this node, and whoever asks for it
-/// is told the reason. The node holds it and passes it on as before, and other nodes show
-/// what they like.
+/// The entry is left out of this node's searches, pages, feeds and exports, and a request for it
+/// returns the reason. The node still stores and replicates it, and other nodes are not affected.
 #[utoipa::path(
     put,
     path = "/api/v1/hidden/{id}",
+    operation_id = "hide",
     tag = "datasets",
     security(("token" = ["govern"])),
-    params(("id" = String, Path, description = "Its id, the first 8 or more digits of it, or its IRI")),
-    request_body(content = NewHidden, description = "Why"),
-    responses((status = 200, body = HiddenEntry), Problems)
+    params(
+        ("id" = String, Path,
+            description = "The entry's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    request_body(content = NewHidden, description = "The reason for hiding the entry"),
+    responses((status = 200, body = HiddenEntry, description = "The hidden entry"), Problems)
 )]
 pub(super) async fn hide(
     State(app): State<App>,
@@ -56,14 +63,21 @@ pub(super) async fn hide(
     Ok(Json(council.hide(entry).await?))
 }
 
-/// Show an entry again that this node hides
+/// Unhide an entry on this node
 #[utoipa::path(
     delete,
     path = "/api/v1/hidden/{id}",
+    operation_id = "show",
     tag = "datasets",
     security(("token" = ["govern"])),
-    params(("id" = String, Path, description = "Its id, the first 8 or more digits of it, or its IRI")),
-    responses((status = 200, body = HiddenEntry, description = "What it was hidden as"), Problems)
+    params(
+        ("id" = String, Path,
+            description = "The entry's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses(
+        (status = 200, body = HiddenEntry, description = "The entry and the reason it was hidden"),
+        Problems
+    )
 )]
 pub(super) async fn show(
     State(app): State<App>,

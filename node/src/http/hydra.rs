@@ -1,14 +1,13 @@
-//! The whole index as DCAT, page by page, for harvesters.
+//! The whole index as paged DCAT (Hydra), for harvesters.
 //!
-//! Three kinds of harvesters must find the next page: ckanext-dcat, udata and
-//! piveau. So a page says where it stands in both vocabularies of Hydra, in one
-//! node whose IRI is the page's own address, and nothing is redirected.
+//! ckanext-dcat, udata and piveau must all be able to find the next page. Each page therefore
+//! describes its position in both Hydra vocabularies, in one node whose IRI is the page's own URL,
+//! and no request is redirected.
 //!
 //! Invariants:
-//! - A harvester that follows `next` sees everything that is there throughout
-//!   exactly once: a page begins after an id, not at a number.
-//! - A page is whole or it is an error; a harvester deletes what it does not
-//!   see.
+//! - A harvester that follows `next` sees each entry that exists throughout the harvest exactly
+//!   once, because a page starts after an id rather than at an offset.
+//! - A page is either complete or an error, because harvesters delete the entries they do not see.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -49,35 +48,40 @@ const PLACES: [[&str; 2]; 4] = [
     ["http://www.w3.org/ns/hydra/core#last", "http://www.w3.org/ns/hydra/core#lastPage"],
 ];
 
-/// The whole index as DCAT, page by page
+/// Export the whole index as paged DCAT
 ///
-/// For harvesters: each page names the next with `hydra:next` (and
-/// `hydra:nextPage`); who follows them sees everything that is there throughout
-/// exactly once. RDF/XML by default; any other form by `Accept` or by the
-/// extension: `/catalog.rdf`, `.xml`, `.ttl`, `.jsonld`, `.nt`, `.nq`, `.trig`.
+/// This endpoint is for harvesters. Each page links to the next with `hydra:next` and
+/// `hydra:nextPage`. A client that follows the links sees each entry that exists throughout the
+/// harvest exactly once. The default format is RDF/XML. Select another with `Accept` or an
+/// extension: `/catalog.rdf`, `.xml`, `.ttl`, `.jsonld`, `.nt`, `.nq` or `.trig`.
 #[utoipa::path(
     get,
     path = "/catalog",
+    operation_id = "pages",
     tag = "rdf",
     params(
         Filters,
-        ("modified_since" = Option<String>, Query, description = "Only what changed at this node \
-         then or later: a date, or a date and time, of UTC unless it says otherwise"),
-        ("profile" = Option<String>, Query, description = "dcat-ap-se, as published (the \
-         default), or dcat-ap"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 500, description = "How many \
-         entries a page has, 100 by default"),
-        ("page" = Option<u64>, Query, minimum = 1, description = "The number of the page"),
-        ("after" = Option<String>, Query, description = "Where the page begins, as the link to \
-         it has it; then `page` is but a label"),
+        ("modified_since" = Option<String>, Query,
+            description = "Only entries that changed on this node at or after this date or time \
+            (UTC unless it has an offset)"),
+        ("profile" = Option<String>, Query,
+            description = "The application profile: dcat-ap-se (as published, the default) or \
+            dcat-ap"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 500,
+            description = "The number of entries per page (default: 100)"),
+        ("page" = Option<u64>, Query, minimum = 1, description = "The page number"),
+        ("after" = Option<String>, Query,
+            description = "The cursor from the link to this page. If it is set, `page` is only a \
+            label"),
     ),
     responses(
-        (status = 200, content(
+        (status = 200, description = "A page of the index", content(
             (String = "application/rdf+xml"), (String = "text/turtle"),
             (Object = "application/ld+json"), (String = "application/n-triples"),
             (String = "application/n-quads"), (String = "application/trig")
         )),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]
@@ -131,10 +135,10 @@ impl Page {
         let since = parameters.one("modified_since")?;
         let since = since.map(|text| moment("modified_since", &text)).transpose()?;
         let number: Option<core::num::NonZeroU64> =
-            parameters.parsed("page", "the number of a page, from 1")?;
+            parameters.parsed("page", "a page number, starting at 1")?;
         let number = number.map_or(1, core::num::NonZeroU64::get);
         let after: Option<EntityId> =
-            parameters.parsed("after", "what the link to the page has")?;
+            parameters.parsed("after", "the cursor from the link to this page")?;
         let profile = graph::profile(parameters)?;
         let before = usize::try_from(number - 1).unwrap_or(usize::MAX);
         let skip = if after.is_some() { 0 } else { before.saturating_mul(search.limit) };
@@ -244,7 +248,7 @@ fn introduce(
     document.say(whole, term::FOAF_HOMEPAGE, Object::Iri(here.of("/")));
     for (language, title, text) in [
         ("sv", "Alla kataloger i Dela", "Det som alla myndigheter i federationen erbjuder."),
-        ("en", "All catalogues in Dela", "What all agencies in the federation offer."),
+        ("en", "All catalogues in Dela", "The data published by all agencies in the federation."),
     ] {
         document.say(whole, term::DCTERMS_TITLE, Object::in_language(title, language));
         document.say(whole, term::DCTERMS_DESCRIPTION, Object::in_language(text, language));

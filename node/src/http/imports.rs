@@ -1,4 +1,4 @@
-//! Making the agency's catalogue equal to a file.
+//! The API endpoint that imports a catalogue file, replacing the agency's catalogue.
 
 use axum::Json;
 use axum::body::Body;
@@ -15,46 +15,59 @@ use crate::publish::{ImportOutcome, ImportRequest, UploadPolicy, refuse_errors};
 use dela_catalogue::import::Form;
 use dela_catalogue::rdf::Format;
 
-/// Make the agency's catalogue equal to a file
+/// Import a catalogue file
 ///
-/// What the file has and the catalogue has not is created, what differs is
-/// changed, what the file no longer has is withdrawn; the agency's profile
-/// stays. The same file again changes nothing. A file that loses a fifth or
-/// more of the datasets is refused unless `allow_shrink` says that it is
-/// whole. What a source keeps is left as it is. Errors that a check would find
-/// refuse the file, dry run or not, if `strict` asks for that; else they are
-/// told.
+/// Makes this agency's catalogue match the file: new entries are created, changed entries are
+/// updated, and missing entries are withdrawn. The agency's profile and the entries managed by a
+/// source are not touched. Importing the same file again changes nothing.
+///
+/// A file that would remove a fifth or more of the datasets is rejected unless `allow_shrink` is
+/// set. With `strict`, validation errors reject the file, even in a dry run. Otherwise they are
+/// only reported.
 ///
 /// A dataset that has uploaded files stays published and is listed in `kept_for_files`, unless
 /// `withdraw_files` is set. `trashed_files` lists the files that move to the trash.
 ///
-/// With `address` the node fetches the file itself, and nothing is sent.
+/// With `address`, the node fetches the file itself and the request has no body.
 #[utoipa::path(
     post,
     path = "/api/v1/imports",
+    operation_id = "import",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("address" = Option<String>, Query, description = "Where the node fetches it"),
-        ("dry_run" = Option<bool>, Query, description = "Only report what would change"),
-        ("allow_shrink" = Option<bool>, Query, description = "The file is whole, however small"),
-        ("add_only" = Option<bool>, Query, description = "Create and change, but withdraw nothing"),
-        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw missing datasets that have uploaded files; their files move to the trash"),
-        ("strict" = Option<bool>, Query, description = "Refuse a file in which a check finds errors"),
-        ("profile" = Option<String>, Query, description = "By whose rules they are errors: \
-         dcat-ap-se or dcat-ap"),
-        ("language" = Option<String>, Query, description = "Of the findings: sv or en; else by \
-         Accept-Language, else English"),
-        ("format" = Option<String>, Query, description = "The format, if neither Content-Type \
-         nor the content tells: turtle, rdf-xml, json-ld, n-triples, n-quads, trig, dcat-us, ckan, dcat-ap-feed"),
-        ("base" = Option<String>, Query, description = "What relative IRIs are relative to"),
+        ("address" = Option<String>, Query,
+            description = "A URL to fetch the file from, instead of a request body"),
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+        ("allow_shrink" = Option<bool>, Query,
+            description = "Accept the file even if it removes many datasets"),
+        ("add_only" = Option<bool>, Query,
+            description = "Create and update entries, but withdraw none"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+        ("strict" = Option<bool>, Query,
+            description = "Reject the file if it has validation errors"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se or dcat-ap"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+        ("format" = Option<String>, Query,
+            description = "The format, if it cannot be detected from Content-Type or the content: \
+            turtle, rdf-xml, json-ld, n-triples, n-quads, trig, dcat-us, ckan or dcat-ap-feed"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs"),
     ),
     request_body(content = String, content_type = "text/turtle", description = "The file"),
     responses(
-        (status = 200, body = ImportReport),
-        (status = 502, body = Problem, content_type = "application/problem+json", description = "The address cannot be read"),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "The catalogue would lose many datasets"),
-        (status = 422, body = Problem, content_type = "application/problem+json", description = "The file cannot be read, or is refused for the errors in `findings`"),
+        (status = 200, body = ImportReport, description = "The changes"),
+        (status = 502, body = Problem, content_type = "application/problem+json",
+            description = "The URL could not be read"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The catalogue would lose many datasets"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The file could not be parsed, or was rejected for the errors in \
+            `findings`"),
         Problems
     )
 )]
@@ -124,7 +137,7 @@ pub(super) fn format_and_base(
         return Err(Refusal::new(
             Kind::BadRequest,
             format!("base={} is not an absolute IRI", shown(base)),
-            "expected the address the file comes from: https://example.org/catalogue",
+            "expected the URL that the file comes from, such as https://example.org/catalogue",
         ));
     }
     if let Some(name) = parameters.one("format")? {
@@ -140,7 +153,7 @@ pub(super) fn format_and_base(
             Some(format) => Ok((Some(format.into()), base)),
             None => Err(Refusal::new(
                 Kind::UnsupportedMediaType,
-                format!("Content-Type {} is not a form of a catalogue", shown(media_type)),
+                format!("Content-Type {} is not a supported catalogue format", shown(media_type)),
                 HINT_FORMATS,
             )),
         },
@@ -155,7 +168,7 @@ fn form_named(name: &str) -> Result<Form, Refusal> {
         let names = Form::ALL.map(Form::name).join(", ");
         Refusal::new(
             Kind::BadRequest,
-            format!("format={} is not known", shown(name)),
+            format!("unknown value in format={}", shown(name)),
             format!("expected one of {names}"),
         )
     })

@@ -1,4 +1,4 @@
-//! How much there is, how open it is, and how it was: as JSON, and as tables.
+//! Statistics on the amount, openness and history of the data, as JSON and CSV.
 
 use axum::Json;
 use axum::extract::State;
@@ -38,21 +38,24 @@ pub(super) const SORTS: [(&str, InsightSort); 5] = [
     ("changes", InsightSort::Changes),
 ];
 
-/// How much there is, how open it is, and how it was
+/// Get statistics
 ///
-/// Of one agency, or of all: datasets, licences, formats, themes, high-value data
-/// and quality, and the history day by day.
+/// Returns statistics for one agency or for all: datasets, licences, formats, themes, high-value
+/// datasets, quality and the daily history.
 #[utoipa::path(
     get,
     path = "/api/v1/insight",
+    operation_id = "insight",
     tag = "insight",
     params(
-        ("agency" = Option<String>, Query, description = "An agency's id, or the first 8 or more \
-         digits of it; all agencies without"),
-        ("language" = Option<String>, Query, description = "Of labels: sv or en; else by \
-         Accept-Language, else English"),
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels: sv or en (default: from Accept-Language, \
+            otherwise English)"),
     ),
-    responses((status = 200, body = InsightReport), Problems)
+    responses((status = 200, body = InsightReport, description = "The statistics"), Problems)
 )]
 pub(super) async fn insight(
     State(app): State<App>,
@@ -70,19 +73,24 @@ pub(super) async fn insight(
     .map(Json)
 }
 
-/// The same counts of each agency, side by side
+/// List statistics per agency
 #[utoipa::path(
     get,
     path = "/api/v1/insight/agencies",
+    operation_id = "list_agency_statistics",
     tag = "insight",
     params(
-        ("sort" = Option<InsightSort>, Query, description = "The order; most datasets first by \
-         default"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000, description = "How many, 100 \
-         by default"),
-        ("after" = Option<String>, Query, description = "The `next` of the page before"),
+        ("sort" = Option<InsightSort>, Query,
+            description = "The sort order (default: most datasets first)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of agencies to return (default: 100)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = AgencyInsightList), Problems)
+    responses(
+        (status = 200, body = AgencyInsightList,
+            description = "A page of agencies with their statistics"),
+        Problems
+    )
 )]
 pub(super) async fn agencies(
     State(app): State<App>,
@@ -90,7 +98,8 @@ pub(super) async fn agencies(
 ) -> Result<Json<AgencyInsightList>, Refusal> {
     let sort = parameters.word("sort", &SORTS)?.unwrap_or_default();
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
-    let after: Option<AgencyId> = parameters.parsed("after", "the `next` of the page before")?;
+    let after: Option<AgencyId> =
+        parameters.parsed("after", "the `next` value of the previous page")?;
     parameters.finish()?;
     blocking(move || app.index.insight_of_agencies(sort, limit, after.as_ref())).await.map(Json)
 }
@@ -136,7 +145,7 @@ pub(super) async fn table(
     let known = SUBJECTS.iter().find(|(known, _)| *known == name);
     let (name, subject) = known.copied().ok_or_else(|| {
         let names: Vec<&str> = SUBJECTS.iter().map(|(name, _)| *name).collect();
-        let hint = format!("there are {}", names.join(", "));
+        let hint = format!("the available tables are {}", names.join(", "));
         Refusal::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
     })?;
     let agency = match subject {

@@ -1,21 +1,16 @@
-//! The feed: what happened to every dataset last, as a DCAT-AP Feed, which is a
-//! Linked Data Event Stream of activities.
+//! The DCAT-AP Feed: a Linked Data Event Stream (LDES) with the latest activity for every dataset.
 //!
-//! The feed is a tree of three levels: `/feed` names stretches of 10,000
-//! changes, these name pages of 100, and pages have the activities. Each branch
-//! says from when to when its activities are, so that who comes back reads only
-//! what is new. What changed before the log begins hangs beside them, as pages
-//! in the order of ids.
+//! The feed is a tree with three levels. `/feed` links to ranges of 10,000 changes, each range
+//! links to pages of 100, and the pages hold the activities. Each branch states the time span of
+//! its activities, so a returning client fetches only the new ones. Entries that last changed
+//! before the start of the log are on separate pages, ordered by id.
 //!
 //! Invariants:
-//! - A page that is full is never added to, so it may be kept for ever. It only
-//!   loses activities that a newer one on a later page replaces, as the feed's
-//!   retention policy says.
-//! - An activity has all that is known of its entity in the graph of its own
-//!   name, distributions and contacts too: what the graph no longer has is gone,
-//!   without a word of its own.
-//! - Another store is another feed: the name of the log is part of every address
-//!   but the root's.
+//! - A full page never grows, so it can be cached indefinitely. It only loses activities that a
+//!   newer one on a later page replaces, as the feed's retention policy states.
+//! - An activity's named graph holds the entity's complete description, including distributions and
+//!   contacts. Anything missing from the graph has been removed, and gets no activity of its own.
+//! - Each store has its own feed: the log's name is part of every URL except the root's.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -47,19 +42,22 @@ const FORMS: [Format; 3] = [Format::TriG, Format::JsonLd, Format::NQuads];
 
 const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#ActivityShape";
 
-/// What happened to every dataset last, as a DCAT-AP Feed
+/// Get the DCAT-AP Feed of changes
 ///
-/// A Linked Data Event Stream of `as:Create`, `as:Update` and `as:Delete`, the
-/// newest of each entity, with all that is known of it in the graph of the
-/// activity. `TriG` by default; JSON-LD and N-Quads by `Accept`. The members hang
-/// on the pages that the relations lead to.
+/// The feed is a Linked Data Event Stream of `as:Create`, `as:Update` and `as:Delete` activities.
+/// It has the newest activity for each entity, with the entity's complete description in the
+/// activity's graph. The members are on the pages that the relations link to. The default format is
+/// `TriG`. Select JSON-LD or N-Quads with `Accept`.
 #[utoipa::path(
     get,
     path = "/feed",
+    operation_id = "root",
     tag = "rdf",
     responses(
-        (status = 200, body = String, content_type = "application/trig"),
-        (status = 304, description = "It is what `If-None-Match` or `If-Modified-Since` says"),
+        (status = 200, body = String, content_type = "application/trig",
+            description = "The root of the feed"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
         Problems
     )
 )]
@@ -135,8 +133,8 @@ impl Part {
         let nothing = || {
             Refusal::new(
                 Kind::NotFound,
-                format!("{} is no part of the feed", shown(name)),
-                "begin at /feed and follow its relations",
+                format!("{} is not a page of the feed", shown(name)),
+                "start at /feed and follow its relations",
             )
         };
         let (origin, part) = name.split_once('.').ok_or_else(nothing)?;
@@ -161,8 +159,8 @@ impl Part {
         if origin != origin_of(reach) || is_gone {
             return Err(Refusal::new(
                 Kind::Gone,
-                format!("{} is of changes that are no longer kept", shown(name)),
-                "begin at /feed again: it has the newest of every dataset",
+                format!("the changes in {} are no longer retained", shown(name)),
+                "start again at /feed, which has the latest version of every dataset",
             ));
         }
         Ok(part)

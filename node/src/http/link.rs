@@ -1,4 +1,4 @@
-//! Addresses: those of this site, and those agencies wrote.
+//! URL helpers: building this site's URLs and displaying the URLs that agencies publish.
 
 use dela_catalogue::vocabulary;
 pub(super) use dela_catalogue::vocabulary::web_address as followable;
@@ -25,16 +25,11 @@ pub(super) fn entry_page(kind: DatasetKind, id: &EntityId) -> String {
     }
 }
 
-/// Returns a text as a segment of a path, or as a name in a header.
+/// Percent-encodes a text for use as a path segment, or as a file name in a header.
 pub(super) fn segment(text: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
-    text.bytes()
-        .map(
-            |byte| {
-                if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }
-            },
-        )
-        .collect()
+    const ESCAPED: &percent_encoding::AsciiSet =
+        &percent_encoding::NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
+    percent_encoding::utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Returns what follows the question mark of an address.
@@ -74,6 +69,12 @@ mod tests {
             "<a href=\"https://www.norrvik.example\" rel=\"external noopener\">\
              https://www.norrvik.example</a>"
         );
+    }
+
+    #[test]
+    fn a_segment_escapes_everything_but_ascii_letters_digits_and_three_marks() {
+        assert_eq!(segment("azAZ09.-_"), "azAZ09.-_");
+        assert_eq!(segment("~ /%+*'\0\x7få"), "%7E%20%2F%25%2B%2A%27%00%7F%C3%A5");
     }
 
     #[test]

@@ -1,6 +1,6 @@
-//! The links of the agency's datasets: what was found at them, and whether they are read.
+//! API endpoints for the link checker: the state of the agency's links, and turning it on or off.
 //!
-//! Reading needs the token too: what does not answer is its publisher's business first.
+//! Reading also needs a token, because a broken link is first of all its publisher's concern.
 
 use axum::Json;
 use axum::body::Body;
@@ -19,8 +19,8 @@ impl App {
     /// Returns what is known of the links.
     pub(super) fn links(&self) -> Result<&Links, Refusal> {
         self.links.as_ref().ok_or_else(|| {
-            let hint = "share the files themselves: POST /api/v1/datasets/{id}/files";
-            Refusal::new(Kind::Unavailable, "this node reads no links", hint)
+            let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
+            Refusal::new(Kind::Unavailable, "this node has no link checker", hint)
         })
     }
 
@@ -34,18 +34,19 @@ impl App {
     }
 }
 
-/// List the links
+/// List the agency's links
 ///
-/// The addresses of the agency's distributions with what the node found there, once it reads
-/// them. Those come first of which something is to be told: `state` is `gone` for what has not
-/// answered in three tries or more, over two days or more.
+/// Returns the URLs of this agency's distributions, with the result of each check if link checking
+/// is on. Links that need attention come first. `state` is `gone` for a broken link, which is one
+/// that has failed at least three times over at least two days.
 #[utoipa::path(
     get,
     path = "/api/v1/links",
+    operation_id = "links",
     tag = "publishing",
     security(("token" = ["read"])),
-    params(("gone" = Option<bool>, Query, description = "Only those that are gone")),
-    responses((status = 200, body = LinkList), Problems)
+    params(("gone" = Option<bool>, Query, description = "Only broken links")),
+    responses((status = 200, body = LinkList, description = "The links"), Problems)
 )]
 pub(super) async fn links(
     State(app): State<App>,
@@ -58,18 +59,18 @@ pub(super) async fn links(
     Ok(Json(list))
 }
 
-/// Have the links read, or not
+/// Turn link checking on or off
 ///
-/// Once it is on, the node asks what the distributions of the agency's datasets point to, once
-/// a day, and shares the files and tables that it finds as editions. Turned off, it takes these
-/// back.
+/// While it is on, the node fetches the URLs of this agency's distributions once a day, and shares
+/// the files and tables that it finds as editions. Turning it off removes those editions.
 #[utoipa::path(
     put,
     path = "/api/v1/links",
+    operation_id = "turn",
     tag = "publishing",
     security(("token" = ["publish"])),
-    request_body(content = LinksChange, description = "Whether they are to be read"),
-    responses((status = 200, body = LinkList), Problems)
+    request_body(content = LinksChange, description = "Whether link checking is on"),
+    responses((status = 200, body = LinkList, description = "The links"), Problems)
 )]
 pub(super) async fn turn(
     State(app): State<App>,

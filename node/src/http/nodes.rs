@@ -1,4 +1,4 @@
-//! Which other nodes the node knows of.
+//! The API endpoint that lists known nodes.
 
 use axum::Json;
 use axum::extract::State;
@@ -8,12 +8,13 @@ use super::App;
 use super::error::{Problems, Refusal};
 use super::parameters::Parameters;
 
-/// The nodes this node knows of, connected or not
+/// List known nodes, whether connected or not
 #[utoipa::path(
     get,
     path = "/api/v1/nodes",
+    operation_id = "nodes",
     tag = "node",
-    responses((status = 200, body = NodeList), Problems)
+    responses((status = 200, body = NodeList, description = "The nodes"), Problems)
 )]
 pub(super) async fn nodes(
     State(app): State<App>,

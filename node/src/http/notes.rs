@@ -1,4 +1,4 @@
-//! What people know about data: notes, for reading and writing.
+//! API endpoints for reading and publishing notes about data.
 
 use axum::body::Body;
 use axum::extract::State;
@@ -24,30 +24,35 @@ pub(super) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(notes, write)).routes(routes!(note))
 }
 
-/// Notes: uses, requests, questions, lessons and tools
+/// List or search notes
 ///
-/// The last signed first, or what fits the words best. Answers are found with
-/// `kind=answer`, and stand with what they answer at `/api/v1/notes/{id}`.
+/// Notes are uses, requests, questions, lessons and tools. They are ordered newest first, or by
+/// relevance if `q` is given. Answers are listed with `kind=answer`, and are also included with the
+/// note that they answer at `/api/v1/notes/{id}`.
 #[utoipa::path(
     get,
     path = "/api/v1/notes",
+    operation_id = "notes",
     tag = "notes",
     params(
-        ("q" = Option<String>, Query, description = "Words to search for"),
-        ("kind" = Option<Vec<NoteKind>>, Query, description = "A kind of note (can be repeated)"),
-        ("about" = Option<Vec<String>>, Query, description = "What it is about: an IRI, the id \
-         of a dataset, a note or an agency, or the code of a theme (can be repeated)"),
-        ("agency" = Option<Vec<String>>, Query, description = "The agency that signed it, by its \
-         id or its first 8 or more digits (can be repeated)"),
-        ("state" = Option<RequestState>, Query, description = "Only requests of which this was \
-         said last"),
-        ("unanswered" = Option<bool>, Query, description = "Only requests and questions that \
-         wait for a first word"),
-        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100, description = "How many, 20 by \
-         default"),
-        ("after" = Option<String>, Query, description = "The `next` of the page before"),
+        ("q" = Option<String>, Query, description = "The search terms"),
+        ("kind" = Option<Vec<NoteKind>>, Query,
+            description = "Filter by kind of note (repeatable)"),
+        ("about" = Option<Vec<String>>, Query,
+            description = "Filter by subject: an IRI, a theme code, or the id of a dataset, note \
+            or agency (repeatable)"),
+        ("agency" = Option<Vec<String>>, Query,
+            description = "Filter by the signing agency's id, or its first 8 or more digits \
+            (repeatable)"),
+        ("state" = Option<RequestState>, Query,
+            description = "Only requests that are currently in this state"),
+        ("unanswered" = Option<bool>, Query,
+            description = "Only requests and questions that have no answer yet"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of notes to return (default: 20)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = NoteList), Problems)
+    responses((status = 200, body = NoteList, description = "A page of notes"), Problems)
 )]
 pub(super) async fn notes(
     State(app): State<App>,
@@ -58,16 +63,21 @@ pub(super) async fn notes(
     blocking(move || app.index.notes(&asked.request(&app.index)?)).await.map(Json)
 }
 
-/// One note, with what was said to it
+/// Get a note and its answers
 #[utoipa::path(
     get,
     path = "/api/v1/notes/{id}",
+    operation_id = "note",
     tag = "notes",
-    params(("id" = String, Path, description = "Its id, the first 8 or more digits of it, or its \
-            IRI, percent-encoded")),
+    params(
+        ("id" = String, Path,
+            description = "The note's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+    ),
     responses(
-        (status = 200, body = NoteView),
-        (status = 410, body = Problem, content_type = "application/problem+json", description = "It was withdrawn"),
+        (status = 200, body = NoteView, description = "The note"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The note was withdrawn"),
         Problems
     )
 )]
@@ -81,20 +91,24 @@ pub(super) async fn note(
     blocking(move || app.index.note(&name)).await.map(Json)
 }
 
-/// Say something about data, or answer somebody
+/// Publish a note or an answer
 ///
-/// The node's agency signs it. The answer names notes and datasets that may say or have the same
-/// already; with `dry_run` nothing else is done. A note is withdrawn as a dataset is.
+/// This agency signs the note. The response lists existing notes and datasets that may already
+/// cover the same subject. With `dry_run`, nothing is published. To withdraw a note, use the same
+/// endpoint as for a dataset.
 #[utoipa::path(
     post,
     path = "/api/v1/notes",
+    operation_id = "write",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("dry_run" = Option<bool>, Query, description = "Only tell what would be signed")),
+    params(("dry_run" = Option<bool>, Query, description = "Preview the note without signing it")),
     request_body(content = NewNote, description = "The note"),
     responses(
-        (status = 200, body = NoteReport),
-        (status = 422, body = Problem, content_type = "application/problem+json", description = "It cannot be read"),
+        (status = 200, body = NoteReport,
+            description = "The note's id, with similar notes and datasets"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The note is invalid"),
         Problems
     )
 )]

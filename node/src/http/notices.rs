@@ -1,5 +1,5 @@
-//! What waits for people: votes and applications, for everybody to follow, and what of the node
-//! cannot wait, for its operator.
+//! Notifications: open motions and applications, which anyone can follow, and urgent health alerts
+//! for the operator.
 
 use dela_catalogue::language::{Language, Words, words};
 use dela_protocol::api::{HealthState, MotionProgress};
@@ -12,7 +12,7 @@ use crate::webhook::Notice;
 
 const TO_VOTE_ON: Words = words("Att rösta om", "To vote on");
 const APPLIES: Words = words("ansöker om medlemskap", "applies for membership");
-const CANNOT_WAIT: Words = words("Noden behöver dig", "The node needs you");
+const CANNOT_WAIT: Words = words("Noden behöver dig", "The node needs attention");
 
 impl App {
     /// Returns what waits for the council, the newest first.

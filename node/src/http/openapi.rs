@@ -1,9 +1,11 @@
-//! The description of the API, made from what the handlers say.
+//! The OpenAPI document, generated from the handlers' annotations.
 //!
 //! Invariants:
-//! - It promises no more than the server takes. What a parameter of some name can
-//!   be is said here once, wherever it occurs ([`narrow`]).
-//! - The role that it names for a request is the one that is asked for ([`demand`]).
+//! - The document allows no more than the server accepts. The valid values of a parameter are
+//!   defined here once, for every operation that uses it ([`narrow`]).
+//! - The role that it lists for an operation is the role that is enforced ([`demand`]).
+//! - Every operation sets its `operation_id` explicitly. Generated clients use the ids as method
+//!   names, so they must not change when a handler is renamed.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -74,18 +76,19 @@ pub(super) fn frame() -> OpenApi {
         .title("Dela")
         .version("1")
         .description(Some(
-            "A federated catalogue of open data. Reading is open; writing needs a token of the \
-             node, with the role that is named at the path: read, publish or govern, where each \
-             may also do what those before it may. Every error is an RFC 9457 problem with a hint; times are RFC 3339 in UTC; \
-             identifiers are lower-case hexadecimal. Fields are added within /api/v1, and keep \
-             their meaning.",
+            "A federated catalogue of open data. Public data can be read without authentication. \
+             Writing needs one of the node's tokens, with the role listed for the operation: read, \
+             publish or govern. Each role includes the ones before it. Every error is an RFC 9457 \
+             problem with a hint. Times are RFC 3339 in UTC, and identifiers are lower-case \
+             hexadecimal. New fields may be added within /api/v1, and existing fields keep their \
+             meaning.",
         ))
         .license(Some(licence.build()));
     let token = HttpBuilder::new()
         .scheme(HttpAuthScheme::Bearer)
         .description(Some(
-            "The operator's token is in the node's data folder, and GET /api/v1/token-file says \
-             where; POST /api/v1/tokens makes others",
+            "The operator's token is in the node's data folder, and GET /api/v1/token-file returns \
+             its path. POST /api/v1/tokens creates other tokens.",
         ))
         .build();
     // Only parameters refer to the sort orders, and parameters are not looked through for schemas.
@@ -99,12 +102,13 @@ pub(super) fn frame() -> OpenApi {
     OpenApiBuilder::new().info(info.build()).components(Some(components)).build()
 }
 
-/// This description
+/// Get this OpenAPI document
 #[utoipa::path(
     get,
     path = "/api/v1/openapi.json",
+    operation_id = "openapi",
     tag = "node",
-    responses((status = 200, body = Object, description = "OpenAPI 3.1"))
+    responses((status = 200, body = Object, description = "The document, in OpenAPI 3.1"))
 )]
 pub(super) async fn openapi() -> Response {
     ([(CONTENT_TYPE, "application/json")], TEXT.as_str()).into_response()
@@ -116,40 +120,40 @@ pub(super) async fn openapi() -> Response {
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "the fields are there to be described")]
 pub(super) struct Filters {
-    /// Words to search for
+    /// The search terms
     #[param(required = false)]
     q: String,
-    /// An agency's id, or its first 8 or more digits (can be repeated)
+    /// Filter by agency id, or its first 8 or more digits (repeatable)
     #[param(required = false)]
     agency: Vec<String>,
-    /// A theme by its EU code: ENVI (can be repeated)
+    /// Filter by EU theme code, such as ENVI (repeatable)
     #[param(required = false)]
     theme: Vec<String>,
-    /// A licence: CC-BY-4.0 (can be repeated)
+    /// Filter by licence, such as CC-BY-4.0 (repeatable)
     #[param(required = false)]
     licence: Vec<String>,
-    /// A format of the data: CSV (can be repeated)
+    /// Filter by data format, such as CSV (repeatable)
     #[param(required = false)]
     format: Vec<String>,
-    /// A kind (can be repeated)
+    /// Filter by kind of entry (repeatable)
     #[param(required = false)]
     kind: Vec<DatasetKind>,
-    /// Only what can be asked over an API, if true
+    /// If true, only entries that are available through an API
     #[param(required = false)]
     api: bool,
-    /// Who may have it, by the EU's code: PUBLIC (can be repeated)
+    /// Filter by EU access rights code, such as PUBLIC (repeatable)
     #[param(required = false)]
     access_rights: Vec<String>,
-    /// How often it is updated, by the EU's code: MONTHLY (can be repeated)
+    /// Filter by EU update frequency code, such as MONTHLY (repeatable)
     #[param(required = false)]
     frequency: Vec<String>,
-    /// A category of high-value data, by its code (can be repeated)
+    /// Filter by high-value dataset category code (repeatable)
     #[param(required = false)]
     high_value: Vec<String>,
-    /// A language of the data, by the EU's code: SWE (can be repeated)
+    /// Filter by EU language code of the data, such as SWE (repeatable)
     #[param(required = false)]
     language: Vec<String>,
-    /// How well it is described (can be repeated)
+    /// Filter by metadata quality (repeatable)
     #[param(required = false)]
     quality: Vec<String>,
 }
@@ -232,6 +236,62 @@ mod tests {
         // Tells what can be sent.
         ("/api/v1/uploads", "options"),
     ];
+
+    /// Returns every operation in the document, labelled with its method and path.
+    fn operations(document: &serde_json::Value) -> Vec<(String, &serde_json::Value)> {
+        let mut operations = Vec::new();
+        for (path, item) in document["paths"].as_object().unwrap() {
+            for (method, operation) in item.as_object().unwrap() {
+                operations.push((format!("{method} {path}"), operation));
+            }
+        }
+        assert!(!operations.is_empty());
+        operations
+    }
+
+    /// Returns the target of every `$ref` in a value.
+    fn references(value: &serde_json::Value) -> Vec<&str> {
+        match value {
+            serde_json::Value::Object(fields) => {
+                let own = fields.get("$ref").and_then(serde_json::Value::as_str);
+                own.into_iter().chain(fields.values().flat_map(references)).collect()
+            }
+            serde_json::Value::Array(elements) => elements.iter().flat_map(references).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    #[test]
+    fn operation_ids_are_unique() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let mut seen = BTreeMap::new();
+        for (label, operation) in operations(&document) {
+            let id = operation["operationId"].as_str().unwrap();
+            assert_eq!(seen.insert(id, label.clone()), None, "{label} reuses the id {id}");
+        }
+    }
+
+    #[test]
+    fn every_reference_resolves() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let targets = references(&document);
+        assert!(targets.contains(&"#/components/schemas/Problem"));
+        for target in targets {
+            let found = target.strip_prefix('#').and_then(|pointer| document.pointer(pointer));
+            assert!(found.is_some(), "{target} is not defined");
+        }
+    }
+
+    /// OpenAPI 3.1 requires the description, and utoipa omits it unless it is set.
+    #[test]
+    fn every_response_has_a_description() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        for (label, operation) in operations(&document) {
+            for (status, response) in operation["responses"].as_object().unwrap() {
+                assert!(response["description"].is_string(), "{label}: {status} has none");
+            }
+        }
+    }
 
     #[test]
     fn whatever_changes_something_takes_a_role_that_is_written_there() {

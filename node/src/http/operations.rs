@@ -1,4 +1,4 @@
-//! What operators' tools ask: does it live, may it be asked, how is it doing.
+//! Endpoints for monitoring: the liveness probe, the readiness probe and Prometheus metrics.
 
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
@@ -11,26 +11,35 @@ use super::error::Refusal;
 use super::parameters::blocking;
 use crate::telemetry::METRICS_MEDIA_TYPE;
 
-/// Whether the process is alive
+/// Check that the process is alive
 #[utoipa::path(
     get,
     path = "/healthz",
+    operation_id = "healthz",
     tag = "operations",
-    responses((status = 200, body = String, content_type = "text/plain"))
+    responses(
+        (status = 200, body = String, content_type = "text/plain",
+            description = "The process is alive"),
+    )
 )]
 pub(super) async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// Whether the node may be asked: its search holds what its store holds, and its clock is
-/// in step with those of its peers
+/// Check that the node is ready for requests
+///
+/// The node is ready when its search index has caught up with its store and its clock agrees with
+/// its peers' clocks.
 #[utoipa::path(
     get,
     path = "/readyz",
+    operation_id = "readyz",
     tag = "operations",
     responses(
-        (status = 200, body = String, content_type = "text/plain"),
-        (status = 503, body = Problem, content_type = "application/problem+json", description = "Not yet")
+        (status = 200, body = String, content_type = "text/plain",
+            description = "The node is ready"),
+        (status = 503, body = Problem, content_type = "application/problem+json",
+            description = "The node is not ready")
     )
 )]
 pub(super) async fn readyz(State(app): State<App>) -> Result<&'static str, Refusal> {
@@ -38,12 +47,16 @@ pub(super) async fn readyz(State(app): State<App>) -> Result<&'static str, Refus
     Ok("ready\n")
 }
 
-/// Figures, in the text format of Prometheus
+/// Get metrics in the Prometheus text format
 #[utoipa::path(
     get,
     path = "/metrics",
+    operation_id = "metrics",
     tag = "operations",
-    responses((status = 200, body = String, content_type = "application/openmetrics-text"))
+    responses(
+        (status = 200, body = String, content_type = "application/openmetrics-text",
+            description = "The metrics"),
+    )
 )]
 pub(super) async fn metrics(State(app): State<App>) -> Result<Response, Refusal> {
     let text = blocking(move || {

@@ -1,13 +1,13 @@
-//! What scripts of other web sites may do here: read whatever is open.
+//! CORS: scripts on other sites may read all public data.
 //!
-//! A browser asks first (CORS) where a script sends more than a link does: what it has
-//! already, which part it wants, in which form it asks. It is answered here, for all paths
-//! alike and before anything else is done.
+//! A browser sends a preflight request before a script's request that goes beyond a plain link,
+//! such as a conditional request, a range request or one with a content type. Preflights are
+//! handled here, in the same way for all paths and before any other processing.
 //!
 //! Invariants:
-//! - What anybody may read, a script of any site may read, in every way the path knows.
-//! - No answer allows a method that changes something. Whoever changes something by one
-//!   that needs no question is refused by [`within_share`](super::asking::within_share).
+//! - A script on any site can read anything that is public, in every way that the path supports.
+//! - No response allows a method that changes data. A cross-site write that needs no preflight is
+//!   rejected by [`within_share`](super::asking::within_share).
 
 use axum::extract::Request;
 use axum::http::header::{

@@ -16,14 +16,19 @@ use crate::own_records;
 
 /// Export the agency's signed records
 ///
-/// Returns the agency's head and every record under it, hidden ones included, in the format of
-/// the file `restored-records` in a backup.
+/// Returns the agency's head and every record under it, hidden ones included, in the format of the
+/// file `restored-records` in a backup.
 #[utoipa::path(
     get,
     path = "/api/v1/backup/records",
+    operation_id = "export_records",
     tag = "node",
     security(("token" = ["govern"])),
-    responses((status = 200, body = Vec<u8>, content_type = "application/octet-stream"), Problems)
+    responses(
+        (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
+            description = "The head and the records"),
+        Problems
+    )
 )]
 pub(super) async fn export_records(
     State(app): State<App>,
@@ -33,7 +38,7 @@ pub(super) async fn export_records(
     let live = app.index.live().borrow().clone();
     let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
     if let Some(reason) = lack {
-        let hint = "back up again when `dela status` says that the node is ready";
+        let hint = "back up again when `dela status` shows that the node is ready";
         return Err(Refusal::new(Kind::Recovering, reason, hint));
     }
     let export = move || {

@@ -1,8 +1,9 @@
-//! What a request asks, read strictly.
+//! Strict parsing of query parameters, path segments and request bodies.
 //!
-//! Invariant: a parameter that is not known or cannot be read is refused with
-//! a hint, never skipped: an answer to another question than was asked looks
-//! right and is wrong.
+//! This module also has the helpers that run blocking work within the concurrency limits.
+//!
+//! Invariant: an unknown or invalid parameter is rejected with a hint, never ignored. Ignoring it
+//! would return a plausible result for a different query.
 
 use core::convert::Infallible;
 use core::fmt::Display;
@@ -50,7 +51,10 @@ impl Parameters {
         let given: Vec<_> =
             pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
         if given.len() > PARAMETERS_MAX {
-            return Err(bad(format!("more than {PARAMETERS_MAX} parameters"), HINT_API));
+            return Err(bad(
+                format!("the query has more than {PARAMETERS_MAX} parameters"),
+                HINT_API,
+            ));
         }
         Ok(Self { given, known: Vec::new() })
     }
@@ -84,7 +88,7 @@ impl Parameters {
     {
         let Some(text) = self.one(name)? else { return Ok(None) };
         text.parse().map(Some).map_err(|_| {
-            bad(format!("{name}={} cannot be read", shown(&text)), format!("expected {expected}"))
+            bad(format!("invalid value in {name}={}", shown(&text)), format!("expected {expected}"))
         })
     }
 
@@ -129,7 +133,7 @@ impl Parameters {
         let hint = if self.known.is_empty() {
             "this path takes no parameters".to_owned()
         } else {
-            format!("this path knows {}", self.known.join(", "))
+            format!("this path accepts {}", self.known.join(", "))
         };
         Err(bad(format!("{} is not a parameter of this path", shown(name)), hint))
     }
@@ -140,7 +144,7 @@ pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Resu
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| *word).collect();
         bad(
-            format!("{name}={} is not known", shown(text)),
+            format!("unknown value in {name}={}", shown(text)),
             format!("expected one of {}", words.join(", ")),
         )
     })
@@ -160,8 +164,8 @@ pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, Refusal> {
     ];
     ways.iter().find_map(|way| Timestamp::parse_rfc3339(way)).ok_or_else(|| {
         bad(
-            format!("{name}={} cannot be read", shown(text)),
-            "expected a date and time as 2026-01-31 or 2026-01-31T08:00:00Z",
+            format!("invalid value in {name}={}", shown(text)),
+            "expected a date or time, such as 2026-01-31 or 2026-01-31T08:00:00Z",
         )
     })
 }
@@ -217,7 +221,7 @@ pub(crate) async fn body(
 ) -> Result<Bytes, Refusal> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
-        return Err(bad("the body is empty", HINT_API));
+        return Err(bad("the request body is empty", HINT_API));
     }
     Ok(read)
 }
@@ -227,7 +231,7 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Resul
         let mebibytes = bytes_max / (1024 * 1024);
         Refusal::new(
             Kind::TooLarge,
-            format!("the body is longer than the {mebibytes} MiB this path takes"),
+            format!("the request body exceeds this path's limit of {mebibytes} MiB"),
             HINT_SPLIT,
         )
     };
@@ -265,7 +269,7 @@ pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> Refusal {
             Some(SendError::Broken(_)) | None => cause = error.source(),
         }
     }
-    bad("the body ended before it was whole", "send it again")
+    bad("the request body is incomplete", "send it again")
 }
 
 /// Reads what is sent as JSON, in a request without parameters.
@@ -369,12 +373,16 @@ pub(crate) fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, Re
     // A list would be read as an object whose members are left out.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {
-        return Err(Refusal::new(Kind::BadContent, "the body is no JSON object", HINT_API));
+        return Err(Refusal::new(
+            Kind::BadContent,
+            "the request body is not a JSON object",
+            HINT_API,
+        ));
     }
     serde_json::from_slice(bytes).map_err(|error| {
         let line = u64::try_from(error.line()).ok();
         let kind = if error.is_data() { Kind::BadContent } else { Kind::BadRequest };
-        Refusal::new(kind, format!("the JSON cannot be read: {error}"), HINT_API).at_line(line)
+        Refusal::new(kind, format!("invalid JSON: {error}"), HINT_API).at_line(line)
     })
 }
 
@@ -389,7 +397,7 @@ mod tests {
         assert_eq!(query.one("q").unwrap(), None);
         let refusal = query.finish().unwrap_err();
         assert_eq!(refusal.problem.detail, "lag is not a parameter of this path");
-        assert_eq!(refusal.problem.hint.as_deref(), Some("this path knows agency, q"));
+        assert_eq!(refusal.problem.hint.as_deref(), Some("this path accepts agency, q"));
     }
 
     #[test]

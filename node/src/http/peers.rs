@@ -1,4 +1,4 @@
-//! Whom the node is connected to.
+//! The API endpoint that lists connected peers.
 
 use axum::Json;
 use axum::extract::State;
@@ -8,12 +8,13 @@ use super::App;
 use super::error::{Problems, Refusal};
 use super::parameters::Parameters;
 
-/// The nodes this node is connected to
+/// List connected peers
 #[utoipa::path(
     get,
     path = "/api/v1/peers",
+    operation_id = "peers",
     tag = "node",
-    responses((status = 200, body = PeerList), Problems)
+    responses((status = 200, body = PeerList, description = "The peers"), Problems)
 )]
 pub(super) async fn peers(
     State(app): State<App>,

@@ -1,4 +1,4 @@
-//! Publishing and withdrawing one dataset, and withdrawing everything.
+//! API endpoints for publishing a dataset, withdrawing one, and withdrawing everything.
 
 use axum::Json;
 use axum::body::Body;
@@ -18,33 +18,39 @@ use dela_catalogue::reading::Place;
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
 const REASON_CHARS_MAX: usize = 1_000;
 
-/// Publish one dataset
+/// Publish a dataset
 ///
-/// As JSON, or as RDF that describes one entry. Other entries stay as they are.
+/// Send JSON, or RDF that describes a single entry. Other entries are not changed.
 #[utoipa::path(
     post,
     path = "/api/v1/datasets",
+    operation_id = "publish",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("format" = Option<String>, Query, description = "Of RDF, as for imports"),
-        ("base" = Option<String>, Query, description = "Of RDF: what relative IRIs are relative \
-         to"),
-        ("strict" = Option<bool>, Query, description = "Refuse it if a check finds errors"),
-        ("profile" = Option<String>, Query, description = "By whose rules the warnings are: \
-         dcat-ap-se or dcat-ap"),
-        ("language" = Option<String>, Query, description = "Of the warnings: sv or en"),
-        ("upload" = Option<String>, Query, description = "A file that is shared with it, and has come by `/api/v1/uploads`"),
-        ("name" = Option<String>, Query, description = "The name of that file"),
-        ("anyway" = Option<bool>, Query, description = "Also with what is found in it"),
+        ("format" = Option<String>, Query,
+            description = "The format of an RDF body, as for POST /api/v1/imports"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs in an RDF body"),
+        ("strict" = Option<bool>, Query,
+            description = "Reject the dataset if it has validation errors"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se or dcat-ap"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        ("upload" = Option<String>, Query,
+            description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
+            dataset"),
+        ("name" = Option<String>, Query, description = "The name of the uploaded file"),
+        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
     ),
     request_body(
         content((NewDataset = "application/json"), (String = "text/turtle")),
         description = "The dataset"
     ),
     responses(
-        (status = 200, body = PublishReport),
-        (status = 422, body = Problem, content_type = "application/problem+json", description = "It cannot be read, or is refused for the errors in `findings`"),
+        (status = 200, body = PublishReport, description = "The dataset was published"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The dataset could not be parsed, or was rejected for the errors in \
+            `findings`"),
         Problems
     )
 )]
@@ -87,21 +93,27 @@ pub(super) async fn publish(
     done.inspect(|report| about.is(report.id)).map(Json)
 }
 
-/// Withdraw one dataset
+/// Withdraw a dataset
 ///
-/// The withdrawal is signed and travels to every node, as the dataset did.
+/// The withdrawal is signed and replicated to every node, like the dataset itself.
 #[utoipa::path(
     delete,
     path = "/api/v1/datasets/{id}",
+    operation_id = "withdraw",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "Its id, the first 8 or more digits of it, or its \
-         IRI, percent-encoded"),
-        ("reason" = Option<String>, Query, description = "Why, for those who look for it"),
-        ("language" = Option<String>, Query, description = "Of the warnings: sv or en"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+        ("reason" = Option<String>, Query,
+            description = "The reason, which is shown to anyone who requests the dataset"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
     ),
-    responses((status = 200, body = PublishReport), Problems)
+    responses(
+        (status = 200, body = PublishReport, description = "The dataset was withdrawn"),
+        Problems
+    )
 )]
 pub(super) async fn withdraw(
     State(app): State<App>,
@@ -116,7 +128,7 @@ pub(super) async fn withdraw(
         return Err(Refusal::new(
             Kind::BadRequest,
             "the reason is too long",
-            format!("say it in at most {REASON_CHARS_MAX} characters"),
+            format!("use at most {REASON_CHARS_MAX} characters"),
         ));
     }
     let name = datasets::name(&id)?;
@@ -126,16 +138,19 @@ pub(super) async fn withdraw(
 
 /// Withdraw everything
 ///
-/// All that the agency publishes, in one publication, but what a source keeps: remove the
-/// sources first. Its name stays. With `dry_run` nothing is done: the answer is what would be
-/// withdrawn.
+/// Withdraws everything that this agency publishes, in one publication. Entries managed by a source
+/// are kept, so remove the sources first. The agency's name is kept. With `dry_run`, nothing
+/// changes, and the response lists the entries that would be withdrawn.
 #[utoipa::path(
     post,
     path = "/api/v1/withdrawals",
+    operation_id = "withdraw_all",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("dry_run" = Option<bool>, Query, description = "Only tell what would change")),
-    responses((status = 200, body = ImportReport), Problems)
+    params(
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+    ),
+    responses((status = 200, body = ImportReport, description = "The changes"), Problems)
 )]
 pub(super) async fn withdraw_all(
     State(app): State<App>,

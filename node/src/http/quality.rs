@@ -1,4 +1,4 @@
-//! How good the descriptions are.
+//! API endpoints for metadata quality scores.
 
 use axum::Json;
 use axum::extract::State;
@@ -11,22 +11,25 @@ use super::datasets;
 use super::error::{Problems, Refusal};
 use super::parameters::{Parameters, Segment, blocking};
 
-/// What the descriptions score
+/// Get metadata quality scores
 ///
-/// By the Metadata Quality Assessment of data.europa.eu: of one agency, or of
-/// all. Whether addresses answer is not checked, and told apart. Which indicator
-/// would gain the most is the one with the greatest `points_max - points`.
+/// Scores one agency or all agencies by the Metadata Quality Assessment of data.europa.eu.
+/// Indicators for whether URLs respond are not checked, and are reported separately. The indicator
+/// with the greatest `points_max - points` has the most room for improvement.
 #[utoipa::path(
     get,
     path = "/api/v1/quality",
+    operation_id = "quality",
     tag = "quality",
     params(
-        ("agency" = Option<String>, Query, description = "An agency's id, or the first 8 or more \
-         digits of it; all agencies without"),
-        ("language" = Option<String>, Query, description = "Of labels and remedies: sv or en; \
-         else by Accept-Language, else English"),
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels and remedies: sv or en (default: from \
+            Accept-Language, otherwise English)"),
     ),
-    responses((status = 200, body = QualityReport), Problems)
+    responses((status = 200, body = QualityReport, description = "The scores"), Problems)
 )]
 pub(super) async fn quality(
     State(app): State<App>,
@@ -44,16 +47,19 @@ pub(super) async fn quality(
     .map(Json)
 }
 
-/// What one dataset scores, and what it could gain
+/// Get a dataset's quality score and possible improvements
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/quality",
+    operation_id = "dataset_quality",
     tag = "quality",
     params(
-        ("id" = String, Path, description = "As for the dataset"),
-        ("language" = Option<String>, Query, description = "Of labels and remedies: sv or en"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels and remedies: sv or en"),
     ),
-    responses((status = 200, body = DatasetQuality), Problems)
+    responses((status = 200, body = DatasetQuality, description = "The score"), Problems)
 )]
 pub(super) async fn dataset_quality(
     State(app): State<App>,

@@ -1,4 +1,4 @@
-//! Questions to the tables in a dataset's files.
+//! The API endpoint for querying the tables in a dataset's files.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -125,8 +125,8 @@ impl Question {
                 "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
                 "_table" => {
                     question.table = value.parse().map_err(|_| {
-                        let hint = "_table=0 is the first table of the file, or leave it out";
-                        Refusal::new(Kind::BadRequest, "_table is no number", hint)
+                        let hint = "use _table=0 for the file's first table, or omit the parameter";
+                        Refusal::new(Kind::BadRequest, "_table is not a number", hint)
                     })?;
                 }
                 _ => question.rest.push((name.into_owned(), value.into_owned())),
@@ -151,7 +151,8 @@ impl Question {
     fn edition(&self) -> Result<Option<FileId>, Refusal> {
         let named = self.asked().find(|(name, _)| *name == EDITION);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
-            let hint = "`editions` of the file has their hashes, or leave it out for the newest";
+            let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
+                newest";
             Refusal::new(Kind::BadRequest, "_edition is not the hash of an edition", hint)
         })
     }
@@ -176,8 +177,8 @@ fn unread(error: &io::Error) -> Refusal {
     if error.kind() != io::ErrorKind::FileTooLarge {
         return Refusal::internal(error);
     }
-    let hint = "fetch the file as it is";
-    Refusal::new(Kind::BadRequest, "the table is too large to be asked at a node", hint)
+    let hint = "download the file instead";
+    Refusal::new(Kind::BadRequest, "the table is too large to query on a node", hint)
 }
 
 /// Finds a table, and has its file fetched where it is not here.
@@ -197,38 +198,57 @@ pub(super) async fn find(
         table = blocking_large(read).await?;
     }
     let table = table.ok_or_else(|| {
-        let hint = "fetch the file as it is; `tables` of its edition lists those that can be asked";
+        let hint = "download the file instead, or choose one of the tables in its edition's \
+            `tables`";
         Refusal::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
     })?;
     Slip::here().put(Use::Of(shared.dataset(), Way::Table));
     Ok((shared, table))
 }
 
-/// Ask a table of a dataset
+/// Query a dataset's table
 ///
-/// Every other parameter is a filter on a column: `Halt=5`, `Halt__greater=5`,
-/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b`, `Halt__isnull=`. Values are answered
-/// to the letter; what a column holds steers comparing and sorting only. The header
-/// `X-Total-Count` says how many rows there are in all, and `Link` where the next are.
+/// Any parameter not listed here is a filter on a column: `Halt=5`, `Halt__greater=5`,
+/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. Values are returned
+/// exactly as they appear in the file, and a column's type affects only comparison and sorting. The
+/// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
+/// page.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/rows",
+    operation_id = "rows",
     tag = "datasets",
     params(
-        ("id" = String, Path, description = "The dataset: its id, the first 8 or more digits of it, or its IRI"),
-        ("_file" = Option<String>, Query, description = "The name of the file, if there are several"),
-        ("_table" = Option<u64>, Query, description = "The number of the table in it, from 0: the sheet of a workbook"),
-        ("_edition" = Option<String>, Query, description = "The BLAKE3 hash of an older edition of it"),
-        ("_search" = Option<String>, Query, description = "Words that a row must have, in whatever column"),
-        ("_sort" = Option<String>, Query, description = "The column to sort by; `_sort_desc` turns it round"),
-        ("_columns" = Option<String>, Query, description = "Only these columns, with commas between"),
-        ("_limit" = Option<u64>, Query, description = "How many rows, at most 1,000; as CSV all, unless you say so"),
-        ("_after" = Option<u64>, Query, description = "How many rows to pass over"),
-        ("_format" = Option<String>, Query, description = "json, jsonl, csv, or csv-semicolon with decimal commas"),
-        ("_escape_formulas" = Option<bool>, Query, description = "With csv, put an apostrophe before text that a spreadsheet would run as a formula; csv-semicolon always does"),
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table in the file (the sheet of a workbook), starting \
+            at 0"),
+        ("_edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of an older edition to query"),
+        ("_search" = Option<String>, Query,
+            description = "Words that a row must contain, in any column"),
+        ("_sort" = Option<String>, Query,
+            description = "The column to sort by; use `_sort_desc` for descending order"),
+        ("_columns" = Option<String>, Query,
+            description = "A comma-separated list of the columns to return"),
+        ("_limit" = Option<u64>, Query,
+            description = "The number of rows to return, at most 1,000; CSV returns all rows by \
+            default"),
+        ("_after" = Option<u64>, Query, description = "The number of rows to skip"),
+        ("_format" = Option<String>, Query,
+            description = "The output format: json, jsonl, csv, or csv-semicolon (with decimal \
+            commas)"),
+        ("_escape_formulas" = Option<bool>, Query,
+            description = "With csv, put an apostrophe before text that a spreadsheet would run as \
+            a formula; csv-semicolon always does"),
     ),
     responses(
-        (status = 200, content((Object = "application/json"), (String = "text/csv"), (String = "application/x-ndjson"))),
+        (status = 200, content((Object = "application/json"), (String = "text/csv"),
+            (String = "application/x-ndjson")),
+            description = "The matching rows"),
         Problems
     )
 )]
@@ -271,8 +291,8 @@ pub(super) fn rows_max(columns: usize) -> usize {
 pub(super) fn too_long(limit: &str) -> Refusal {
     Refusal::new(
         Kind::BadRequest,
-        format!("the answer is longer than {} MiB", ANSWER_BYTES_MAX >> 20),
-        format!("ask for fewer rows ({limit}) or columns, or fetch the file as it is"),
+        format!("the response is larger than {} MiB", ANSWER_BYTES_MAX >> 20),
+        format!("request fewer rows ({limit}) or columns, or download the file instead"),
     )
 }
 

@@ -1,11 +1,12 @@
-//! EntryScape's RowStore, for reading: programs that ask one change the name of the host.
+//! A read-only implementation of EntryScape's RowStore API.
 //!
-//! Most tables that Swedish agencies offer as an API are served so. `place` finds which
-//! file here has the data of an id.
+//! Most tables that Swedish agencies offer as an API are served by RowStore, and existing clients
+//! only need to change the host name. `place` maps a RowStore id to the file with the same data.
 //!
-//! Invariants: the answer has the form and the names of the original, columns in lower case
-//! and values as texts, to the letter; and what the original leaves out without a word,
-//! such as a column that is not there, is refused with a reason.
+//! Invariants:
+//! - Responses have RowStore's structure and names: column names are lower case, and values are
+//!   strings exactly as they appear in the file.
+//! - Input that RowStore silently ignores, such as an unknown column, is rejected with a reason.
 
 use std::collections::{BTreeSet, HashMap};
 use std::io::Write as _;
@@ -61,7 +62,7 @@ impl Asking {
                 "_callback" if is_callback(value) => asking.callback = Some(value.to_owned()),
                 "_callback" => {
                     let hint = "give the name of a function, such as callback";
-                    let detail = "_callback is not the name of a function";
+                    let detail = "_callback is not a valid function name";
                     return Err(Refusal::new(Kind::BadRequest, detail, hint));
                 }
                 "_file" => asking.file = Some(value.to_owned()),
@@ -99,8 +100,8 @@ const COLUMNS_CHARS_MAX: usize = 400;
 /// Reads a number; what is less than nothing is none, as the original has it.
 fn number(name: &str, value: &str) -> Result<Option<usize>, Refusal> {
     let number: i64 = value.parse().map_err(|_| {
-        let detail = format!("{name}={} is no number", shown(value));
-        Refusal::new(Kind::BadRequest, detail, format!("{name}=100 is one"))
+        let detail = format!("{name}={} is not a number", shown(value));
+        Refusal::new(Kind::BadRequest, detail, format!("use a whole number, such as {name}=100"))
     })?;
     Ok(usize::try_from(number).ok())
 }
@@ -124,26 +125,32 @@ fn names(table: &Table) -> Vec<String> {
     names.collect()
 }
 
-/// Ask a table as EntryScape's RowStore is asked
+/// Query a table through the RowStore API
 ///
-/// For programs that were written for one: they change the name of the host. Every other
-/// parameter is a column, in lower case, and a value; a value with `~` in front, or with the
-/// signs of one, is a regular expression.
+/// Clients written for EntryScape's RowStore only need to change the host name. Any parameter not
+/// listed here filters on the column with that lower-case name. A value that starts with `~` or
+/// contains regular expression metacharacters is treated as a regular expression.
 #[utoipa::path(
     get,
     path = "/rowstore/dataset/{id}",
     operation_id = "rowstore",
     tag = "datasets",
     params(
-        ("id" = String, Path, description = "The id in the address of a distribution at a RowStore, or that of a dataset here"),
-        ("_limit" = Option<i64>, Query, description = "How many rows: 100, at most 1,000"),
-        ("_offset" = Option<i64>, Query, description = "How many rows to pass over"),
-        ("_callback" = Option<String>, Query, description = "The function to call with the answer (JSONP)"),
-        ("_file" = Option<String>, Query, description = "The name of the file, if the dataset has several; the original has none"),
+        ("id" = String, Path,
+            description = "The id in a distribution's RowStore URL, or a Dela dataset id"),
+        ("_limit" = Option<i64>, Query,
+            description = "The number of rows to return (default: 100, at most 1,000)"),
+        ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
+        ("_callback" = Option<String>, Query,
+            description = "The name of a JSONP callback function"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if the dataset has several (a Dela extension)"),
     ),
     responses(
-        (status = 200, body = Object, description = "`results`, and `resultCount`: how many there are in all"),
-        (status = 303, description = "For browsers: the page of the table"),
+        (status = 200, body = Object,
+            description = "The rows in `results`, and the total number of matches in \
+            `resultCount`"),
+        (status = 303, description = "For browsers, a redirect to the table's page"),
         Problems
     )
 )]
@@ -158,24 +165,27 @@ pub(super) async fn rows(
     answer(app, id, if is_browser { "html" } else { "json" }, here, asked).await
 }
 
-/// What a RowStore tells of a table
+/// Get a table's rows or metadata through the RowStore API
 ///
-/// `json` has its rows, `info` its columns, `swagger` describes how it is asked (Swagger 2.0),
-/// and `html` leads to its page.
+/// `json` returns the rows, `info` the columns, and `swagger` a Swagger 2.0 description of the
+/// table's API. `html` redirects to the table's page.
 #[utoipa::path(
     get,
     path = "/rowstore/dataset/{id}/{form}",
     operation_id = "rowstore_form",
     tag = "datasets",
     params(
-        ("id" = String, Path, description = "The id in the address of a distribution at a RowStore, or that of a dataset here"),
-        ("form" = String, Path, description = "json, info, swagger or html"),
-        ("_limit" = Option<i64>, Query, description = "As without a form"),
-        ("_offset" = Option<i64>, Query, description = "As without a form"),
+        ("id" = String, Path,
+            description = "The id in a distribution's RowStore URL, or a Dela dataset id"),
+        ("form" = String, Path, description = "The representation: json, info, swagger or html"),
+        ("_limit" = Option<i64>, Query,
+            description = "The number of rows to return (default: 100, at most 1,000)"),
+        ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
     ),
     responses(
-        (status = 200, body = Object),
-        (status = 303, description = "To the page of the table"),
+        (status = 200, body = Object,
+            description = "The rows, the columns or the Swagger document"),
+        (status = 303, description = "A redirect to the table's page"),
         Problems
     )
 )]
@@ -221,12 +231,8 @@ async fn answer(
             blocking(make).await?
         }
         _ => {
-            let detail = format!("a table is not told of as {}", shown(form));
-            return Err(Refusal::new(
-                Kind::NotFound,
-                detail,
-                "there are json, info, swagger, html",
-            ));
+            let detail = format!("unknown table representation {}", shown(form));
+            return Err(Refusal::new(Kind::NotFound, detail, "use json, info, swagger or html"));
         }
     };
     Ok(([(CONTENT_TYPE, "application/json")], told.to_string()).into_response())
@@ -312,28 +318,32 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
         })
     };
     let columns = names(table).into_iter().map(|name| {
-        parameter(&name, "string", "Only rows with this value; it may be a regular expression")
+        parameter(&name, "string", "Only rows with this value, which may be a regular expression")
     });
     let ours = [
-        parameter("_limit", "integer", "How many rows: 100, at most 1,000"),
-        parameter("_offset", "integer", "How many rows to pass over"),
-        parameter("_callback", "string", "The function to call with the answer (JSONP)"),
+        parameter(
+            "_limit",
+            "integer",
+            "The number of rows to return (default: 100, at most 1,000)",
+        ),
+        parameter("_offset", "integer", "The number of rows to skip"),
+        parameter("_callback", "string", "The name of a JSONP callback function"),
     ];
     let get = json!({
-        "summary": "The rows of the table, all or those that are asked for",
+        "summary": "Query the rows of the table",
         "operationId": "datasetQuery",
         "produces": ["application/json"],
         "parameters": columns.chain(ours).collect::<Vec<_>>(),
         "responses": {
             "200": { "description": "The rows" },
-            "400": { "description": "What is asked for cannot be understood" },
+            "400": { "description": "The query is invalid" },
             "404": { "description": "There is no such table" },
         },
     });
     json!({
         "swagger": "2.0",
         "info": {
-            "title": table.title().unwrap_or("A table, as a RowStore serves it"),
+            "title": table.title().unwrap_or("A table served through the RowStore API"),
             "version": crate::VERSION,
         },
         "schemes": [scheme],

@@ -1,14 +1,13 @@
-//! Who is signed in on the page.
+//! Sign-in sessions for the web UI, and the rate limit on failed sign-ins.
 //!
-//! A session begins where somebody sends a token of the node, and is a secret of
-//! its own in a cookie: the token itself is never in a browser's keeping. It
-//! ends at sign-out, after some idle hours, with its token, and with the process.
+//! A session starts when someone submits one of the node's tokens. The cookie holds a separate
+//! secret, so the browser never stores the token. A session ends at sign-out, after an idle timeout
+//! of a few hours, when its token becomes invalid, or when the process exits.
 //!
 //! Invariants:
-//! - Secrets are kept as hashes and compared as hashes, in constant time, and
-//!   are never logged.
-//! - Sessions, what lies on their desks, and wrong tries are bounded.
-//! - Nothing here reads a clock.
+//! - Secrets are stored as hashes, compared as hashes in constant time, and never logged.
+//! - The number of sessions, their workspaces and failed sign-in attempts are all limited.
+//! - This module never reads a clock.
 
 use core::fmt;
 use core::net::{IpAddr, Ipv6Addr};

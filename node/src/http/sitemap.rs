@@ -1,8 +1,7 @@
-//! What search engines need to find the pages: `/robots.txt` and a sitemap.
+//! `/robots.txt` and the sitemap, for search engines.
 //!
-//! Invariant: every page of a dataset is in one part of the sitemap, with when
-//! its content was last signed; a part stays within what the protocol of
-//! sitemaps allows (50,000 addresses, 50 MB).
+//! Invariant: every dataset page is in exactly one part of the sitemap, with the time its content
+//! was last signed. Each part stays within the sitemap protocol's limits (50,000 URLs, 50 MB).
 
 use core::fmt::Write as _;
 

@@ -1,8 +1,7 @@
-//! The sources: listing, adding, asking and removing them.
+//! API endpoints for harvest sources: listing, adding, running and removing them.
 //!
-//! All of it needs the token, reading too: where an agency's systems are on the
-//! inside is nobody else's business. How many there are and whether they are
-//! well, the status tells everybody.
+//! Every endpoint needs a token, even for reading, because the URLs of an agency's internal systems
+//! are private. The public status reports only the number of sources and their health.
 
 use axum::Json;
 use axum::body::Body;
@@ -29,8 +28,8 @@ impl App {
         self.keeper.as_ref().ok_or_else(|| {
             Refusal::new(
                 Kind::Unavailable,
-                "this node does not fetch from other addresses",
-                "send the file itself: POST /api/v1/imports",
+                "this node cannot fetch from URLs",
+                "send the file in the request body instead: POST /api/v1/imports",
             )
         })
     }
@@ -51,13 +50,14 @@ pub(super) struct FullSourceList {
 
 /// List the sources
 ///
-/// In the order they were added, each with how it is and its last runs.
+/// Returns the sources in the order they were added, each with its state and latest runs.
 #[utoipa::path(
     get,
     path = "/api/v1/sources",
+    operation_id = "sources",
     tag = "publishing",
     security(("token" = ["read"])),
-    responses((status = 200, body = SourceList), Problems)
+    responses((status = 200, body = SourceList, description = "The sources"), Problems)
 )]
 pub(super) async fn sources(
     State(app): State<App>,
@@ -71,18 +71,24 @@ pub(super) async fn sources(
 
 /// Add a source
 ///
-/// It is asked at once, and then at its interval. What it has is published;
-/// what it brought and no longer has is withdrawn after a time of grace.
+/// The source is harvested immediately and then at its interval. Its datasets are published, and a
+/// dataset that disappears from it is withdrawn after a grace period.
 #[utoipa::path(
     post,
     path = "/api/v1/sources",
+    operation_id = "add_source",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),),
+    params(
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+    ),
     request_body(content = NewSource, description = "The source"),
     responses(
-        (status = 201, body = Source),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "It is a source already"),
+        (status = 201, body = Source, description = "The new source"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The source already exists"),
         Problems
     )
 )]
@@ -105,14 +111,15 @@ pub(super) async fn add(
     Ok((StatusCode::CREATED, Json(app.sources()?.with_files(source))))
 }
 
-/// One source
+/// Get a source
 #[utoipa::path(
     get,
     path = "/api/v1/sources/{id}",
+    operation_id = "source",
     tag = "publishing",
     security(("token" = ["read"])),
-    params(("id" = String, Path, description = "Its id, or its address, percent-encoded")),
-    responses((status = 200, body = Source), Problems)
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The source"), Problems)
 )]
 pub(super) async fn source(
     State(app): State<App>,
@@ -124,18 +131,21 @@ pub(super) async fn source(
     Ok(Json(sources.with_files(sources.source(&id)?)))
 }
 
-/// Change how a source is asked
+/// Change a source's settings
 #[utoipa::path(
     patch,
     path = "/api/v1/sources/{id}",
+    operation_id = "change",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
-        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
     ),
-    request_body(content = SourceChange, description = "What is to be different"),
-    responses((status = 200, body = Source), Problems)
+    request_body(content = SourceChange, description = "The settings to change"),
+    responses((status = 200, body = Source, description = "The updated source"), Problems)
 )]
 pub(super) async fn change(
     State(app): State<App>,
@@ -158,14 +168,16 @@ pub(super) async fn change(
 
 /// Remove a source
 ///
-/// What it brought stays published, as if by hand. A run that is going on ends.
+/// Its datasets stay published, as if they had been published manually. A run in progress is
+/// cancelled.
 #[utoipa::path(
     delete,
     path = "/api/v1/sources/{id}",
+    operation_id = "remove",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id, or its address, percent-encoded")),
-    responses((status = 200, body = Source), Problems)
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The removed source"), Problems)
 )]
 pub(super) async fn remove(
     State(app): State<App>,
@@ -177,21 +189,24 @@ pub(super) async fn remove(
     blocking(move || sources.remove(&id)).await.map(Json)
 }
 
-/// Ask a source now
+/// Harvest a source now
 ///
-/// Answers when the run has ended, also when it failed: `run` says how it went.
-/// The run goes on to its end even if the client goes away.
+/// The response is sent when the run ends, even if it failed, and `run` has the outcome. The run
+/// continues if the client disconnects.
 #[utoipa::path(
     post,
     path = "/api/v1/sources/{id}/run",
+    operation_id = "run",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
-        ("dry_run" = Option<bool>, Query, description = "Only report what would change"),
-        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
     ),
-    responses((status = 200, body = SourceReport), Problems)
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
 )]
 pub(super) async fn run(
     State(app): State<App>,
@@ -205,16 +220,17 @@ pub(super) async fn run(
     to_the_end(async move { keeper.run_with(&id, dry_run, uploads).await }).await.map(Json)
 }
 
-/// End a run
+/// Cancel a source's run
 ///
-/// Nothing happens where none is going on.
+/// Does nothing if no run is in progress.
 #[utoipa::path(
     delete,
     path = "/api/v1/sources/{id}/run",
+    operation_id = "cancel",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id, or its address, percent-encoded")),
-    responses((status = 200, body = Source), Problems)
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The source"), Problems)
 )]
 pub(super) async fn cancel(
     State(app): State<App>,
@@ -225,20 +241,23 @@ pub(super) async fn cancel(
     Ok(Json(app.sources()?.cancel(&id)?))
 }
 
-/// Agree that what vanished is gone
+/// Confirm the withdrawal of datasets missing from a source
 ///
-/// The source is asked again at once, and what vanished before and is still
-/// away is withdrawn; what has vanished since waits like any other.
+/// The source is harvested again immediately. Datasets that were already missing and still are
+/// missing are withdrawn. Datasets that have disappeared since then wait as usual.
 #[utoipa::path(
     post,
     path = "/api/v1/sources/{id}/accept",
+    operation_id = "accept",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "Its id, or its address, percent-encoded"),
-        ("withdraw_files" = Option<bool>, Query, description = "Also withdraw vanished datasets that have uploaded files; their files move to the trash"),
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
     ),
-    responses((status = 200, body = SourceReport), Problems)
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
 )]
 pub(super) async fn accept(
     State(app): State<App>,
@@ -255,9 +274,11 @@ impl From<SourceFault> for Refusal {
     fn from(fault: SourceFault) -> Self {
         let detail = fault.to_string();
         match fault {
-            SourceFault::NotFound(_) => {
-                Self::new(Kind::NotFound, detail, "GET /api/v1/sources (`dela sources`) lists them")
-            }
+            SourceFault::NotFound(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "GET /api/v1/sources (`dela sources`) lists the sources",
+            ),
             SourceFault::Known(id) => Self::new(
                 Kind::Exists,
                 detail,
@@ -266,7 +287,7 @@ impl From<SourceFault> for Refusal {
             SourceFault::BadAddress(_) => Self::new(
                 Kind::BadContent,
                 detail,
-                "write it like https://data.example.org/catalogue.rdf",
+                "use a URL such as https://data.example.org/catalogue.rdf",
             ),
             SourceFault::OutOfRange { .. } => {
                 Self::new(Kind::BadContent, detail, "choose a number in that range")
@@ -274,25 +295,25 @@ impl From<SourceFault> for Refusal {
             SourceFault::TooMany => Self::new(
                 Kind::BadContent,
                 detail,
-                "remove one that is no longer needed: DELETE /api/v1/sources/{id}",
+                "remove a source that is no longer needed: DELETE /api/v1/sources/{id}",
             ),
             SourceFault::Busy { .. } => Self::new(
                 Kind::Busy,
                 detail,
-                "wait until it is done, or end it: DELETE /api/v1/sources/{id}/run",
+                "wait for the run to finish, or cancel it: DELETE /api/v1/sources/{id}/run",
             ),
             SourceFault::NothingWaits(_) => Self::new(
                 Kind::BadContent,
                 detail,
-                "there is nothing to accept; GET /api/v1/sources/{id} tells how it is",
+                "there is nothing to accept; GET /api/v1/sources/{id} shows the source's state",
             ),
             SourceFault::File(ref error) => Self::internal(error),
             SourceFault::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
             SourceFault::Cancelled => {
-                Self::new(Kind::Busy, detail, "ask again, if it was not meant")
+                Self::new(Kind::Busy, detail, "if that was not intended, start the run again")
             }
             SourceFault::Stopped => {
-                Self::new(Kind::Unavailable, detail, "ask again when the node has started")
+                Self::new(Kind::Unavailable, detail, "retry when the node has started")
             }
         }
     }

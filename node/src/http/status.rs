@@ -1,4 +1,4 @@
-//! How the node is.
+//! The API endpoint for the node's status.
 
 use axum::Json;
 use axum::extract::State;
@@ -24,15 +24,16 @@ impl App {
     }
 }
 
-/// How the node is
+/// Get the node's status
 ///
-/// What it does, what it holds, and how far behind it is. Two nodes with the
-/// same `root` hold the same index.
+/// Reports the node's current activity, the data it holds and how far behind it is. Two nodes with
+/// the same `root` have the same index.
 #[utoipa::path(
     get,
     path = "/api/v1/status",
+    operation_id = "status",
     tag = "node",
-    responses((status = 200, body = Status), Problems)
+    responses((status = 200, body = Status, description = "The node's status"), Problems)
 )]
 pub(super) async fn status(
     State(app): State<App>,

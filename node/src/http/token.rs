@@ -1,4 +1,4 @@
-//! Who may do what, and who did: the tokens with a name, and the trace.
+//! API endpoints for named tokens and the audit log.
 
 use axum::Json;
 use axum::body::Body;
@@ -30,15 +30,16 @@ pub(super) fn api() -> OpenApiRouter<App> {
         .routes(routes!(trace))
 }
 
-/// Where the operator's own token lies
+/// Get the path of the operator's token file
 ///
-/// Told only to clients on the same machine, so that a client of the user who
-/// runs the node finds the token by itself. The token is never sent.
+/// Only clients on the same machine get the path, so that a client run by the node's user can find
+/// the token automatically. The token itself is never sent.
 #[utoipa::path(
     get,
     path = "/api/v1/token-file",
+    operation_id = "token_file",
     tag = "node",
-    responses((status = 200, body = TokenFile), Problems)
+    responses((status = 200, body = TokenFile, description = "The path"), Problems)
 )]
 pub(super) async fn token_file(
     State(app): State<App>,
@@ -52,20 +53,21 @@ pub(super) async fn token_file(
     }
     Err(Refusal::new(
         Kind::Forbidden,
-        "where the token lies is told only to clients on the node's own machine",
-        "ask the node's operator for a token, and pass it yourself",
+        "the path of the token file is only available to clients on the node's machine",
+        "get a token from the node's operator, and pass it explicitly",
     ))
 }
 
-/// The tokens with a name
+/// List the named tokens
 ///
-/// Who they are for, what they let do and until when. The operator's own is none of them.
+/// Returns each token's name, role and expiry date. The operator's token is not included.
 #[utoipa::path(
     get,
     path = "/api/v1/tokens",
+    operation_id = "list_tokens",
     tag = "node",
     security(("token" = ["govern"])),
-    responses((status = 200, body = TokenList), Problems)
+    responses((status = 200, body = TokenList, description = "The tokens"), Problems)
 )]
 pub(super) async fn list(
     State(app): State<App>,
@@ -75,18 +77,20 @@ pub(super) async fn list(
     Ok(Json(app.access.tokens().list(now())))
 }
 
-/// Make a token
+/// Create a token
 ///
-/// For one person or one program. It is told in the answer and never again.
+/// Create one token for each person or program. The secret is returned only in this response.
 #[utoipa::path(
     post,
     path = "/api/v1/tokens",
+    operation_id = "add_token",
     tag = "node",
     security(("token" = ["govern"])),
-    request_body(content = NewToken, description = "For whom, and for what"),
+    request_body(content = NewToken, description = "The token's name, role and expiry date"),
     responses(
-        (status = 201, body = MadeToken),
-        (status = 409, body = Problem, content_type = "application/problem+json", description = "There is one of that name"),
+        (status = 201, body = MadeToken, description = "The new token, with its secret"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "A token with that name already exists"),
         Problems
     )
 )]
@@ -106,14 +110,15 @@ pub(super) async fn add(
 
 /// Revoke a token
 ///
-/// It opens nothing from then on, and who is signed in with it on the page is signed out.
+/// The token stops working immediately, and web UI sessions that were started with it end.
 #[utoipa::path(
     delete,
     path = "/api/v1/tokens/{name}",
+    operation_id = "revoke",
     tag = "node",
     security(("token" = ["govern"])),
     params(("name" = String, Path, description = "The name of the token")),
-    responses((status = 200, body = NamedToken, description = "What it was"), Problems)
+    responses((status = 200, body = NamedToken, description = "The revoked token"), Problems)
 )]
 pub(super) async fn revoke(
     State(app): State<App>,
@@ -125,27 +130,29 @@ pub(super) async fn revoke(
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
 }
 
-/// Who did what
+/// Read the audit log, newest first
 ///
-/// All that was changed, or refused, with a token or on the page: by whom, when, and with which
-/// end. The last comes first.
+/// The log records every change made or denied through a token or the web UI, with the user, the
+/// time and the outcome.
 #[utoipa::path(
     get,
     path = "/api/v1/trace",
+    operation_id = "trace",
     tag = "node",
     security(("token" = ["govern"])),
     params(
-        ("limit" = Option<usize>, Query, description = "How many, at most 100"),
-        ("after" = Option<u64>, Query, description = "`next` of the answer before"),
+        ("limit" = Option<usize>, Query,
+            description = "The number of entries to return, at most 100"),
+        ("after" = Option<u64>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, body = Trace), Problems)
+    responses((status = 200, body = Trace, description = "A page of audit entries"), Problems)
 )]
 pub(super) async fn trace(
     State(app): State<App>,
     mut parameters: Parameters,
 ) -> Result<Json<Trace>, Refusal> {
     let limit = parameters.limit(DEEDS, DEEDS_MAX)?;
-    let after = parameters.parsed("after", "the `next` of an answer")?;
+    let after = parameters.parsed("after", "the `next` value of the previous page")?;
     parameters.finish()?;
     let trace = app.access.trace().clone();
     let read = move || trace.read(after, limit).map_err(|error| Refusal::internal(&error));
@@ -156,20 +163,20 @@ impl From<TokenFault> for Refusal {
     fn from(fault: TokenFault) -> Self {
         let detail = fault.to_string();
         let (kind, hint) = match fault {
-            TokenFault::BadName => (Kind::BadContent, "name it after who or what uses it"),
+            TokenFault::BadName => {
+                (Kind::BadContent, "name the token after the person or program that uses it")
+            }
             TokenFault::BadEnd(_) => {
-                (Kind::BadContent, "write the last day like 2027-03-31, or leave it out")
+                (Kind::BadContent, "give the last valid day in the form 2027-03-31, or omit it")
             }
             TokenFault::Known(_) => (
                 Kind::Exists,
-                "choose another name, or revoke that one first: DELETE /api/v1/tokens/{name} \
-                 (`dela token revoke`)",
+                "choose another name, or revoke the existing token first: DELETE \
+                 /api/v1/tokens/{name} (`dela token revoke`)",
             ),
-            TokenFault::TooMany => {
-                (Kind::BadContent, "revoke those that have ended or that nobody uses")
-            }
+            TokenFault::TooMany => (Kind::BadContent, "revoke expired or unused tokens"),
             TokenFault::NotFound(_) => {
-                (Kind::NotFound, "GET /api/v1/tokens (`dela token list`) lists them")
+                (Kind::NotFound, "GET /api/v1/tokens (`dela token list`) lists the tokens")
             }
             TokenFault::File(ref error) => return Self::internal(error),
         };

@@ -1,4 +1,4 @@
-//! One line in the log and one count in the metrics for each request.
+//! Request logging: a request id, a log line and metrics for each request.
 
 use core::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
@@ -36,7 +36,7 @@ pub(crate) async fn trace(State(app): State<App>, mut request: Request, next: Ne
     let took = begun.elapsed();
     let status = response.status().as_u16();
     span.in_scope(|| {
-        tracing::debug!(status, duration_ms = took.as_secs_f64() * 1e3, "answered a request");
+        tracing::debug!(status, duration_ms = took.as_secs_f64() * 1e3, "handled a request");
     });
     app.metrics.answered(&method, &path, status, took);
     response.headers_mut().insert(X_REQUEST_ID, value);

@@ -1,5 +1,6 @@
-//! The trash: uploaded files that no record names any more. All of it needs a token, because
-//! the trash may hold files that are not public.
+//! API endpoints for the trash, which holds uploaded files that no record refers to any more.
+//!
+//! Every endpoint needs a token, because the trash may hold files that are not public.
 
 use axum::Json;
 use axum::extract::{Request, State};
@@ -29,13 +30,14 @@ pub(super) fn routes() -> OpenApiRouter<App> {
 /// List the trash
 ///
 /// An uploaded file moves to the trash when its dataset is withdrawn or made non-public, or when
-/// the catalogue loses its record. It is not served, and it stays until somebody deletes it.
+/// the catalogue loses its record. It is not served, and it stays until someone deletes it.
 #[utoipa::path(
     get,
     path = "/api/v1/trash",
+    operation_id = "list_trash",
     tag = "publishing",
     security(("token" = ["publish"])),
-    responses((status = 200, body = TrashList), Problems)
+    responses((status = 200, body = TrashList, description = "The files in the trash"), Problems)
 )]
 async fn list_trash(
     State(app): State<App>,
@@ -47,13 +49,14 @@ async fn list_trash(
 
 /// Empty the trash
 ///
-/// Deletes every file in it for good, and returns them.
+/// Permanently deletes every file in the trash.
 #[utoipa::path(
     delete,
     path = "/api/v1/trash",
+    operation_id = "empty_trash",
     tag = "publishing",
     security(("token" = ["publish"])),
-    responses((status = 200, body = TrashList), Problems)
+    responses((status = 200, body = TrashList, description = "The deleted files"), Problems)
 )]
 async fn empty_trash(
     State(app): State<App>,
@@ -69,10 +72,18 @@ async fn empty_trash(
 #[utoipa::path(
     get,
     path = "/api/v1/trash/{id}",
+    operation_id = "download_trashed_file",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id in the trash, its name, or the hash of an edition")),
-    responses((status = 200, body = Vec<u8>, content_type = "application/octet-stream"), Problems)
+    params(
+        ("id" = String, Path,
+            description = "The file's id in the trash, its name, or the hash of an edition"),
+    ),
+    responses(
+        (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
+            description = "The file"),
+        Problems
+    )
 )]
 async fn download_trashed_file(
     State(app): State<App>,
@@ -99,16 +110,20 @@ pub(super) async fn download(app: &App, id: &str, request: Request) -> Result<Re
     Ok(response)
 }
 
-/// Delete a file in the trash
+/// Delete a file from the trash
 ///
-/// Deletes all its editions for good, and returns the entry.
+/// Permanently deletes all its editions.
 #[utoipa::path(
     delete,
     path = "/api/v1/trash/{id}",
+    operation_id = "delete_trashed_file",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "Its id in the trash, its name, or the hash of an edition")),
-    responses((status = 200, body = TrashList), Problems)
+    params(
+        ("id" = String, Path,
+            description = "The file's id in the trash, its name, or the hash of an edition"),
+    ),
+    responses((status = 200, body = TrashList, description = "The deleted file"), Problems)
 )]
 async fn delete_trashed_file(
     State(app): State<App>,
@@ -121,23 +136,30 @@ async fn delete_trashed_file(
 
 /// Restore a file from the trash
 ///
-/// Shares it again with all its editions. If its dataset is no longer published, the dataset is
-/// published again from its last description. The file gets the same privacy check as an upload.
+/// Shares the file again with all its editions. If its dataset is no longer published, the dataset
+/// is published again from its last description. The file gets the same privacy check as an upload.
 #[utoipa::path(
     post,
     path = "/api/v1/trash/{id}/restore",
+    operation_id = "restore_trashed_file",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("id" = String, Path, description = "Its id in the trash, its name, or the hash of an edition"),
-        ("dataset" = Option<String>, Query, description = "Restore it to this dataset instead of its own"),
-        ("name" = Option<String>, Query, description = "Share it under this name instead of its own"),
-        ("anyway" = Option<bool>, Query, description = "Share it despite privacy findings"),
-        ("language" = Option<String>, Query, description = "The language of findings and warnings: sv or en"),
+        ("id" = String, Path,
+            description = "The file's id in the trash, its name, or the hash of an edition"),
+        ("dataset" = Option<String>, Query,
+            description = "Restore the file to this dataset instead of its original one"),
+        ("name" = Option<String>, Query,
+            description = "Share the file under this name instead of its original one"),
+        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings and warnings: sv or en"),
     ),
     responses(
-        (status = 200, body = EditionReport),
-        (status = 422, body = Problem, content_type = "application/problem+json", description = "It has privacy findings, its dataset is not public, or its origin is not known"),
+        (status = 200, body = EditionReport, description = "The restored file's edition"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The file has privacy findings, its dataset is not public, or its origin \
+            is unknown"),
         Problems
     )
 )]
@@ -162,7 +184,9 @@ impl From<TrashError> for Refusal {
         let detail = error.to_string();
         let (kind, hint) = match error {
             TrashError::Publish(error) => return error.into(),
-            TrashError::NotFound(_) => (Kind::NotFound, "`dela trash` lists the files in it"),
+            TrashError::NotFound(_) => {
+                (Kind::NotFound, "`dela trash` lists the files in the trash")
+            }
             TrashError::Ambiguous { .. } => (Kind::Ambiguous, "name one of them by its id"),
             TrashError::UnknownOrigin => (
                 Kind::BadContent,
@@ -174,8 +198,8 @@ impl From<TrashError> for Refusal {
             }
             TrashError::Damaged(_) => (
                 Kind::BadContent,
-                "take that edition from a backup, or move it out of the trash folder to go on \
-                 without it",
+                "restore that edition from a backup, or move it out of the trash folder to \
+                 continue without it",
             ),
         };
         Self::new(kind, detail, hint)

@@ -1,7 +1,7 @@
-//! Sending a file so that it goes on where it broke off, as tus 1.0 has it (<https://tus.io>):
-//! for programs that speak it there are clients in many languages.
+//! Resumable uploads with the tus 1.0 protocol (<https://tus.io>).
 //!
-//! What has come whole is shared by naming it, as `upload`, where a file would be sent.
+//! Client libraries for tus exist in many languages. To share a completed upload, pass its id as
+//! `upload` to an endpoint that accepts a file.
 
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
@@ -39,20 +39,26 @@ pub(super) async fn speak_tus(request: Request, next: Next) -> Response {
     response
 }
 
-/// Begin to send a file
+/// Start a resumable upload
 ///
-/// As tus 1.0 has it. What is begun with its hash, `blake3`, is begun once: the same again goes
-/// on where it broke off, and other bytes are refused.
+/// Follows tus 1.0. If `blake3` is given, repeating the request resumes the existing upload, and
+/// content that does not match the hash is rejected.
 #[utoipa::path(
     post,
     path = "/api/v1/uploads",
+    operation_id = "begin",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("Upload-Length" = u64, Header, description = "How many bytes it has"),
-        ("blake3" = Option<String>, Query, description = "The BLAKE3 hash of its bytes"),
+        ("Upload-Length" = u64, Header, description = "The size of the file in bytes"),
+        ("blake3" = Option<String>, Query, description = "The BLAKE3 hash of the file"),
     ),
-    responses((status = 201, description = "`Location` says where its bytes are sent, `Upload-Offset` how many have come"), Problems)
+    responses(
+        (status = 201,
+            description = "`Location` is the upload's URL, and `Upload-Offset` is the number of \
+            bytes received"),
+        Problems
+    )
 )]
 pub(super) async fn begin(
     State(app): State<App>,
@@ -66,8 +72,8 @@ pub(super) async fn begin(
     let file: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
     parameters.finish()?;
     let bytes = number(&headers, LENGTH).ok_or_else(|| {
-        let hint = "send `Upload-Length`: the node keeps room for the whole file";
-        Refusal::new(Kind::BadRequest, "it is not said how long the file is", hint)
+        let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
+        Refusal::new(Kind::BadRequest, "the file size is missing", hint)
     })?;
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
@@ -79,14 +85,18 @@ pub(super) async fn begin(
     Ok((StatusCode::CREATED, headers).into_response())
 }
 
-/// Ask how much of a file has come
+/// Get an upload's offset
 #[utoipa::path(
     head,
     path = "/api/v1/uploads/{upload}",
+    operation_id = "offset",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("upload" = String, Path, description = "As `Location` said")),
-    responses((status = 200, description = "`Upload-Offset` says it, in bytes"), Problems)
+    params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
+    responses(
+        (status = 200, description = "`Upload-Offset` is the number of bytes received"),
+        Problems
+    )
 )]
 pub(super) async fn offset(
     State(app): State<App>,
@@ -104,18 +114,23 @@ pub(super) async fn offset(
     Ok(headers.into_response())
 }
 
-/// Send a file, or go on with it
+/// Append data to an upload
 #[utoipa::path(
     patch,
     path = "/api/v1/uploads/{upload}",
+    operation_id = "go_on",
     tag = "publishing",
     security(("token" = ["publish"])),
     params(
-        ("upload" = String, Path, description = "As `Location` said"),
-        ("Upload-Offset" = u64, Header, description = "How many bytes have come before"),
+        ("upload" = String, Path, description = "The upload's id, from the `Location` header"),
+        ("Upload-Offset" = u64, Header, description = "The number of bytes already received"),
     ),
-    request_body(content = Vec<u8>, content_type = "application/offset+octet-stream", description = "The bytes that come next"),
-    responses((status = 204, description = "`Upload-Offset` says how many have come now"), Problems)
+    request_body(content = Vec<u8>, content_type = "application/offset+octet-stream",
+        description = "The next bytes of the file"),
+    responses(
+        (status = 204, description = "`Upload-Offset` is the number of bytes received so far"),
+        Problems
+    )
 )]
 pub(super) async fn go_on(
     State(app): State<App>,
@@ -125,17 +140,21 @@ pub(super) async fn go_on(
 ) -> Result<Response, Refusal> {
     let id: UploadId = id.parse()?;
     if media_type(&headers) != Some(MEDIA_TYPE) {
-        let hint = format!("send its bytes as `Content-Type: {MEDIA_TYPE}`");
-        return Err(Refusal::new(Kind::UnsupportedMediaType, "that is no part of a file", hint));
+        let hint = format!("send the data as `Content-Type: {MEDIA_TYPE}`");
+        return Err(Refusal::new(
+            Kind::UnsupportedMediaType,
+            "wrong Content-Type for upload data",
+            hint,
+        ));
     }
     let offset = number(&headers, OFFSET).ok_or_else(|| {
-        let hint = "send `Upload-Offset`; HEAD tells how many bytes have come";
-        Refusal::new(Kind::BadRequest, "it is not said where the file goes on", hint)
+        let hint = "send `Upload-Offset`; a HEAD request returns the number of bytes received";
+        Refusal::new(Kind::BadRequest, "the upload offset is missing", hint)
     })?;
     let missing = id.bytes.saturating_sub(offset);
     let too_many = || {
-        let hint = "begin an upload that is as long as the file";
-        Refusal::new(Kind::TooLarge, "more bytes are sent than were announced", hint)
+        let hint = "start a new upload with the file's full size";
+        Refusal::new(Kind::TooLarge, "the data exceeds the upload's declared size", hint)
     };
     if number(&headers, CONTENT_LENGTH).is_some_and(|length| length > missing) {
         return Err(too_many());
@@ -146,14 +165,15 @@ pub(super) async fn go_on(
     Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + sent).to_string())]).into_response())
 }
 
-/// Give up a file that was sent, and not shared
+/// Cancel an upload that has not been shared
 #[utoipa::path(
     delete,
     path = "/api/v1/uploads/{upload}",
+    operation_id = "give_up",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("upload" = String, Path, description = "As `Location` said")),
-    responses((status = 204, description = "It is gone"), Problems)
+    params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
+    responses((status = 204, description = "The upload was deleted"), Problems)
 )]
 pub(super) async fn give_up(
     State(app): State<App>,
@@ -164,12 +184,17 @@ pub(super) async fn give_up(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Tell what can be sent
+/// Get the supported tus features
 #[utoipa::path(
     options,
     path = "/api/v1/uploads",
+    operation_id = "ability",
     tag = "publishing",
-    responses((status = 204, description = "`Tus-Max-Size` and `Tus-Extension` say it"))
+    responses(
+        (status = 204,
+            description = "`Tus-Max-Size` is the size limit, and `Tus-Extension` lists the \
+            extensions"),
+    )
 )]
 pub(super) async fn ability() -> Response {
     let said = [
@@ -182,7 +207,7 @@ pub(super) async fn ability() -> Response {
 
 /// Returns the upload that is named in place of a file.
 pub(super) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, Refusal> {
-    parameters.parsed("upload", "what POST /api/v1/uploads answered, after the last /")
+    parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
 }
 
 /// Takes up an upload that has come whole.

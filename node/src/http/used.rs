@@ -1,11 +1,11 @@
-//! Which answers are uses of data, and are counted.
+//! Usage counting middleware: decides which responses count as a use of data.
 //!
-//! Counted are pages of datasets and searches in vain where people read them in a browser; and
-//! files and tables also where a program of somebody's own takes them. Not counted are programs
-//! that go through everything and say so, other nodes, browsers that look ahead, the agency's own
-//! people, `HEAD`, and what a client had already (304). Feeds and exports are no uses.
+//! Dataset page views and searches without results are counted for people using a browser. File
+//! downloads and table queries are also counted for scripts. Crawlers that identify themselves,
+//! other nodes, browser prefetches, the agency's own staff, `HEAD` requests and 304 responses are
+//! not counted. Feeds and exports do not count as use.
 //!
-//! Invariant: handlers say what they have answered, and know nothing of who is counted.
+//! Invariant: handlers only report what they served, and do not know which clients are counted.
 
 use std::sync::{Arc, OnceLock};
 

@@ -1,14 +1,12 @@
-//! Which version of an answer it is, so that nobody is sent what it has.
+//! Conditional requests and HTTP caching: `ETag`, `Last-Modified` and 304 responses.
 //!
-//! A harvester asks every night for what seldom changed. It says what it has
-//! (`If-None-Match`, `If-Modified-Since`), and is told in a few bytes that this
-//! is still so; with `HEAD` it asks without wanting the answer. In neither case
-//! is the answer made.
+//! Harvesters poll nightly for data that seldom changes. A client that sends `If-None-Match` or
+//! `If-Modified-Since` gets a short 304 response if its copy is current, and a `HEAD` request gets
+//! only the headers. In both cases the body is never built.
 //!
-//! Invariant: "not modified" is never said of something else than the client
-//! has. A version follows from all that the answer is made of; and a time is
-//! told only when it is so long past that nothing more can happen in that
-//! second.
+//! Invariant: 304 is returned only if the client has exactly the current content. The version is
+//! derived from every input to the response, and `Last-Modified` is sent only once its second is
+//! over, so that no further change can have the same timestamp.
 
 use core::time::Duration;
 use std::time::{SystemTime, UNIX_EPOCH};

@@ -1,9 +1,8 @@
-//! By WebSocket peers reach the node at the address of its page, through the proxy in front
-//! of it.
+//! Inbound peer connections over WebSocket, on the web UI's URL and through its reverse proxy.
 //!
-//! Invariant: what opens a WebSocket is a node and no browser, so that no page of another
-//! site gets to where its reader is. It counts among the connections of its client as
-//! long as it is open.
+//! Invariant: only nodes may open a WebSocket, never browsers, so that a page on another site
+//! cannot use its visitor's browser to reach the node. An open WebSocket counts towards its
+//! client's connection limit.
 
 use axum::body::Body;
 use axum::extract::{ConnectInfo, Request, State};
@@ -43,8 +42,8 @@ pub(super) async fn take_calls(
     let (Some(calls), Some(answer), Some(upgrade), Some(ConnectInfo(peer))) =
         (app.calls.clone(), answer, upgrade, peer)
     else {
-        let hint = "what changes is at /api/v1/events";
-        let refusal = Refusal::new(Kind::BadRequest, "only nodes open a WebSocket here", hint);
+        let hint = "to follow changes, use /api/v1/events";
+        let refusal = Refusal::new(Kind::BadRequest, "only nodes may open a WebSocket here", hint);
         return refusal.into_response();
     };
     let proxies = app.access.proxies();
@@ -58,7 +57,7 @@ pub(super) async fn take_calls(
         if calls.send(Call { from, stream }).await.is_ok()
             && let Err(error) = carry(handshake, upgraded, pipe).await
         {
-            tracing::debug!(%error, "the WebSocket of a peer has ended");
+            tracing::debug!(%error, "a peer's WebSocket closed");
         }
     });
     answer.map(|()| Body::empty())

@@ -1,7 +1,7 @@
-//! A feed in Atom 1.0 (RFC 4287), with links between its pages (RFC 5005).
+//! Atom 1.0 serialisation (RFC 4287), with paging links (RFC 5005).
 //!
-//! Invariant: whatever agencies write, the document is well-formed, and what
-//! they write is text: markup in it is shown, not obeyed.
+//! Invariant: the document is well-formed whatever text agencies publish, and markup in that text
+//! is escaped.
 
 use std::io;
 

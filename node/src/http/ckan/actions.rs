@@ -1,4 +1,4 @@
-//! The actions by their names, and all but the search.
+//! CKAN action dispatch, and the handlers for every action except searches.
 
 use std::collections::BTreeSet;
 
@@ -60,70 +60,88 @@ const ACTIONS: &[(&str, Action, &str)] = &[
     (
         "current_package_list_with_resources",
         Action::CurrentPackages,
-        "The datasets in full, the last changed first. limit (at most 1000), offset, page.",
+        "List datasets in full, most recently changed first. Arguments: limit (at most 1000), \
+         offset, page.",
     ),
-    ("datastore_info", Action::DatastoreInfo, "The columns of a resource's table. id."),
+    (
+        "datastore_info",
+        Action::DatastoreInfo,
+        "List the columns of a resource's table. Arguments: id.",
+    ),
     (
         "datastore_search",
         Action::DatastoreSearch,
-        "The rows of a resource's table. resource_id, filters, q, fields, sort, limit (100, at \
-         most 32000), offset, records_format, include_total.",
+        "Query the rows of a resource's table. Arguments: resource_id, filters, q, fields, sort, \
+         limit (default 100, at most 32000), offset, records_format, include_total.",
     ),
-    ("format_autocomplete", Action::FormatAutocomplete, "Formats that contain q. limit."),
+    (
+        "format_autocomplete",
+        Action::FormatAutocomplete,
+        "List formats that contain q. Arguments: q, limit.",
+    ),
     (
         "group_autocomplete",
         Action::GroupAutocomplete,
-        "Groups (themes of the EU) whose name or title contains q. limit.",
+        "List groups (the EU's data themes) whose name or title contains q. Arguments: q, limit.",
     ),
     (
         "group_list",
         Action::GroupList,
-        "The names of the groups: the EU's data themes. all_fields gives them in full.",
+        "List the names of the groups (the EU's data themes). Arguments: all_fields (return full \
+         objects).",
     ),
     (
         "group_show",
         Action::GroupShow,
-        "One group. id (its name or id); include_datasets gives its datasets.",
+        "Show a group. Arguments: id (name or id), include_datasets.",
     ),
-    ("help_show", Action::HelpShow, "What an action does. name."),
-    ("license_list", Action::LicenseList, "The licences by CKAN's ids."),
+    ("help_show", Action::HelpShow, "Show the help for an action. Arguments: name."),
+    ("license_list", Action::LicenseList, "List the licences, with CKAN's ids."),
     (
         "organization_autocomplete",
         Action::OrganizationAutocomplete,
-        "Organisations whose name or title contains q. limit.",
+        "List organisations whose name or title contains q. Arguments: q, limit.",
     ),
     (
         "organization_list",
         Action::OrganizationList,
-        "The names of the organisations: the agencies of the federation. all_fields, limit, \
-         offset, sort, q, organizations.",
+        "List the names of the organisations (the federation's agencies). Arguments: all_fields, \
+         limit, offset, sort, q, organizations.",
     ),
     ("organization_list_for_user", Action::Nothing, "Always empty: there are no users."),
     (
         "organization_show",
         Action::OrganizationShow,
-        "One organisation. id (its name or id); include_datasets gives its datasets.",
+        "Show an organisation. Arguments: id (name or id), include_datasets.",
     ),
     (
         "package_autocomplete",
         Action::PackageAutocomplete,
-        "Datasets whose name or a word of whose title begins with q. limit.",
+        "List datasets whose name, or a word in whose title, starts with q. Arguments: q, limit.",
     ),
-    ("package_list", Action::PackageList, "The names of all datasets. limit, offset."),
+    (
+        "package_list",
+        Action::PackageList,
+        "List the names of all datasets. Arguments: limit, offset.",
+    ),
     (
         "package_search",
         Action::PackageSearch,
-        "Search. q, fq, fq_list, sort, rows (10, at most 1000), start, fl, facet, facet.field, \
-         facet.limit, facet.mincount.",
+        "Search datasets. Arguments: q, fq, fq_list, sort, rows (default 10, at most 1000), start, \
+         fl, facet, facet.field, facet.limit, facet.mincount.",
     ),
-    ("package_show", Action::PackageShow, "One dataset. id (its name, id or address)."),
-    ("resource_show", Action::ResourceShow, "One resource. id."),
-    ("site_read", Action::SiteRead, "Always true: reading is open."),
-    ("status_show", Action::StatusShow, "What this site is."),
-    ("tag_autocomplete", Action::TagAutocomplete, "Tags that contain q. limit."),
-    ("tag_list", Action::TagList, "All tags: the keywords of all datasets. query, all_fields."),
-    ("tag_show", Action::TagShow, "One tag. id; include_datasets gives its datasets."),
-    ("vocabulary_list", Action::Nothing, "Always empty: tags are free here."),
+    ("package_show", Action::PackageShow, "Show a dataset. Arguments: id (name, id or IRI)."),
+    ("resource_show", Action::ResourceShow, "Show a resource. Arguments: id."),
+    ("site_read", Action::SiteRead, "Always true: anyone may read."),
+    ("status_show", Action::StatusShow, "Show the site's title and version."),
+    ("tag_autocomplete", Action::TagAutocomplete, "List tags that contain q. Arguments: q, limit."),
+    (
+        "tag_list",
+        Action::TagList,
+        "List all tags (the keywords of all datasets). Arguments: query, all_fields.",
+    ),
+    ("tag_show", Action::TagShow, "Show a tag. Arguments: id, include_datasets."),
+    ("vocabulary_list", Action::Nothing, "Always empty: there are no tag vocabularies."),
 ];
 
 /// How the actions begin or end that change a CKAN site.
@@ -159,8 +177,8 @@ impl Action {
         let is_name = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         if is_write && is_name {
             return Err(Failure::Denied(format!(
-                "{} is not possible here. Agencies publish with their own node: see `dela import`, \
-                 or POST /api/v1/imports with its token",
+                "{} is not available, because this API is read-only. Agencies publish through \
+                 their own node: use `dela import`, or POST /api/v1/imports with a token",
                 shown(name)
             )));
         }
@@ -263,7 +281,7 @@ impl Context<'_> {
         if super::search::is_package(entry.kind) {
             return Ok(entry);
         }
-        Err(Failure::NotFound(format!("{} is no dataset", shown(name))))
+        Err(Failure::NotFound(format!("{} is not a dataset", shown(name))))
     }
 
     fn resource_show(&self, arguments: &Arguments) -> Answer {
@@ -538,7 +556,7 @@ fn sort(found: &mut [Organization], order: &str) -> Result<(), Failure> {
 /// Writes a result.
 pub(super) fn written<T: Serialize + ?Sized>(result: &T) -> Answer {
     serde_json::to_vec(result)
-        .map_err(|error| Failure::Unready(500, format!("the result cannot be written: {error}")))
+        .map_err(|error| Failure::Unready(500, format!("could not serialise the result: {error}")))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! The arguments of an action: out of a query, a form or a JSON object.
+//! Parsing of CKAN action arguments from a query string, a form or a JSON object.
 //!
-//! Clients send what they like in the form they like: numbers as texts, lists as
-//! JSON within a text. Here they become what the action wants.
+//! Clients encode values in many ways, such as numbers as strings and lists as JSON inside a
+//! string. This module converts them to the types that the actions need.
 
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method};
@@ -42,7 +42,7 @@ impl Arguments {
             return Ok(Self::default());
         }
         if media_type(headers).is_some_and(|found| found.starts_with("multipart/")) {
-            let why = "multipart forms are for uploads; send JSON";
+            let why = "multipart forms are not supported; send JSON";
             return Err(Failure::BadRequest(format!("JSON Error: {why}")));
         }
         match serde_json::from_slice(body) {

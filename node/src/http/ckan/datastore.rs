@@ -1,10 +1,10 @@
-//! CKAN's datastore, for reading: the tables in the files that agencies share.
+//! A read-only implementation of CKAN's datastore API, over the tables in shared files.
 //!
-//! A resource is asked that is such a file (`datastore_active`), and of a workbook the first
-//! sheet. `_id` is the number of a row in its file, from 1, as where a file was loaded into a
-//! CKAN.
+//! A resource can be queried if it is such a file (`datastore_active`). For a workbook, the first
+//! sheet is used. `_id` is the row's number in the file, starting at 1, as it is for a file loaded
+//! into CKAN.
 //!
-//! Invariant: what cannot be asked here, such as a second column to sort by, is refused.
+//! Invariant: an unsupported query, such as one with a second sort column, is rejected.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;
@@ -129,7 +129,10 @@ impl Context<'_> {
         let is_all = fields.is_empty();
         fields.retain(|name| name != ID || table.column(ID).is_some());
         if fields.is_empty() && !is_all {
-            return Err(Failure::Validation("fields", "name a column beside _id".to_owned()));
+            return Err(Failure::Validation(
+                "fields",
+                "Name at least one column besides _id".to_owned(),
+            ));
         }
         let query = Query {
             filters: filters(arguments)?,
@@ -196,10 +199,13 @@ fn around(
 /// Reads in which form records are wanted, and refuses what is not offered.
 fn records(arguments: &Arguments) -> Result<Records, Failure> {
     if arguments.flag("distinct", false)? {
-        return Err(Failure::Validation("distinct", "Rows are answered as they are".to_owned()));
+        return Err(Failure::Validation(
+            "distinct",
+            "Removing duplicate rows is not supported".to_owned(),
+        ));
     }
     if !arguments.flag("plain", true)? {
-        return Err(Failure::Validation("plain", "Words are searched for as they are".to_owned()));
+        return Err(Failure::Validation("plain", "Only plain-text search is supported".to_owned()));
     }
     match arguments.text("records_format")?.as_deref() {
         None | Some("objects") => Ok(Records::Objects),
@@ -229,14 +235,14 @@ fn filters(arguments: &Arguments) -> Result<Vec<Filter>, Failure> {
         if column == ID {
             return Err(Failure::Validation(
                 "filters",
-                "_id is passed over with offset".to_owned(),
+                "Filtering on _id is not supported; use offset".to_owned(),
             ));
         }
         let (comparison, value) = match &value {
             Value::Array(values) if values.is_empty() => {
                 return Err(Failure::Validation(
                     "filters",
-                    "An empty list finds nothing".to_owned(),
+                    "A filter list must not be empty".to_owned(),
                 ));
             }
             Value::Array(values) if values.len() > 1 => {
@@ -277,7 +283,7 @@ fn sort(arguments: &Arguments) -> Result<Option<(String, bool)>, Failure> {
         clauses.truncate(place);
     }
     if clauses.len() > 1 || clauses.iter().any(|(name, _)| name == ID) {
-        let why = "Rows are sorted by one column, and then by _id".to_owned();
+        let why = "Rows can only be sorted by one column, followed by _id".to_owned();
         return Err(Failure::Validation("sort", why));
     }
     Ok(clauses.pop())

@@ -1,7 +1,7 @@
-//! How CKAN says that an action failed.
+//! Error responses in CKAN's format.
 //!
-//! Clients look at `__type` before the status: each of these has the type and
-//! the status that CKAN gives it.
+//! Clients check `__type` before the HTTP status, so each error has the type and status that CKAN
+//! gives it.
 
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};

@@ -1,7 +1,7 @@
-//! What CKAN's fields are here: from a query to a condition.
+//! Translation of CKAN's search fields and queries into search conditions.
 //!
-//! Invariant: a field that is not known is an error, as in Solr. A value that no
-//! entry can have finds nothing.
+//! Invariant: an unknown field is an error, as in Solr. A value that no entry can have matches
+//! nothing.
 
 use core::cell::{Cell, OnceCell};
 use core::ops::Bound;
@@ -101,7 +101,9 @@ impl<'a> Fields<'a> {
     fn count(counter: &Cell<usize>, more: usize, most: usize) -> Result<(), Failure> {
         counter.set(counter.get().saturating_add(more));
         if counter.get() > most {
-            return Err(Failure::Query(format!("more than {most} terms of one kind")));
+            return Err(Failure::Query(format!(
+                "the query has more than {most} terms of one kind"
+            )));
         }
         Ok(())
     }
@@ -187,7 +189,7 @@ impl<'a> Fields<'a> {
         let field = field.ok_or_else(|| {
             let known: Vec<&str> = FIELDS.iter().map(|(known, _)| *known).collect();
             Failure::Query(format!(
-                "undefined field {}; there are {}",
+                "undefined field {}; the supported fields are {}",
                 shown(name),
                 known.join(", ")
             ))
@@ -209,9 +211,9 @@ impl<'a> Fields<'a> {
             _ => match value {
                 Value::Word(text) | Value::Phrase(text) => Ok(self.exactly(field, text.trim())),
                 Value::Beginning(text) => self.beginning(field, text),
-                Value::Range(..) | Value::Anything => {
-                    Err(Failure::Query(format!("{name} has no ranges; only metadata_modified has")))
-                }
+                Value::Range(..) | Value::Anything => Err(Failure::Query(format!(
+                    "{name} does not support ranges; only metadata_modified does"
+                ))),
             },
         }
     }
@@ -258,7 +260,9 @@ impl<'a> Fields<'a> {
             Field::Constant(constant) if constant.starts_with(text) => Condition::Everything,
             Field::Constant(_) => NOTHING,
             Field::Id | Field::Title | Field::Text | Field::Modified => {
-                return Err(Failure::Query("an id is found whole, without *".to_owned()));
+                return Err(Failure::Query(
+                    "id does not support wildcards; give the full id".to_owned(),
+                ));
             }
         })
     }
@@ -368,7 +372,7 @@ fn shifted(mut rest: &str, now: Timestamp) -> Option<Timestamp> {
 
 fn bad_moment(text: &str) -> Failure {
     Failure::Query(format!(
-        "Invalid Date String: {}; moments are written 2026-01-01T00:00:00Z or NOW-1DAY",
+        "Invalid Date String: {}; write dates as 2026-01-01T00:00:00Z or NOW-1DAY",
         shown(text)
     ))
 }
@@ -391,7 +395,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<Order>, Failure> {
         let descending = match direction {
             Some(word) if word.eq_ignore_ascii_case("asc") => false,
             Some(word) if word.eq_ignore_ascii_case("desc") => true,
-            _ => return Err(invalid(format!("{} asc or desc", shown(name)))),
+            _ => return Err(invalid(format!("{} must be followed by asc or desc", shown(name)))),
         };
         if words.next().is_some() {
             return Err(invalid(shown(part)));

@@ -1,7 +1,7 @@
-//! A list of packages on its way to the client, written as they come.
+//! Incremental JSON serialisation of a list of CKAN packages.
 //!
-//! Invariant: a page is whole or an error. Clients count on by what they asked
-//! for, so a page that was cut would be a hole in their copy.
+//! Invariant: a page is either complete or an error. Clients advance their offset by the number of
+//! rows they requested, so a truncated page would leave a gap in their copy.
 
 use serde::Serialize;
 
@@ -28,13 +28,13 @@ impl PackageList {
             self.json.push(b',');
         }
         serde_json::to_writer(&mut self.json, package).map_err(|error| {
-            Failure::Unready(500, format!("a package cannot be written: {error}"))
+            Failure::Unready(500, format!("could not serialise a package: {error}"))
         })?;
         if self.json.len() > PAGE_BYTES_MAX {
             let mebibytes = PAGE_BYTES_MAX / (1024 * 1024);
             return Err(Failure::Unready(
                 409,
-                format!("the page is longer than {mebibytes} MiB; ask for fewer rows"),
+                format!("the page is larger than {mebibytes} MiB; request fewer rows"),
             ));
         }
         Ok(())

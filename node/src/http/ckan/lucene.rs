@@ -1,12 +1,11 @@
-//! Reads the query language of Lucene, as far as CKAN's clients write it.
+//! A parser for the subset of the Lucene query language that CKAN clients use.
 //!
-//! Words, "phrases", `field:value`, `field:(a OR b)`, ranges in brackets and
-//! braces, a `*` at the end of a word, AND, OR, NOT and their signs. What stands
-//! side by side is meant together, as CKAN has set Solr up, and AND binds more
-//! tightly than OR.
+//! It supports words, "phrases", `field:value`, `field:(a OR b)`, ranges in brackets and braces, a
+//! trailing `*`, and AND, OR and NOT with their symbols. Adjacent terms are joined by AND, as in
+//! CKAN's Solr configuration, and AND binds more tightly than OR.
 //!
-//! Invariant: what is not understood is an error. A part that was skipped would
-//! make an answer to another question.
+//! Invariant: unsupported syntax is an error. Skipping it would return the results of a different
+//! query.
 
 use core::iter::Peekable;
 use core::str::Chars;
@@ -24,25 +23,25 @@ const TERMS_MAX: usize = 512;
 /// Why a query is not understood.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum LuceneError {
-    #[error("longer than {QUERY_BYTES_MAX} bytes")]
+    #[error("the query is longer than {QUERY_BYTES_MAX} bytes")]
     TooLong,
-    #[error("more than {TERMS_MAX} terms")]
+    #[error("the query has more than {TERMS_MAX} terms")]
     TooManyTerms,
-    #[error("parentheses more than {DEPTH_MAX} deep")]
+    #[error("parentheses are nested more than {DEPTH_MAX} deep")]
     TooDeep,
-    #[error("a parenthesis that is not closed")]
+    #[error("unclosed parenthesis")]
     Unclosed,
-    #[error("a quotation mark without its other")]
+    #[error("unclosed quotation mark")]
     Quote,
-    #[error("a range that is not [FROM TO UNTIL]")]
+    #[error("a range must have the form [START TO END]")]
     Range,
-    #[error("{0:?} where a term was expected")]
+    #[error("expected a term, found {0:?}")]
     Unexpected(String),
-    #[error("nothing after {0:?}")]
+    #[error("expected a value after {0:?}")]
     Missing(String),
-    #[error("a wildcard within {0:?}: * is understood at the end of a word")]
+    #[error("unsupported wildcard in {0:?}: only * at the end of a word is supported")]
     Wildcard(String),
-    #[error("~ (similar words, or words near each other) is not supported")]
+    #[error("fuzzy and proximity searches (~) are not supported")]
     Fuzzy,
     #[error("local parameters are not supported")]
     LocalParameters,

@@ -1,4 +1,4 @@
-//! Agencies as CKAN's organisations, themes as its groups, and its licences.
+//! CKAN organisations (agencies), groups (themes) and licences.
 
 use serde::Serialize;
 

@@ -1,11 +1,11 @@
-//! A dataset as CKAN's clients know it: a package with resources.
+//! Conversion of a dataset to a CKAN package with resources.
 //!
 //! Invariants:
-//! - Everything is there that CKAN's clients count on, also where it is empty;
-//!   udata refuses a package that lacks one field.
-//! - Ids and names are made of the entry's own id: the same at every node, today
-//!   and after the next import.
-//! - An address that cannot be followed is not handed out as one.
+//! - Every field that CKAN clients rely on is present, even if it is empty. udata rejects a package
+//!   with a missing field.
+//! - Ids and names are derived from the entry's id, so they are the same on every node and stable
+//!   across imports.
+//! - A value that is not a usable URL is never returned as a URL.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! `package_search`: queries, filters, order, paging and facets.
+//! CKAN's `package_search` action: queries, filters, sorting, paging and facets.
 
 use dela_protocol::api::DatasetKind;
 use serde_json::{Map, Value, json};
@@ -140,8 +140,8 @@ impl Facets {
                 "license_id" => Term::LicenceId,
                 other => {
                     return Err(Failure::Query(format!(
-                        "undefined field {} in facet.field; there are organization, groups, tags, \
-                         res_format, license_id",
+                        "undefined field {} in facet.field; the supported fields are organization, \
+                         groups, tags, res_format, license_id",
                         shown(other)
                     )));
                 }

@@ -1,11 +1,11 @@
-//! From the id in an address of a RowStore to the file with the same data here.
+//! Resolution of a RowStore id to the shared file with the same data.
 //!
-//! An agency describes what its RowStore serves as a distribution, by its address:
-//! `https://data.example/rowstore/dataset/0f1d…`. The words of addresses are in the search
-//! index, so no list of ids is kept.
+//! An agency describes a RowStore table as a distribution with a URL such as
+//! `https://data.example/rowstore/dataset/0f1d…`. The words in URLs are in the search index, so no
+//! separate list of ids is needed.
 //!
-//! Invariant: an id leads to one file, or is refused with what it could be. What the node's
-//! own agency says of an id counts before what others say.
+//! Invariant: an id resolves to exactly one file, or the request is rejected with the candidates.
+//! This agency's own datasets take precedence over those of other agencies.
 
 use dela_protocol::dcat::{Distribution, Text, term};
 use dela_protocol::description::{Node, Object};
@@ -45,11 +45,9 @@ pub(super) fn find(
         [(entry, files)] => Ok((entry.id, Some(file(index, id, entry, files)?))),
         [] => Err(Refusal::new(
             Kind::NotFound,
-            format!(
-                "no dataset that shares a table has the address …/rowstore/dataset/{}",
-                shown(id)
-            ),
-            "its agency shares the file with `dela put`; the id of a dataset here does as well",
+            format!("no dataset with a shared table has the URL …/rowstore/dataset/{}", shown(id)),
+            "the dataset's agency can share the file with `dela put`; a Dela dataset id also works \
+             here",
         )),
         several => {
             let ids = several.iter().map(|(entry, _)| entry.id).collect();
@@ -135,7 +133,7 @@ fn file(index: &Index, id: &str, entry: &Entry, files: &[DataFile]) -> Result<St
     let all: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
     Err(Refusal::new(
         Kind::Ambiguous,
-        "the dataset shares several tables, and none is called as this distribution",
+        "the dataset has several tables, and none is named after this distribution",
         format!("add _file= with one of {}", all.join(", ")),
     ))
 }
