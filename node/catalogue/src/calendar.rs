@@ -1,4 +1,4 @@
-//! Days, as people and histories name them: in UTC, without a clock of its own.
+//! Calendar dates in UTC, with Swedish and English formatting. This module never reads the clock.
 
 use core::fmt;
 

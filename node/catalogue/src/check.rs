@@ -1,12 +1,10 @@
-//! What should be mended before others can use it: the rules of DCAT-AP-SE
-//! 3.0.1, or those of DCAT-AP 3.0.1.
+//! Validates a catalogue against DCAT-AP-SE 3.0.1 or DCAT-AP 3.0.1, for `dela check`.
 //!
-//! A missing mandatory property is an error, a missing recommended one a
-//! warning. Neither keeps anything from being published: the portals of today
-//! take whatever they understand, and so do we.
+//! A missing mandatory property is an error, and a missing recommended one is a warning. Neither
+//! blocks publishing: existing portals accept whatever they can parse, and so does Dela.
 //!
-//! Invariant: rules are data (`check/rules` in Sweden's words, `check/shapes`
-//! as the EU publishes them); this file only applies them, in a fixed order.
+//! Invariant: the rules are data (`check/rules` for the Swedish profile, `check/shapes` for the
+//! EU's shapes). This file only applies them, in a fixed order.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! From a form or flags to a description.
+//! Builds a dataset description from form fields or command-line flags.
 //!
-//! Invariant: what is composed passes the mandatory rules that a form can
-//! fulfil, and the same input gives the same bytes.
+//! Invariant: the result passes every mandatory rule that a form can satisfy, and the same input
+//! gives the same bytes.
 
 use dela_protocol::api::{NewDataset, NewDistribution};
 use dela_protocol::dcat::{Text, term};
@@ -271,7 +271,7 @@ pub fn address_meant(typed: &str) -> String {
 }
 
 fn web(field: &'static str, address: &str) -> Result<String, ComposeError> {
-    let expected = "a web address that begins with https:// or http://";
+    let expected = "a URL that begins with https:// or http://";
     let iri = Iri::parse(address.to_owned()).map_err(|_| invalid(field, address, expected))?;
     let scheme = iri.scheme().to_ascii_lowercase();
     let host = iri.authority().is_some_and(|authority| !authority.is_empty());
@@ -311,9 +311,9 @@ fn theme_iri(theme: &str) -> Result<String, ComposeError> {
     if let Some(iri) = vocabulary::theme_iri(&theme.trim().to_ascii_uppercase()) {
         return Ok(iri);
     }
-    Iri::parse(theme.trim().to_owned())
-        .map(Iri::into_inner)
-        .map_err(|_| invalid("theme", theme, "a code of the EU vocabulary such as ENVI, or an IRI"))
+    Iri::parse(theme.trim().to_owned()).map(Iri::into_inner).map_err(|_| {
+        invalid("theme", theme, "a code from the EU vocabulary such as ENVI, or an IRI")
+    })
 }
 
 #[cfg(test)]

@@ -1,14 +1,12 @@
-//! From descriptions back to one RDF document.
+//! Exports descriptions as one RDF document.
 //!
-//! Invariant: descriptions that name the same thing by IRI say it together, and
-//! blank nodes of different descriptions stay apart, because their numbers mean
-//! nothing outside. The exception are equal blank nodes that hang off the same
-//! IRI: the telephone of a contact that a hundred datasets share is written
-//! once, as it was published. Every IRI that is written is absolute.
+//! Invariant: statements about the same IRI are merged. Blank nodes from different descriptions
+//! stay distinct, because their numbers are local to a description. The exception is equal blank
+//! nodes attached to the same IRI: the phone number of a contact that a hundred datasets share is
+//! written once, as it was published. Every exported IRI is absolute.
 //!
-//! What is signed is never changed. Where readers expect other words for the
-//! same facts ([`Profile`]) or a stricter shape ([`portal`]), that is made here,
-//! on the way out.
+//! Signed descriptions are never modified. Other vocabularies ([`Profile`]) and stricter structure
+//! ([`portal`]) are applied during export.
 
 use std::borrow::Cow;
 

@@ -1,16 +1,14 @@
-//! Getting what others publish on the web: the port between those who read
-//! catalogues and whoever talks HTTP.
+//! The HTTP client interface that catalogue importers use.
 //!
-//! Readers of catalogues ([`import`](crate::import)) ask for one address after
-//! another through [`Fetch`], and their tests answer from memory. Whatever
-//! implements it keeps the promises below, so that no reader has to.
+//! The importers ([`import`](crate::import)) request one URL at a time through [`Fetch`], and their
+//! tests implement it in memory. Every implementation must provide these guarantees, so that
+//! importers need not check them:
 //!
-//! Invariants, for every implementation:
-//! - An answer is whole or an error. A body that ended early, or is longer than
-//!   [`Request::bytes_max`], is never handed on in part.
-//! - Addresses that are not the web's, or not to be asked by configuration,
-//!   are refused: also those a redirect leads to.
-//! - Every call ends within a bounded time.
+//! - A response is complete or an error. A truncated body, or one longer than
+//!   [`Request::bytes_max`], is never returned in part.
+//! - URLs that are not HTTP or HTTPS, or that the configuration forbids, are refused, including
+//!   redirect targets (SSRF protection).
+//! - Every call has a timeout.
 
 use serde::{Deserialize, Serialize};
 
@@ -65,7 +63,7 @@ pub struct Document {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum FetchError {
     /// The address is none that may be asked.
-    #[error("{address} is not asked: {reason}")]
+    #[error("refused to fetch {address}: {reason}")]
     Refused {
         /// The address.
         address: String,
@@ -73,7 +71,7 @@ pub enum FetchError {
         reason: String,
     },
     /// The server answered with something else than the document.
-    #[error("{address} answered {status}")]
+    #[error("{address} returned HTTP {status}")]
     Status {
         /// The address.
         address: String,
@@ -83,7 +81,7 @@ pub enum FetchError {
         retry_after: Option<u64>,
     },
     /// The document is longer than asked for.
-    #[error("{address} is longer than {bytes_max} bytes")]
+    #[error("{address} is larger than the limit of {bytes_max} bytes")]
     TooLong {
         /// The address.
         address: String,
@@ -123,27 +121,29 @@ impl FetchError {
     pub fn hint(&self) -> &'static str {
         match self {
             Self::Refused { .. } => {
-                "give the address at which the catalogue really is; a private address must \
-                 stand in `source_networks` of delad.toml"
+                "use the catalogue's direct URL; a private address must be listed in \
+                 `source_networks` in delad.toml"
             }
             Self::Status { status: 401 | 403 | 407, .. } => {
-                "let the catalogue be read without logging in, as harvesters of portals read it"
+                "make the catalogue readable without logging in, as portal harvesters also require"
             }
             Self::Status { status: 404 | 410, .. } => {
-                "see in a browser where the catalogue is now, and give that address"
+                "find the catalogue's current URL in a browser and use that"
             }
             Self::Status { status: 429 | 503, .. } => {
-                "nothing is to be done; the node asks again when the server allows"
+                "no action is needed; the node will retry when the server allows it"
             }
             Self::Status { .. } => {
-                "the server failed: ask whoever runs it if it goes on; the node asks again"
+                "the server failed and the node will retry; contact the server's operator if this \
+                 continues"
             }
             Self::TooLong { .. } => {
-                "offer the catalogue in pages (Hydra), or as Turtle, which is a third of RDF/XML"
+                "serve the catalogue in pages (Hydra), or as Turtle, which is a third the size of \
+                 RDF/XML"
             }
             Self::Unreachable { .. } => {
-                "the node asks again; if it goes on, see from the node's machine whether the \
-                 address answers"
+                "the node will retry; if this continues, check that the URL is reachable from the \
+                 node's machine"
             }
         }
     }
@@ -170,7 +170,7 @@ impl Fetch for NoWeb {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         Err(FetchError::Refused {
             address: request.address.to_owned(),
-            reason: "a file is read alone".to_owned(),
+            reason: "network access is disabled when reading a file".to_owned(),
         })
     }
 }

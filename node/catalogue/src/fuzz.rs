@@ -1,9 +1,8 @@
-//! What must hold for any file: one function for each form that is read.
+//! Fuzz targets, one for each input format.
 //!
-//! They stand beside the code and not in the folder `fuzz/`, so that the tests run
-//! them too.
+//! They are defined here instead of in `fuzz/` so that the ordinary tests can run them too.
 //!
-//! Invariant: a function panics only when a reader breaks a promise.
+//! Invariant: a target panics only if a parser violates one of its invariants.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,4 @@
-//! Where on earth something is, as far as a small map needs it: the box around
-//! a geometry.
+//! Computes the bounding box of a geometry, for drawing a small map.
 
 use serde_json::Value;
 use wkt::Wkt;

@@ -1,19 +1,17 @@
-//! From a file to the records it becomes: one for each dataset, data service,
-//! dataset series and catalogue.
+//! Imports a catalogue file as records: one for each dataset, data service, dataset series and
+//! catalogue.
 //!
-//! An entry's description carries the entity and everything reached from it:
-//! distributions, agents, contacts, places. What several entries reach travels
-//! in each of them. The triple by which a catalogue lists a member travels with
-//! the member, so that a catalogue's own record does not change when members
-//! come and go.
+//! An entry's description contains the entity and everything reachable from it: distributions,
+//! agents, contacts and places. A resource that several entries share is copied into each. The
+//! triple that lists a member in a catalogue is stored with the member, so the catalogue's own
+//! record does not change when members are added or removed.
 //!
-//! What comes in another form than RDF is mapped to DCAT first (`reader`), and
-//! what is offered in many documents is put together (`harvest`); from then on
-//! all forms are one.
+//! Formats other than RDF are first mapped to DCAT (`reader`), and catalogues that span several
+//! documents are first merged (`harvest`). The later steps are the same for all formats.
 //!
-//! Invariants: every triple of the file is in some entry or counted in
-//! [`Imported::not_carried`], and the same graph gives the same bytes, however
-//! it was ordered, labelled or written. An import is all or nothing.
+//! Invariants: every triple in the file is in some entry or is counted in
+//! [`Imported::not_carried`]. The same graph gives the same bytes, regardless of triple order,
+//! blank node labels and syntax. An import succeeds or fails as a whole.
 
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
@@ -115,7 +113,7 @@ pub enum ImportError {
     },
     /// Blank nodes that cannot be told apart within a sane time.
     #[error(
-        "{}: too many blank nodes that look alike and refer to each other to be told apart",
+        "{}: too many similar blank nodes refer to each other, so they cannot be canonicalised",
         rdf::shown(iri)
     )]
     Entangled {
@@ -123,7 +121,10 @@ pub enum ImportError {
         iri: String,
     },
     /// The entities share so much that the records would outgrow the file.
-    #[error("the entities share so much that together they take {triples} triples or more")]
+    #[error(
+        "the entities share so many resources that their records would total {triples} triples or \
+         more"
+    )]
     Shared {
         /// Where counting stopped.
         triples: usize,
@@ -160,17 +161,16 @@ impl ImportError {
             Self::Parse(error) => &error.hint,
             Self::OnePage { .. } => HINT_ONE_PAGE,
             Self::OnePageOfFeed { .. } => {
-                "give the address of the feed instead of a file, and all pages are read"
+                "import the URL of the feed instead of a file to read all pages"
             }
             Self::NoDatasets { .. } => {
-                "type what you publish as dcat:Dataset, dcat:DataService, dcat:DatasetSeries or \
+                "give each entry the type dcat:Dataset, dcat:DataService, dcat:DatasetSeries or \
                  dcat:Catalog"
             }
             Self::Description { .. } => {
-                "refer to large geometries, vocabularies and lists by IRI instead of spelling \
-                 them out"
+                "refer to large geometries, vocabularies and lists by IRI instead of including them"
             }
-            Self::Entangled { .. } => "give these nodes IRIs",
+            Self::Entangled { .. } => "give these blank nodes IRIs",
             Self::Shared { .. } => "leave vocabularies out of the file and refer to them by IRI",
         }
     }

@@ -1,8 +1,7 @@
-//! The languages people are spoken to in.
+//! The user interface languages.
 //!
-//! The page, what is found wrong with a catalogue, and labels of vocabularies
-//! are in Swedish and in English. Everything else that the node says is in
-//! English.
+//! The web UI, validation findings and vocabulary labels are available in Swedish and English. All
+//! other output of the node is in English.
 
 /// A language the node speaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

@@ -1,15 +1,13 @@
-//! Catalogues of open data, from the file an agency has to what others can read.
+//! Imports, validates and exports open-data catalogues (DCAT-AP).
 //!
-//! [`import`] reads a catalogue, whichever form it has, and divides it into one
-//! [description](dela_protocol::description) for each dataset, service and series;
-//! [`check`] says what should be mended in it, and [`quality`] how good it is;
-//! [`export`] writes it again, whole. [`reading`] is the first two in one step, as a
-//! node asks for it. [`compose`] makes a dataset of what a person
-//! fills in.
+//! [`import`] parses a catalogue in any supported format and splits it into one
+//! [description](dela_protocol::description) for each dataset, service and series. [`check`]
+//! validates it, [`quality`] scores it, and [`export`] writes it as one document. [`reading`]
+//! imports and validates in one step, as a node does. [`compose`] builds a dataset from form input.
 //!
-//! # Use it alone
+//! # Example
 //!
-//! No node is needed to say what is wrong with a catalogue:
+//! Validating a catalogue does not need a node:
 //!
 //! ```
 //! use dela_catalogue::check::CheckOptions;
@@ -28,14 +26,13 @@
 //! # Ok::<(), reading::Unreadable>(())
 //! ```
 //!
-//! [`reading::read`] gives the descriptions as well, and [`export`] writes them in the
-//! words of another profile.
+//! [`reading::read`] also returns the descriptions, and [`export`] can write them in another
+//! profile.
 //!
 //! Invariants:
-//! - It knows no disk, no network and no date: files come as bytes, and what is on
-//!   the web through [`fetch`].
-//! - Whatever the bytes are, the memory and time taken are bounded, and nothing
-//!   panics.
+//! - The crate does not use the disk, the network or the clock. Files are passed as bytes, and HTTP
+//!   requests go through [`fetch`].
+//! - Memory and time are limited for any input, and no input causes a panic.
 
 pub mod calendar;
 pub mod check;

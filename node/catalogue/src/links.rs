@@ -1,11 +1,10 @@
-//! Links: the addresses at which the distributions of a dataset are, and what the files are
-//! called that its agency's node reads there and shares.
+//! The download links of a dataset, and the names of the files that its agency's node fetches from
+//! them and shares.
 //!
 //! Invariants:
-//! - The name of such a file follows from the description alone: so every node knows from
-//!   which address it was read, and nothing more is signed or sent for that.
-//! - It begins with the host that the address names, so that no file that somebody shares by
-//!   hand is taken for one that was read.
+//! - A fetched file's name is derived from the description alone. Every node can therefore tell
+//!   which URL it came from, without any additional signed or transmitted data.
+//! - The name begins with the URL's host, so an uploaded file is never mistaken for a fetched one.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,14 +1,13 @@
-//! Descriptions as people read them.
+//! Sanitises description text into paragraphs, lists and links.
 //!
-//! Agencies write plain text, Markdown or HTML in the same field, often pasted from
-//! a word processor, and RDF does not say which. So whatever is there is read as
-//! text: its paragraphs, lists and links, and nothing else.
+//! Agencies write plain text, Markdown or HTML in the same field, often pasted from a word
+//! processor, and RDF does not record which. All three are parsed the same way, and any other
+//! formatting is discarded.
 //!
 //! Invariants:
-//! - What comes out is text. Nothing of it is markup, and a link leads to a web or
-//!   e-mail address.
-//! - The time taken grows with the length of the text, whatever is in it.
-//! - What was signed stays as it is; this is derived from it.
+//! - The output is text without markup, and every link is a web URL or an e-mail address.
+//! - The running time is linear in the length of the text.
+//! - The result is derived data. The signed text is not modified.
 
 use std::borrow::Cow;
 

@@ -1,18 +1,16 @@
-//! How good a description is, as the EU's portal counts it: the Metadata
-//! Quality Assessment (MQA) of data.europa.eu, 405 points in 23 indicators.
+//! Scores metadata quality by the Metadata Quality Assessment (MQA) of data.europa.eu: 405 points
+//! in 23 indicators.
 //!
-//! Everything is judged from the description as it was published, and its shared files. Two
-//! indicators ask whether addresses answer; a node does not knock on strangers'
-//! doors, so these 80 points are told apart as not checked, and nobody loses
-//! them because a checker could not get through.
+//! The score is computed from the published description and its shared files. Two indicators test
+//! whether URLs are reachable. A node does not probe other agencies' servers, so these 80 points
+//! are reported as not checked, and no agency loses them because a checker was blocked.
 //!
-//! Of a dataset with several distributions the best one counts, as the method
-//! has it for interoperability. Of a catalogue each indicator counts by its
-//! share: of the datasets, or of the distributions, that meet it.
+//! A dataset with several distributions is scored by the best one, as the method specifies for
+//! interoperability. For a catalogue, each indicator is weighted by the share of datasets or
+//! distributions that meet it.
 //!
-//! Invariant: [`Marks`] are facts about one description and fit in a few
-//! numbers, so that a hundred thousand of them are added up in an instant; what
-//! they are worth is said in one table.
+//! Invariant: [`Marks`] hold the facts about one description in a few integers, so a hundred
+//! thousand of them can be summed quickly. Their points are defined in one table.
 
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::description::{Description, Node};

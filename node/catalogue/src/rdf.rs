@@ -1,13 +1,12 @@
-//! RDF in and out, in the six formats catalogues come in.
+//! Parses and serialises RDF in the six formats that catalogues use.
 //!
-//! A file is a stranger's bytes. It is looked over before a parser sees it
-//! ([`parse`] refuses XML entities, remote JSON-LD contexts, absurd nesting),
-//! parsed leniently, and what a lenient parser lets through is repaired here.
+//! A file is untrusted input. [`parse`] first rejects XML entities, remote JSON-LD contexts and
+//! excessive nesting. It then parses the file leniently and repairs the invalid values that a
+//! lenient parser accepts.
 //!
-//! Invariant: every IRI in a [`Graph`] is absolute and valid, every language tag
-//! is well formed, each triple occurs once, and reading takes bounded time and
-//! memory whatever the bytes are. What had to be repaired is in
-//! [`Graph::warnings`].
+//! Invariant: every IRI in a [`Graph`] is absolute and valid, every language tag is well formed,
+//! and each triple occurs once. Parsing takes limited time and memory for any input. Repairs are
+//! listed in [`Graph::warnings`].
 
 use core::fmt;
 

@@ -1,8 +1,7 @@
-//! One reading: a file or an address in, and out come the statements it makes and
-//! what should be mended in it.
+//! Imports and validates a file or URL in one step, returning its statements and findings.
 //!
-//! All that is asked and answered can be written down, so that a reading can be
-//! done where a hostile file does no harm: in another process.
+//! The request and the result are serialisable, so this can run in a sandboxed process where a
+//! malicious file can do no harm.
 
 use dela_protocol::api::{CheckReport, Finding, ImportReport, SourceKind};
 use dela_protocol::dcat::Resource;

@@ -1,11 +1,10 @@
-//! What published values mean: licences, formats, themes and the like.
+//! Normalises published values such as licences, formats and themes.
 //!
-//! Agencies write one licence in a dozen ways. For search and for people they
-//! are brought to one key and one label here, and for readers elsewhere in
-//! Europe to a term of the vocabularies they expect.
+//! Agencies spell one licence in a dozen ways. This module maps them to one key and one label for
+//! search and display, and to the vocabulary term that European harvesters expect.
 //!
-//! Invariant: this is derived and never written back. What was signed stays as
-//! published, and a value nobody here has heard of keeps its own words.
+//! Invariant: normalised values are derived and never written back. Signed descriptions stay as
+//! published, and an unrecognised value keeps its original text.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};

@@ -1,4 +1,4 @@
-//! The form for a dataset, tried on every dataset of every catalogue there is.
+//! Tests the dataset form on every dataset in the test corpus.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
-//! Where catalogues to test with are: small ones, made up after the faults of real
-//! ones, and real ones, where somebody has them.
+//! Locates the test corpus: committed fictional catalogues with the faults of real ones, and an
+//! optional extra folder named by `DELA_CORPUS`.
 //!
-//! Invariant: the small ones are always there, so that no test passes without having
-//! tested something. Tests of several crates take this file by its path.
+//! Invariant: every folder returned has a manifest that lists catalogues, so no test passes for
+//! lack of input. Tests in several crates include this file by path.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,4 @@
-//! The corpora of fuzz/ as tests: every file a fuzzer found worth keeping goes
-//! through what the fuzzer calls.
+//! Runs every file in the fuzzing corpora through its fuzz target.
 
 use std::fs;
 use std::panic;

@@ -1,5 +1,4 @@
-//! Importing catalogues with the faults of real ones, real ones where they are here,
-//! and files that are broken or hostile.
+//! Tests of importing the test corpus and malformed or malicious files.
 
 #![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
 
@@ -234,7 +233,10 @@ fn other_european_catalogues_are_imported_whole() {
 #[test]
 fn malformed_catalogues_are_explained() {
     let expected: BTreeMap<&str, &str> = BTreeMap::from([
-        ("answer.csw.xml", "line 3: this is the answer of a catalogue of maps (CSW), not DCAT"),
+        (
+            "answer.csw.xml",
+            "line 3: this is a response from a geospatial catalogue service (CSW), not DCAT",
+        ),
         ("next-page.ttl", "this is one page of several: the next is https://oppna.nordkusten"),
         ("template.json", "line 1: this is a template with front matter, not RDF"),
         ("unfinished.ttl", "line 8: "),
@@ -389,23 +391,23 @@ fn fixture(name: &str) -> Vec<u8> {
 #[test]
 fn broken_and_hostile_files_are_explained() {
     let expected = [
-        ("billion-laughs.rdf", "line 2: entity declarations are not read"),
-        ("external-entity.rdf", "line 2: entity declarations are not read"),
-        ("hidden-entity.rdf", "line 2: entity declarations are not read"),
+        ("billion-laughs.rdf", "line 2: XML entity declarations are not allowed"),
+        ("external-entity.rdf", "line 2: XML entity declarations are not allowed"),
+        ("hidden-entity.rdf", "line 2: XML entity declarations are not allowed"),
         ("error-page.ttl", "line 1: this is an HTML page, not RDF"),
         ("error-page.rdf", "line 1: this is an HTML page, not RDF"),
         ("empty.ttl", "the file is empty"),
         ("truncated.rdf", "line 7: the file ends before its elements are closed"),
         ("truncated.ttl", "line 3: "),
         ("cut.jsonld", "line "),
-        ("utf-16.rdf", "the file is UTF-16, where UTF-8 text is expected"),
-        ("utf-16-without-mark.rdf", "the file is UTF-16, where UTF-8 text is expected"),
+        ("utf-16.rdf", "the file is UTF-16, but UTF-8 text is expected"),
+        ("utf-16-without-mark.rdf", "the file is UTF-16, but UTF-8 text is expected"),
         ("latin-1.rdf", "line 4: the file is not UTF-8"),
         ("unescaped.rdf", "line 4: "),
         ("nul.ttl", "line 2: "),
         ("unknown-prefix.ttl", "line 1: The prefix dcat: has not been declared"),
         ("remote-context.jsonld", "line 2: the JSON-LD context https://example.org/dcat.jsonld"),
-        ("plain.json", "this is JSON without anything of JSON-LD in it"),
+        ("plain.json", "this is plain JSON, not JSON-LD"),
         ("no-datasets.ttl", "no datasets found: the file has 1 of type"),
     ];
     for (name, start) in expected {
@@ -519,11 +521,11 @@ fn short_names_for_long_iris_do_not_fill_the_memory() {
     let long = "x".repeat(8_000);
     let names: String = (0..20_000).map(|n| format!("a:{n} a:p a:{n} .\n")).collect();
     let text = format!("@prefix a: <https://example.org/{long}> .\n{names}");
-    assert!(refused(&text, Format::Turtle).contains("when written out"));
+    assert!(refused(&text, Format::Turtle).contains("IRIs and literals expand to"));
 }
 
 #[test]
 fn a_file_that_is_too_large_is_not_looked_at() {
     let text = " ".repeat(rdf::FILE_BYTES_MAX + 1);
-    assert!(refused(&text, Format::Turtle).contains("where at most"));
+    assert!(refused(&text, Format::Turtle).contains("bytes, more than the limit"));
 }

@@ -1,4 +1,4 @@
-//! Catalogues as agencies publish them, and files that are broken or hostile.
+//! Integration tests of `dela-catalogue`, with realistic, malformed and malicious catalogues.
 
 #![cfg(test)]
 

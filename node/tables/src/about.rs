@@ -1,6 +1,7 @@
-//! What a file says of itself, for whoever describes it.
+//! Suggests metadata for a file from its content, to prefill the dataset form.
 //!
-//! Invariant: what is in doubt is left open: a person fills it in sooner than mends it.
+//! Invariant: an uncertain field is left empty, because people are more likely to fill in a blank
+//! than to correct a wrong value.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,7 @@
-//! One column: each different value once, and for every row which of them it has.
+//! A dictionary-encoded column: each distinct value is stored once, and each row holds an index.
 //!
-//! Invariants: values stand in the order of their column, those that are missing last,
-//! so that rows are sorted and compared by small numbers; and each value is kept to
-//! the letter as it was written.
+//! Invariants: the dictionary is in sort order with missing values last, so rows are sorted and
+//! compared by small integers. Each value is stored exactly as written.
 
 use core::cmp::Ordering;
 use core::ops::Range;

@@ -1,6 +1,6 @@
-//! Days, months, weeks and moments as tables have them.
+//! Parses the dates, months, quarters, weeks and timestamps found in tables.
 //!
-//! Invariant: a text is a date only if the calendar has it: there is no 30 February.
+//! Invariant: a text is a date only if it exists in the calendar, so 30 February is rejected.
 
 use crate::sentence::trim;
 

@@ -1,7 +1,7 @@
-//! What should be seen by a person before a file leaves the agency.
+//! Finds table content that a person should review before publishing: personal identity numbers and
+//! hidden content.
 //!
-//! Invariant: no finding repeats the number or the name that it is about: it says where
-//! that stands.
+//! Invariant: a finding gives the location of a number or name and never repeats it.
 
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,8 @@ pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
             message: found_hidden(hidden, &title),
             remedy: say(
                 "Ta bort det som inte ska delas, eller visa det, och spara filen på nytt.",
-                "Delete what is not to be shared, or show it, and save the file anew.",
+                "Delete the hidden content, or unhide it if it should be shared, and save the \
+                 file again.",
             ),
         }));
     }
@@ -111,7 +112,8 @@ fn persons(
                 "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}."
             ),
             format!(
-                "The column “{name}” has personal identity numbers in {count} rows, the first is row {first}."
+                "The column “{name}” has personal identity numbers in {count} rows, starting at \
+                 row {first}."
             ),
         ),
         remedy: say(

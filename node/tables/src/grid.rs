@@ -1,8 +1,7 @@
-//! Rows as they come out of a file, before anybody knows which of them are titles,
-//! names, values and notes.
+//! The raw rows of a file, before they are classified as titles, headers, data or notes.
 //!
-//! Invariant: the memory that rows take is in proportion to their file. Each different
-//! value of a column is kept once; cells after the last value of a column take none.
+//! Invariant: memory use is proportional to the size of the file. Each distinct value in a column
+//! is stored once, and cells after a column's last value take no space.
 
 use core::hash::{Hash as _, Hasher as _};
 use core::ops::Range;

@@ -1,8 +1,7 @@
-//! What the values of a column are: amounts, days, codes or words.
+//! Infers the type of a column: number, date, code or text.
 //!
-//! Invariants: a kind is found over all rows of a column, and steers sorting and filters
-//! only: no value is changed by it. Where a value could be a name, it is one: `0164`
-//! never becomes 164.
+//! Invariants: the type is inferred from all rows, and affects only sorting and filtering, never
+//! the values. A value that could be an identifier is treated as one: `0164` never becomes 164.
 
 use serde::{Deserialize, Serialize};
 

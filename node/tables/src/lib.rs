@@ -1,27 +1,27 @@
-//! Tables as agencies write them, from the file to an answer.
+//! Reads, queries and writes tabular data files.
 //!
-//! [`read`](fn@read) takes the bytes of a file and gives its tables: CSV with `;`, `,`, tabs or `|`,
-//! in UTF-8, UTF-16 or what Windows, Macs and DOS had; workbooks (xlsx, ods, xls); PC-Axis;
-//! GeoJSON and lists of JSON objects; and any of these packed together as zip. Titles above a
-//! table, notes below it and rows that repeat its header are told from its rows, and what was
-//! found odd is said in Swedish and in English.
+//! [`read`](fn@read) parses the bytes of a file into tables. It supports CSV delimited by `;`, `,`,
+//! tabs or `|`, in UTF-8, UTF-16 and legacy Windows, Mac and DOS encodings; workbooks (xlsx, ods,
+//! xls); PC-Axis; GeoJSON and lists of JSON objects; and zip archives of any of these. Titles above
+//! a table, notes below it and repeated header rows are separated from the data. Anomalies are
+//! reported in Swedish and English.
 //!
-//! A [`Table`] keeps each value to the letter. What its columns are ([`Kind`]) is found over
-//! all rows and steers sorting and filters only: `0164` never becomes 164.
+//! A [`Table`] stores each value exactly as written. The type of a column ([`Kind`]) is inferred
+//! from all rows and affects only sorting and filtering: `0164` never becomes 164.
 //!
-//! [`Table::encode`] writes a table once, [`Table::decode`] takes it up again, and
-//! [`Table::query`] answers questions: 300,000 rows are filtered and sorted in some
-//! milliseconds, since every column keeps its different values in order and a row only their
-//! numbers. [`write_csv`] and [`write_json`] write the answer.
+//! [`Table::encode`] serialises a table, [`Table::decode`] loads it, and [`Table::query`] runs a
+//! query. Filtering and sorting 300,000 rows takes milliseconds, because each column stores its
+//! distinct values in order and each row holds only indices. [`write_csv`] and [`write_json`] write
+//! the result.
 //!
-//! [`Table::summary`] puts rows together for a chart, and [`Table::places`] finds where they are;
-//! both choose by themselves what to show.
+//! [`Table::summary`] aggregates rows for a chart, and [`Table::places`] locates them for a map.
+//! Both select suitable columns automatically.
 //!
-//! [`pxweb`] chooses what to ask of the API of official statistics, and makes a file of it.
+//! [`pxweb`] builds queries for the official statistics API and converts the responses to files.
 //!
 //! [`check_privacy`] searches a whole file for personal identity numbers and hidden content, and
-//! [`findings`](fn@findings) only its tables. [`about`](fn@about) finds what can be said of a file
-//! before anybody has described it.
+//! [`findings`](fn@findings) searches only its tables. [`about`](fn@about) suggests metadata for a
+//! file from its content.
 //!
 //! # Example
 //!
@@ -51,9 +51,9 @@
 //! ```
 //!
 //! Invariants:
-//! - It knows no disk, no network, no clock and no threads.
-//! - Whatever the bytes are, nothing panics, and memory is in proportion to their length:
-//!   every bound stands in [`limits`] with its reason.
+//! - The crate does not use the disk, the network, the clock or threads.
+//! - No input causes a panic, and memory use is proportional to the length of the input. Every
+//!   limit is in [`limits`], with its reason.
 #![cfg_attr(not(test), warn(clippy::indexing_slicing))]
 
 mod about;

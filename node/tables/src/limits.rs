@@ -1,7 +1,7 @@
-//! Every bound of this library, each with its reason.
+//! Every limit of this crate, each with its reason.
 //!
-//! Invariant: what a file can make us keep or do is in proportion to its length, and
-//! never beyond what stands here.
+//! Invariant: the memory and time spent on a file are proportional to its length and never exceed
+//! these limits.
 
 /// The longest file that is read. The largest table found among those of Swedish
 /// agencies has 90 MB; beyond this a table is better asked where it is.

@@ -1,7 +1,7 @@
-//! Numbers as people write them: `1 234,5`, `-0.7`, `12 %`, `1.234.567`.
+//! Parses numbers in local formats: `1 234,5`, `-0.7`, `12 %`, `1.234.567`.
 //!
-//! Invariant: a text is a number only if it can be read in no other way with the same
-//! decimal mark; digits are never added, dropped or rounded.
+//! Invariant: a text is a number only if it is unambiguous for the given decimal mark. Digits are
+//! never added, dropped or rounded.
 
 use crate::sentence::trim;
 

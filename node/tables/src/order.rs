@@ -1,8 +1,8 @@
-//! The order of texts, as Swedes expect it in a list.
+//! Swedish collation with natural sorting of numbers.
 //!
-//! Invariants: å, ä and ö come after z; other accents and capitals do not count; numbers
-//! inside texts count as numbers, so that "Skola 9" comes before "Skola 10" and codes of
-//! one length keep their order; and the order is total: it never contradicts itself.
+//! Invariants: å, ä and ö sort after z, and case and other accents are ignored. Numbers within text
+//! are compared numerically, so "Skola 9" comes before "Skola 10" and codes of equal length keep
+//! their order. The order is total.
 
 use core::cmp::Ordering;
 

@@ -1,8 +1,7 @@
-//! A table as bytes: written once, after its file was read, and asked ever after.
+//! The binary serialisation of a table, written once after parsing and then loaded for queries.
 //!
-//! Invariant: what is read from these bytes is the table that was written, or an error.
-//! They may come from a process that was given hostile files, so nothing in them is
-//! believed.
+//! Invariant: decoding returns the table that was encoded, or an error. The bytes may come from a
+//! process that has parsed malicious files, so every field is validated.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,10 +19,10 @@ const BEGINNING: &[u8] = b"dela table 1\n";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Damaged {
     /// They are of another version, or something else altogether.
-    #[error("these bytes are no table of this version: read its file anew")]
+    #[error("the stored table is not in this version's format: read the original file again")]
     Form,
     /// They contradict themselves or end too early.
-    #[error("these bytes are a damaged table: read its file anew")]
+    #[error("the stored table is damaged: read the original file again")]
     Content,
 }
 

@@ -1,10 +1,10 @@
-//! Where the rows of a table are: points and outlines in WGS 84.
+//! Locates the rows of a table as points and outlines in WGS 84.
 //!
-//! Coordinates are found by the names of their columns and by what their values can be, or in a
-//! column of geometries (GeoJSON or well-known text).
+//! Coordinates are detected from column names and value ranges, or read from a geometry column
+//! (GeoJSON or well-known text).
 //!
-//! Invariants: a row is placed only if both its numbers are possible in one system; and shapes
-//! keep no more corners than can be seen.
+//! Invariants: a row is placed only if both of its coordinates are valid in the same system. Shapes
+//! are simplified to the vertices that are visible on the map.
 
 use crate::column::Column;
 use crate::kind::Kind;

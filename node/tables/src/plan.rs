@@ -1,8 +1,8 @@
-//! What of a table is shown: as somebody wishes, and for the rest by what its columns are.
+//! Plans a chart: uses the caller's choices, and infers the rest from the column types.
 //!
-//! Invariants: what names something is never measured; what does not add up is never summed
-//! unless somebody asks for that; where it is not clear what the table is about, nothing is
-//! chosen; and the rows that are counted never hold the same thing twice.
+//! Invariants: identifiers are never used as measures. Non-additive values are summed only on
+//! request. No chart is chosen if the table's subject is unclear. The selected rows never count the
+//! same thing twice.
 
 use core::cmp::Reverse;
 

@@ -1,14 +1,13 @@
-//! Tables of `PxWeb`, the API of official statistics: which numbers to ask for, and what to
-//! keep of the answer.
+//! Builds queries for `PxWeb`, the official statistics API, and converts its responses to files.
 //!
-//! A server gives out so many numbers at a time. Of a table that has more, the newest periods
-//! are asked for, with everything else; where one period alone is too much, the variables with
-//! the most values are cut, all to the same number. What was taken of each variable stands in
-//! the file, as a note on it: so whoever has the table reads that it is a part, and with which
-//! codes to ask for the rest.
+//! A server limits the number of cells per request. For a larger table, the query selects the
+//! newest periods with all values of the other variables. If a single period is too large, the
+//! variables with the most values are truncated to a common length. The selection for each variable
+//! is recorded as a note in the file, so that users can see that the table is partial and which
+//! codes to query for the rest.
 //!
-//! Invariants: the same table gives the same question, and the same numbers give the same
-//! bytes, whenever they are asked for; and what is not whole says so itself.
+//! Invariants: the same table gives the same query, and the same data gives the same bytes,
+//! whenever it is fetched. A partial table is always marked as such.
 
 use std::collections::BTreeMap;
 

@@ -1,11 +1,10 @@
-//! Questions to a table: which rows, in which order, how many.
+//! Table queries: filtering, sorting and pagination.
 //!
-//! Invariants: every answer says how many rows there are in all and where the next begin;
-//! and a question that cannot be understood is refused with what can be asked, never
-//! answered in part.
+//! Invariants: every result includes the total number of rows and the start of the next page. An
+//! invalid query is rejected with a hint about valid ones, and is never run in part.
 //!
-//! The words are those of data.gouv.fr, and of Datasette where it has others, so that who
-//! has asked one of them can ask here.
+//! The parameter names follow data.gouv.fr, with those of Datasette where they differ, so that
+//! users of either can write queries here.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -161,9 +160,9 @@ fn parse_count(name: &str, value: &str) -> Result<usize, Unanswerable> {
         Unanswerable(Refusal::with_hint(
             say(
                 format!("{name} är inte ett antal: ”{value}”."),
-                format!("{name} is no count: “{value}”"),
+                format!("{name} must be a whole number, not “{value}”"),
             ),
-            say(format!("Skriv så här: {name}=20."), format!("write {name}=20, for example")),
+            say(format!("Skriv så här: {name}=20."), format!("for example, use {name}=20")),
         ))
     })
 }
@@ -249,19 +248,23 @@ impl Filter {
             let message = match error {
                 regex::Error::CompiledTooBig(_) => say(
                     format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
-                    format!("“{value}” is too large a regular expression for so many values"),
+                    format!(
+                        "the regular expression “{value}” is too large for a column with this \
+                         many values"
+                    ),
                 ),
                 _ => say(
-                    format!("”{value}” är inget reguljärt uttryck."),
-                    format!("“{value}” is no regular expression"),
+                    format!("”{value}” är inte ett giltigt reguljärt uttryck."),
+                    format!("“{value}” is not a valid regular expression"),
                 ),
             };
             Unanswerable(Refusal::with_hint(
                 message,
                 say(
-                    "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före ett tecken som menas \
-                     som det står.",
-                    "write ^Å or ^(2024|2025)$, for example, and \\ before a sign that means itself",
+                    "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före specialtecken som ska \
+                     tolkas bokstavligt.",
+                    "for example, use ^Å or ^(2024|2025)$; put \\ before a special character to \
+                     match it literally",
                 ),
             ))
         })
@@ -275,7 +278,7 @@ impl Filter {
                 format!("”{value}” kan inte jämföras med värdena i kolumnen ”{name}”."),
                 format!("“{value}” cannot be compared with the values of the column “{name}”"),
             ),
-            say(format!("Skriv så här: {example}."), format!("write {example}, for example")),
+            say(format!("Skriv så här: {example}."), format!("for example, use {example}")),
         ))
     }
 }
@@ -444,7 +447,7 @@ impl Table {
 fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerable {
     Unanswerable(Refusal::new(say(
         format!("Fler än {most} {swedish} på en gång."),
-        format!("more than {most} {english} at once"),
+        format!("the query has more than {most} {english}"),
     )))
 }
 

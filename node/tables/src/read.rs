@@ -1,7 +1,7 @@
-//! From the bytes of a file to its tables.
+//! Detects the format of a file and parses it into tables.
 //!
-//! Invariant: what a file is, is found in its bytes. Its name and media type only decide
-//! where the bytes leave it open: half of the names are wrong.
+//! Invariant: the format is detected from the content. The file name and media type only resolve
+//! ambiguous cases, because half of all names are wrong.
 
 pub(crate) mod delimited;
 pub(crate) mod json;
@@ -76,9 +76,9 @@ fn too_large() -> Refusal {
     Refusal::with_hint(
         say(
             format!("Filen är större än {size} MB, det mesta som läses som tabell."),
-            format!("the file is larger than {size} MB, the most that is read as a table"),
+            format!("the file is larger than {size} MB, the limit for reading it as a table"),
         ),
-        say("Filen kan hämtas som den är.", "the file can be downloaded as it is"),
+        say("Filen kan hämtas som den är.", "the file can still be downloaded"),
     )
 }
 
@@ -86,8 +86,8 @@ fn too_large() -> Refusal {
 fn packed(bytes: &[u8], was_packed: bool, room: &Room) -> Result<Vec<Table>, Refusal> {
     let zip = zip::Zip::open(bytes, room).ok_or_else(|| {
         Refusal::with_hint(
-            say("Filen är packad, men skadad.", "the file is packed, but damaged"),
-            say("Skapa eller ladda upp den på nytt.", "make or upload it anew"),
+            say("Filen är packad, men skadad.", "the compressed file is damaged"),
+            say("Skapa eller ladda upp den på nytt.", "create or upload the file again"),
         )
     })?;
     if zip.has("xl/workbook.xml") {
@@ -132,22 +132,22 @@ fn no_tables_inside(zip: &zip::Zip<'_>) -> Refusal {
     let message = if has(".shp") {
         say(
             "Filen är kartdata i formatet Shapefile, som inte kan visas som tabell.",
-            "the file is a map as Shapefile, which cannot be shown as a table",
+            "the file is a Shapefile, which cannot be shown as a table",
         )
     } else if has("workbook.bin") {
         say(
             "Filen är en arbetsbok i det binära formatet xlsb, som inte kan läsas här.",
-            "the file is a workbook in the binary form xlsb, which is not read here",
+            "the file is a binary workbook (xlsb), which is not supported",
         )
     } else if has("word/document.xml") || has("ppt/presentation.xml") {
-        say("Filen är ett dokument, ingen tabell.", "the file is a document, no table")
+        say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table")
     } else if zip.has_locked {
         say(
             "Den packade filen är skyddad med lösenord, eller packad på ett ovanligt sätt.",
-            "the packed file is protected by a password, or packed in an unusual way",
+            "the archive is protected by a password or uses an unsupported compression method",
         )
     } else {
-        say("Den packade filen innehåller ingen tabell.", "there is no table in the packed file")
+        say("Den packade filen innehåller ingen tabell.", "the archive contains no table")
     };
     Refusal::with_hint(message, as_other())
 }
@@ -155,7 +155,8 @@ fn no_tables_inside(zip: &zip::Zip<'_>) -> Refusal {
 fn as_other() -> crate::Sentence {
     say(
         "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), PC-Axis eller GeoJSON.",
-        "the file can be downloaded as it is; tables are shown if they are shared as CSV, Excel (xlsx), PC-Axis or GeoJSON",
+        "the file can still be downloaded; to show a table, share it as CSV, Excel (xlsx), \
+         PC-Axis or GeoJSON",
     )
 }
 
@@ -208,7 +209,7 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
     if begins(b"%PDF") {
         Some(say(
             "Filen är en PDF: tabeller i den kan inte läsas av program.",
-            "the file is a PDF: programs cannot read tables in it",
+            "the file is a PDF, and tables in a PDF are not machine-readable",
         ))
     } else if begins(b"7z\xbc\xaf")
         || begins(b"Rar!")
@@ -220,7 +221,7 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
     {
         Some(say(
             "Filen är packad på ett sätt som inte läses här.",
-            "the file is packed in a way that is not read here",
+            "the file uses an unsupported compression format",
         ))
     } else if begins(b"\x89PNG")
         || begins(b"\xff\xd8\xff")
@@ -228,7 +229,7 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
         || begins(b"II*\0")
         || begins(b"MM\0*")
     {
-        Some(say("Filen är en bild.", "the file is a picture"))
+        Some(say("Filen är en bild.", "the file is an image"))
     } else if begins(b"SQLite format 3") {
         Some(say(
             "Filen är en databas (SQLite eller GeoPackage).",
@@ -237,10 +238,10 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
     } else if begins(b"PAR1") {
         Some(say(
             "Filen är i formatet Parquet, som inte läses här.",
-            "the file is Parquet, which is not read here",
+            "the file is in Parquet format, which is not supported",
         ))
     } else if begins(b"{\\rtf") || begins(b"MIME-Version:") || begins(b"BEGIN:VC") {
-        Some(say("Filen är ett dokument, ingen tabell.", "the file is a document, no table"))
+        Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
     } else if begins(b"@prefix") || begins(b"PREFIX ") {
         Some(say(
             "Filen är länkade data (RDF), som inte kan visas som tabell.",
@@ -274,8 +275,10 @@ fn marked_up(text: &str) -> Result<Vec<Table>, Refusal> {
     }
     workbook::page::read(text).unwrap_or_else(|| {
         let message = say(
-            "Filen är en webbsida, ingen tabell: adressen leder nog till en sida om filen eller en inloggning.",
-            "the file is a web page, no table: its address probably leads to a page about the file, or to a sign-in",
+            "Filen är en webbsida, inte en tabell: adressen leder troligen till en sida om filen \
+             eller till en inloggning.",
+            "the file is a web page, not a table: its URL probably leads to a page about the file \
+             or to a login page",
         );
         Err(Refusal::with_hint(message, as_other()))
     })
@@ -312,15 +315,15 @@ fn separated(file: &str) -> Result<Table, Refusal> {
         table.note(say(
             "Raderna har fler värden än det finns namn på kolumner: tal med decimalkomma har nog \
              delats. Sätt semikolon mellan kolumnerna, eller citattecken runt talen.",
-            "The rows have more values than there are names of columns: numbers with a decimal \
-             comma were probably divided. Put semicolons between the columns, or quotation marks \
-             around the numbers.",
+            "The rows have more values than there are column names: numbers with a decimal comma \
+             were probably split. Separate the columns with semicolons, or put the numbers in \
+             quotation marks.",
         ));
     }
     if rows.has_open_quote {
         table.note(say(
             "Ett citattecken öppnas men stängs aldrig; det lästes som ett vanligt tecken.",
-            "A quotation mark is opened and never closed; it was read as a character like others.",
+            "A quotation mark is opened and never closed; it was read as an ordinary character.",
         ));
     }
     Ok(table)

@@ -1,8 +1,7 @@
-//! What a column can be in a chart.
+//! Decides which role a column can have in a chart.
 //!
-//! Invariants: what names something is never measured, whatever digits it has: codes, years,
-//! numbers of rows, coordinates; and what does not add up is not summed unless somebody asks
-//! for that.
+//! Invariants: identifiers such as codes, years, row numbers and coordinates are never measures,
+//! even if they are numeric. Non-additive values are summed only on request.
 
 use crate::column::Column;
 use crate::kind::Kind;

@@ -1,6 +1,6 @@
-//! What is said of a file, in Swedish and in English.
+//! Bilingual messages about a file, in Swedish and English.
 //!
-//! Invariant: there is no sentence in one language only.
+//! Invariant: every message exists in both languages.
 
 use core::fmt::{self, Display};
 

@@ -1,7 +1,7 @@
-//! The places from left to right of a line: days, months, years, or whole numbers.
+//! The x-axis of a line chart, in steps of hours, days, months, years or whole numbers.
 //!
-//! Invariants: places are evenly apart, so that a line is no steeper than what it shows; and
-//! where a column has nothing there is a place all the same, and a gap.
+//! Invariants: positions are evenly spaced, so slopes are not distorted. A step without data keeps
+//! its position and is shown as a gap.
 
 use crate::date;
 

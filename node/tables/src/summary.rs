@@ -1,11 +1,11 @@
-//! Rows put together for a chart: a value for each day or month, or for each category.
+//! Aggregates rows for a chart, with one value for each day, month or category.
 //!
-//! What nobody asks for is chosen by what the columns are, so that most tables show the right
-//! thing at once.
+//! Options that the caller omits are inferred from the column types, so most tables get a sensible
+//! chart by default.
 //!
-//! Invariants: a place without a value is a gap, never a zero; nothing is counted twice, where
-//! a table has the total beside its parts; and a summary says on how many rows it rests, and
-//! which others it passes over.
+//! Invariants: a missing value is a gap, never a zero. Nothing is counted twice if a table has
+//! totals as well as their parts. A summary reports how many rows it covers and which rows it
+//! skips.
 
 use crate::column::Column;
 use crate::plan::Plan;

@@ -1,7 +1,7 @@
-//! A table: named columns of equal length, and what was found odd about them.
+//! A table: named columns of equal length, and notes about anomalies in the file.
 //!
-//! Invariants: every column has a value for every row and a key of its own; rows stand in
-//! the order of the file.
+//! Invariants: every column has a unique key and a value for every row. Rows keep the order of the
+//! file.
 
 use serde::{Deserialize, Serialize};
 
@@ -120,7 +120,7 @@ impl Table {
         if grid.is_narrowed {
             table.note(say(
                 format!("Filen har fler kolumner än de {COLUMNS_MAX} första, som visas."),
-                format!("The file has more columns than the first {COLUMNS_MAX}, which are shown."),
+                format!("Only the first {COLUMNS_MAX} of the file's columns are shown."),
             ));
         }
         let count = grid.drafts.len().max(headings.len());
@@ -146,8 +146,8 @@ impl Table {
                          det första är ”{first}”."
                     ),
                     format!(
-                        "The column “{name}” is read as text: {others} of its values are no \
-                         numbers, the first is “{first}”."
+                        "The column “{name}” is read as text: {others} of its values are not \
+                         numbers, starting with “{first}”."
                     ),
                 ));
             } else if column.kind() == Kind::Text && tally.is_mixed() {
@@ -205,7 +205,7 @@ fn cut() -> Sentence {
     say(
         "Filen är för stor eller för ojämn för att visas i sin helhet: de första raderna visas, och \
          hela filen kan hämtas.",
-        "The file is too large or too uneven to be shown whole here: its first rows are shown, and \
+        "The file is too large or too irregular to show in full. Its first rows are shown, and \
          the whole file can be downloaded.",
     )
 }

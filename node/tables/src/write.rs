@@ -1,10 +1,10 @@
-//! Rows as others want them: CSV for programs, CSV for Swedish spreadsheets, JSON.
+//! Writes rows as standard CSV, CSV for Swedish spreadsheets, or JSON.
 //!
-//! Invariant: every value is written to the letter, but numbers, which have the decimal
-//! mark of the form they are written in and nothing between thousands.
+//! Invariant: every value is written exactly as stored, except that numbers use the output format's
+//! decimal mark and have no thousands separators.
 //!
-//! CSV for spreadsheets is the exception: text that would run as a formula gets an apostrophe
-//! in front. CSV for programs does not, because a program would read it as part of the value.
+//! CSV for spreadsheets also prefixes an apostrophe to text that would run as a formula. Standard
+//! CSV does not, because a program would read the apostrophe as part of the value.
 
 use std::borrow::Cow;
 use std::io::{self, Write};

@@ -1,4 +1,4 @@
-//! Tables as agencies share them, with the traps that such files have.
+//! Integration tests of `dela-tables`, with the quirks of the files that agencies share.
 
 #![cfg(test)]
 

@@ -130,7 +130,7 @@ fn other_numbers_in_a_column_do_not_hide_identity_numbers() {
         (&series, NUMBER.to_owned()),
     ] {
         let file = column("Text", &[&others[..], &[added]].concat());
-        assert_finding(file, "a.csv", &format!("in 1 rows, the first is row {}", others.len() + 1));
+        assert_finding(file, "a.csv", &format!("in 1 rows, starting at row {}", others.len() + 1));
     }
     for others in [&invoices, &references] {
         let file = column("Text", &[others.clone(), persons(50)].concat());

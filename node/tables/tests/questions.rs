@@ -1,4 +1,4 @@
-//! Questions to tables, and how the answers are written.
+//! Tests of table queries and their output formats.
 
 use std::fmt::Write as _;
 use std::time::Instant;

@@ -1,4 +1,4 @@
-//! What is shown of a table when nobody says it: each like one that agencies share.
+//! Tests of the default chart for typical agency tables.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Small files, each with one trap that real ones have.
+//! Tests with small files that each have one quirk found in real files.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -97,7 +97,7 @@ const TRAPS: [Trap; 59] = [
     ("statistics with fewer numbers than places", b"TITLE=\"t\";STUB=\"a\";VALUES(\"a\")=\"1\",\"2\";CONTENTS=\"n\";DATA=3;", &["t", "a|n", "1|3"], "cut off"),
     ("a first cell that begins like JSON", b"[a];b\n1;2\n", &["-", "[a]|b", "1|2"], ""),
     ("a row that is longer than the names", b"a,b\n1,5,x\n2,5,y\n", &["-", "a|b|column_3", "1|5|x", "2|5|y"], "no name"),
-    ("decimal commas between commas", b"namn,lat,lon\nA,59,3,18,1\nB,58,9,17,9\n", &["-", "namn|lat|lon|column_4|column_5", "A|59|3|18|1", "B|58|9|17|9"], "probably divided"),
+    ("decimal commas between commas", b"namn,lat,lon\nA,59,3,18,1\nB,58,9,17,9\n", &["-", "namn|lat|lon|column_4|column_5", "A|59|3|18|1", "B|58|9|17|9"], "probably split"),
     ("a table below another", b"a;n\nx;1\ny;2\n\nb;m\nz;3\n", &["-", "a|n", "x|1", "y|2", "b|m", "z|3"], "another table"),
     ("units below the names", "Dag;Temp;Vind\n;°C;m/s\n2024-01-01;1,5;3\n2024-01-02;2,5;4\n".as_bytes(), &["-", "Dag|Temp|Vind", "2024-01-01|1,5|3", "2024-01-02|2,5|4"], ""),
     ("lines of objects", b"{\"a\":\"01\"}\n{\"a\":\"02\"}\n", &["-", "a", "01", "02"], ""),
@@ -136,11 +136,11 @@ fn what_is_no_table_is_said_with_what_to_do() {
         (b"%PDF-1.7 ...", "PDF"),
         (b"<!DOCTYPE html><html><body>Logga in</body></html>", "web page"),
         (b"<?xml version=\"1.0\"?><a xmlns=\"x\"/>", "XML"),
-        (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "picture"),
+        (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "image"),
         (b"PK\x03\x04 and then it was cut off", "damaged"),
         (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1 cut", "damaged"),
         (b"\0\x01\x02\x03\0\xffMZ\0\0\0", "neither"),
-        (b"{\"a\": [1, 2", "broken JSON"),
+        (b"{\"a\": [1, 2", "invalid JSON"),
         (b"STUB=\"a\";HEADING=\"b\";VALUES(\"a\")=\"1\";DATA=3 4;", "which variables"),
         (b"CHARSET=\"ANSI\";STUB=\"a\";VALUES(\"a\")=\"1\";", "no data"),
         (b"{\\rtf1\\ansi hej}", "document"),
@@ -201,7 +201,7 @@ fn a_table_with_too_many_columns_shows_the_first_and_says_so() {
     let file = format!("{}\n{}\n", row("kolumn "), row("värde "));
     let table = &tables(file.as_bytes())[0];
     assert_eq!((table.rows(), table.columns().len()), (1, 16_384));
-    assert!(table.notes()[0].english.contains("more columns"), "{:?}", table.notes());
+    assert!(table.notes()[0].english.contains("columns are shown"), "{:?}", table.notes());
 }
 
 #[test]
@@ -241,7 +241,7 @@ fn numbers_of_persons_are_found_and_those_of_companies_pass() {
     let found = findings(&tables(file.as_bytes()));
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].column.as_deref(), Some("Orgnr"));
-    assert!(found[0].message.english.contains("in 1 rows, the first is row 2"), "{found:?}");
+    assert!(found[0].message.english.contains("in 1 rows, starting at row 2"), "{found:?}");
     assert!(!format!("{found:?}").contains("1212"), "a finding does not repeat the number");
 
     // Telephone numbers have true check digits by chance.

@@ -1,4 +1,4 @@
-//! Workbooks as other programs write them, and some that are made to burst.
+//! Tests with workbooks from various programs, and with zip bombs.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

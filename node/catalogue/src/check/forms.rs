@@ -1,4 +1,4 @@
-//! In which forms values are of use to others.
+//! Validates the form of a value: URL, IRI, typed date, vocabulary term and so on.
 
 use dela_protocol::dcat::term::XSD;
 use dela_protocol::description::{LiteralKind, Object};
@@ -127,36 +127,36 @@ impl Form {
     /// of the property.
     pub(super) const fn fault(self) -> Words {
         match self {
-            Self::WebAddress => words("som inte är en webbadress", "that is not a web address"),
+            Self::WebAddress => {
+                words("som inte är en webbadress", "that is not an HTTP or HTTPS URL")
+            }
             Self::FileAddress => {
-                words("som inte går att hämta från", "that cannot be fetched from")
+                words("som inte går att hämta från", "that cannot be used for downloading")
             }
             Self::Iri => words("som inte är en IRI", "that is not an IRI"),
             Self::Resource => {
-                words("som text, där en IRI behövs", "as a text, where an IRI is needed")
+                words("som text, där en IRI behövs", "given as text where an IRI is required")
             }
             Self::Literal => {
-                words("som IRI, där en text behövs", "as an IRI, where a text is needed")
+                words("som IRI, där en text behövs", "given as an IRI where text is required")
             }
-            Self::Date => {
-                words("som inte är ett datum med datatyp", "that is not a date with its datatype")
-            }
-            Self::Datatype(_) => words("av en annan datatyp", "of another datatype"),
+            Self::Date => words("som inte är ett datum med datatyp", "that is not a typed date"),
+            Self::Datatype(_) => words("av en annan datatyp", "with the wrong datatype"),
             Self::WholeNumber => {
                 words("som inte är ett antal byte", "that is not a number of bytes")
             }
             Self::Mailto => words("som inte är en mailto:-IRI", "that is not a mailto: IRI"),
             Self::Cc0 => words("som inte är CC0", "that is not CC0"),
-            Self::Licence => words("som andra inte känner igen", "that others do not recognise"),
+            Self::Licence => words("som andra inte känner igen", "with an unrecognised value"),
             Self::Theme | Self::AccessRights | Self::Frequency | Self::LanguageCode => {
-                words("som inte finns i EU:s vokabulär", "not in the EU vocabulary")
+                words("som inte finns i EU:s vokabulär", "that is not in the EU vocabulary")
             }
             Self::PublisherType | Self::HighValueCategory => {
-                words("som inte finns i vokabulären", "not in the vocabulary")
+                words("som inte finns i vokabulären", "that is not in the vocabulary")
             }
             Self::Organisation => words(
                 "som inte anges med sitt organisationsnummer",
-                "not named by its organisation number",
+                "that is not identified by its organisation number",
             ),
         }
     }
@@ -165,31 +165,32 @@ impl Form {
     pub(super) const fn why(self) -> Option<Words> {
         Some(match self {
             Self::WebAddress | Self::FileAddress => {
-                words("ingen kan följa länken", "nobody can follow the link")
+                words("ingen kan följa länken", "the link cannot be followed")
             }
             Self::Mailto => words(
-                "program kan då inte öppna ett brev till adressen",
-                "programs cannot open a letter to it",
+                "program kan då inte skicka e-post till adressen",
+                "software cannot use it to send e-mail",
             ),
             Self::Cc0 => words(
                 "katalogens uppgifter skördas och delas vidare; i Sverige kräver det CC0",
-                "a catalogue is harvested and passed on; in Sweden that demands CC0",
+                "catalogue metadata is harvested and republished, and Sweden requires CC0 for that",
             ),
             Self::Licence => words(
                 "portaler jämför licenser tecken för tecken; en annan stavning räknas som okänd licens",
-                "portals compare licences letter by letter; another spelling counts as an unknown licence",
+                "portals compare licence IRIs exactly, so any other spelling counts as an unknown \
+                 licence",
             ),
             Self::Theme | Self::AccessRights | Self::Frequency | Self::PublisherType => words(
                 "portaler delar in efter vokabulären; andra värden hamnar utanför",
-                "portals divide by the vocabulary; other values fall outside",
+                "portals classify by this vocabulary and leave other values unclassified",
             ),
             Self::HighValueCategory => words(
                 "EU räknar med kategorierna i vokabulären; andra räknas inte",
-                "the EU counts by the categories of the vocabulary; others do not count",
+                "the EU's statistics only count the categories in this vocabulary",
             ),
             Self::Organisation => words(
                 "samma organisation under flera IRI:er räknas som flera utgivare",
-                "one organisation under several IRIs counts as several publishers",
+                "an organisation with several IRIs is counted as several publishers",
             ),
             Self::Iri
             | Self::Resource
@@ -206,23 +207,23 @@ impl Form {
         match self {
             Self::WebAddress | Self::FileAddress => words(
                 "ange en adress som börjar med https://, som IRI",
-                "give an address that begins with https://, as an IRI",
+                "use a URL that begins with https://, written as an IRI",
             ),
-            Self::Iri => words("ange en IRI", "give an IRI"),
+            Self::Iri => words("ange en IRI", "use an IRI"),
             Self::Resource => words(
                 "ange en IRI ur en vokabulär i stället för en text",
-                "give an IRI of a vocabulary instead of a text",
+                "use an IRI from a vocabulary instead of text",
             ),
-            Self::Literal => words("ange en text", "give a text"),
+            Self::Literal => words("ange en text", "use a text value"),
             Self::Date => words(
                 "skriv 2026-05-31 med datatypen xsd:date, eller en xsd:dateTime",
-                "write 2026-05-31 with the datatype xsd:date, or an xsd:dateTime",
+                "write the date as 2026-05-31 with the datatype xsd:date, or use an xsd:dateTime",
             ),
             Self::Datatype(name) => datatype_remedy(name),
             Self::WholeNumber => datatype_remedy("nonNegativeInteger"),
             Self::Mailto => words(
                 "skriv mailto: och adressen, som IRI",
-                "write mailto: and the address, as an IRI",
+                "write mailto: followed by the e-mail address, as an IRI",
             ),
             Self::Cc0 => words(
                 "använd exakt <http://creativecommons.org/publicdomain/zero/1.0/>",
@@ -230,35 +231,43 @@ impl Form {
             ),
             Self::Licence => words(
                 "använd exakt IRI: <http://creativecommons.org/publicdomain/zero/1.0/> eller <http://creativecommons.org/licenses/by/4.0/>, med http och avslutande snedstreck",
-                "use the exact IRI: <http://creativecommons.org/publicdomain/zero/1.0/> or <http://creativecommons.org/licenses/by/4.0/>, with http and the last slash",
+                "use the exact IRI: <http://creativecommons.org/publicdomain/zero/1.0/> or \
+                 <http://creativecommons.org/licenses/by/4.0/>, with http and the trailing slash",
             ),
             Self::Theme => words(
                 "använd http://publications.europa.eu/resource/authority/data-theme/ och en kod som ENVI",
-                "use http://publications.europa.eu/resource/authority/data-theme/ and a code such as ENVI",
+                "use http://publications.europa.eu/resource/authority/data-theme/ followed by a \
+                 code such as ENVI",
             ),
             Self::PublisherType => words(
                 "använd http://purl.org/adms/publishertype/ och ett ord som NationalAuthority eller LocalAuthority",
-                "use http://purl.org/adms/publishertype/ and a word such as NationalAuthority or LocalAuthority",
+                "use http://purl.org/adms/publishertype/ followed by a type such as \
+                 NationalAuthority or LocalAuthority",
             ),
             Self::AccessRights => words(
                 "använd http://publications.europa.eu/resource/authority/access-right/ och PUBLIC, RESTRICTED eller NON_PUBLIC",
-                "use http://publications.europa.eu/resource/authority/access-right/ and PUBLIC, RESTRICTED or NON_PUBLIC",
+                "use http://publications.europa.eu/resource/authority/access-right/ followed by \
+                 PUBLIC, RESTRICTED or NON_PUBLIC",
             ),
             Self::Frequency => words(
                 "använd http://publications.europa.eu/resource/authority/frequency/ och en kod som MONTHLY",
-                "use http://publications.europa.eu/resource/authority/frequency/ and a code such as MONTHLY",
+                "use http://publications.europa.eu/resource/authority/frequency/ followed by a \
+                 code such as MONTHLY",
             ),
             Self::LanguageCode => words(
                 "använd http://publications.europa.eu/resource/authority/language/ och en kod som SWE",
-                "use http://publications.europa.eu/resource/authority/language/ and a code such as SWE",
+                "use http://publications.europa.eu/resource/authority/language/ followed by a \
+                 code such as SWE",
             ),
             Self::HighValueCategory => words(
                 "använd en kategori ur http://data.europa.eu/bna/, till exempel c_ac64a52d för geospatiala data",
-                "use a category of http://data.europa.eu/bna/, such as c_ac64a52d for geospatial data",
+                "use a category from http://data.europa.eu/bna/, such as c_ac64a52d for \
+                 geospatial data",
             ),
             Self::Organisation => words(
                 "skriv http://dataportal.se/organisation/SE och de tio siffrorna, utan bindestreck",
-                "name it http://dataportal.se/organisation/SE and its ten digits, without hyphen",
+                "use http://dataportal.se/organisation/SE followed by the ten digits, without the \
+                 hyphen",
             ),
         }
     }
@@ -269,19 +278,19 @@ fn datatype_remedy(name: &str) -> Words {
     match name {
         "decimal" => words(
             "ange ett tal med datatypen xsd:decimal",
-            "give a number with the datatype xsd:decimal",
+            "use a number with the datatype xsd:decimal",
         ),
         "duration" => words(
             "ange en tid som P1D med datatypen xsd:duration",
-            "give a time such as P1D with the datatype xsd:duration",
+            "use a duration such as P1D with the datatype xsd:duration",
         ),
         "hexBinary" => words(
             "ange hexadecimala siffror med datatypen xsd:hexBinary",
-            "give hexadecimal digits with the datatype xsd:hexBinary",
+            "use hexadecimal digits with the datatype xsd:hexBinary",
         ),
         _ => words(
             "ange ett heltal med datatypen xsd:nonNegativeInteger",
-            "give a whole number with the datatype xsd:nonNegativeInteger",
+            "use a whole number with the datatype xsd:nonNegativeInteger",
         ),
     }
 }

@@ -1,5 +1,4 @@
-//! The nodes of a description: which rules apply to each, and how one gets
-//! there from the entity.
+//! Walks the RDF nodes of a description, and finds each node's class and its path from the entity.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,10 +1,9 @@
-//! The rules of DCAT-AP-SE 3.0.1, as data.
+//! The validation rules of DCAT-AP-SE 3.0.1, as data.
 //!
-//! The properties and their obligations are those of the specification; where
-//! it is stricter than DCAT-AP (publisher, the catalogue's licence, the type of
-//! a publisher) it wins. A format may be a text, as it is in Sweden. What the
-//! law on high-value datasets and the national portal's harvester demand beside
-//! it is here too.
+//! The properties and their obligations come from that specification, which takes precedence where
+//! it is stricter than DCAT-AP (the publisher, the publisher's type and the catalogue's licence). A
+//! format may be plain text, as is usual in Sweden. The rules also cover the additional
+//! requirements of the high-value datasets regulation and of the national portal's harvester.
 
 use dela_protocol::api::Severity;
 

@@ -1,11 +1,10 @@
-//! What DCAT-AP 3.0.1 demands of everything in a catalogue: the shapes it is
-//! published with (SHACL, `shapes.ttl` of release 3.0.1), as a table.
+//! The SHACL shapes of DCAT-AP 3.0.1 (`shapes.ttl` of that release), as a table.
 //!
-//! As there, a shape applies to whatever has its class, wherever it stands.
-//! Left out is what cannot be judged from one description: that a dataset
-//! series has members, and that a catalogue record is about a resource. Like
-//! the published file, this knows no dates of datasets: it asks for their form
-//! in a way that SHACL does not have.
+//! As in SHACL, a shape applies to every node of its class, wherever the node appears. Two
+//! constraints are omitted because a single description cannot decide them: that a dataset series
+//! has members, and that a catalogue record refers to a resource. Dataset dates are not checked
+//! either. The published file constrains them with a construct that SHACL does not define, so it
+//! has no effect there.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

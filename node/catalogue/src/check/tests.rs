@@ -1,4 +1,4 @@
-//! Tests of the rules: what is found, where, and in which order.
+//! Tests of validation: which findings are reported, at which location and in which order.
 
 #![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
 
@@ -124,8 +124,8 @@ fn a_finding_says_where_why_and_what_to_do_in_the_language_asked_for() {
     let found = findings(turtle);
     let licence = found.iter().find(|found| found.rule == "distribution-licence-form").unwrap();
     assert_eq!(licence.path.as_deref(), Some("dcat:distribution[2]/dcterms:license"));
-    assert_eq!(licence.message, "a licence that others do not recognise: fri");
-    assert!(licence.why.starts_with("portals compare licences"), "{}", licence.why);
+    assert_eq!(licence.message, "a licence with an unrecognised value: fri");
+    assert!(licence.why.starts_with("portals compare licence IRIs"), "{}", licence.why);
     let swedish = findings_with(
         turtle,
         CheckOptions { language: Language::Swedish, ..CheckOptions::default() },
@@ -145,7 +145,7 @@ fn europe_asks_for_other_things_than_sweden() {
     let rules: Vec<_> = european.iter().map(|found| found.rule.as_str()).collect();
     assert_eq!(rules, ["dcat-ap-dcterms-format", "dcat-ap-dcterms-license"]);
     let format = european.first().unwrap();
-    assert_eq!(format.message, "a format as a text, where an IRI is needed: text/csv");
+    assert_eq!(format.message, "a format given as text where an IRI is required: text/csv");
     let swedish = findings(turtle);
     let has = |rule: &str| swedish.iter().any(|found| found.rule == rule);
     assert!(!has("dcat-ap-dcterms-format"), "Sweden writes formats as texts");

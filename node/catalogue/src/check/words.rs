@@ -1,10 +1,8 @@
-//! What findings say, in Swedish and English.
+//! The messages of validation findings, in Swedish and English.
 //!
-//! What was noticed while reading a file has its words in [`reading`].
-//!
-//! A sentence is put together from what it is about: the class, the property
-//! and what is wrong with it. So each property is explained once, in
-//! [`properties`], and is called the same wherever it occurs.
+//! A message is assembled from the class, the property and the failed test. Each property is
+//! therefore named and explained once, in [`properties`]. The messages for parser warnings are in
+//! [`reading`].
 
 use crate::language::{Language, Words, words};
 use crate::rdf;
@@ -53,7 +51,7 @@ pub(super) fn sentences(class: Class, property: &str, test: Test, language: Lang
             why: WHY_ONE.text(language).to_owned(),
             remedy: match language {
                 Language::Swedish => format!("behåll ett värde för {curie}"),
-                Language::English => format!("keep one value of {curie}"),
+                Language::English => format!("keep only one value of {curie}"),
             },
         },
         Test::Named => Sentences {
@@ -74,10 +72,10 @@ fn message(class: Class, name: &str, test: Test, language: Language) -> String {
             format!("{class} är särskilt värdefull enligt lag men saknar {name}")
         }
         (Test::PresentForHighValue, Language::English) => {
-            format!("{class} is of high value by law, but has no {name}")
+            format!("{class} falls under the high-value datasets regulation but has no {name}")
         }
         (Test::Languages, Language::Swedish) => format!("{name} utan språk"),
-        (Test::Languages, Language::English) => format!("{} without a language", a(name)),
+        (Test::Languages, Language::English) => format!("{} without a language tag", a(name)),
         (Test::Form(form), Language::Swedish) => format!("{name} {}", form.fault().swedish),
         (Test::Form(form), Language::English) => format!("{} {}", a(name), form.fault().english),
         (Test::AtMostOne, Language::Swedish) => format!("{class} har flera värden för {name}"),
@@ -109,24 +107,26 @@ fn add(known: Option<&PropertyWords>, curie: &str, language: Language) -> String
 
 const WHY_DCAT_AP: Words = words(
     "portaler i Europa läser egenskapen så och hoppar annars över den",
-    "portals in Europe read the property so, and skip it otherwise",
+    "European portals expect the property in this form and skip it otherwise",
 );
 const WHY_LANGUAGE: Words = words(
     "utan språk vet ingen vem texten kan visas för, och sökningen böjer orden fel",
-    "without it nobody knows whom to show the text to, and search bends its words wrongly",
+    "without a language tag, portals cannot choose which text to show, and search stems its words \
+     incorrectly",
 );
 const MARK_LANGUAGE: Words =
-    words("märk texten med dess språk: sv, en", "mark it with its language: sv, en");
+    words("märk texten med dess språk: sv, en", "add a language tag such as sv or en");
 const WHY_ONE: Words = words(
     "den som läser väljer ett av värdena, och alla väljer inte samma",
-    "whoever reads takes one of them, and not everybody the same",
+    "each client picks one of the values, and different clients pick different ones",
 );
 const WHY_NAMED: Words = words(
     "den nationella portalen skördar bara det som har en egen IRI och kan kännas igen nästa gång",
-    "the national portal harvests only what has an IRI of its own and can be recognised next time",
+    "the national portal only harvests resources that it can recognise by their IRI from one \
+     harvest to the next",
 );
 const GIVE_IRI: Words =
-    words("ge den en egen IRI som inte ändras", "give it an IRI of its own that does not change");
+    words("ge den en egen IRI som inte ändras", "give it a stable IRI of its own");
 
 /// Sentences that are about several things at once.
 #[derive(Debug, Clone, Copy)]
@@ -149,7 +149,7 @@ pub(super) const EMPTY_CATALOGUE: Saying = Saying {
     message: words("katalogen har inga datamängder", "the catalogue lists no datasets"),
     why: words(
         "den som skördar går från katalogen till datamängderna och hittar annars inga",
-        "whoever harvests goes from the catalogue to its datasets, and finds none",
+        "harvesters follow the links from the catalogue to its datasets, so they will find none",
     ),
     remedy: words("ange varje datamängd med dcat:dataset", "list each dataset with dcat:dataset"),
 };
@@ -162,11 +162,11 @@ pub(super) const CATALOGUE_RECORD: Saying = Saying {
     ),
     why: words(
         "den nationella portalen för sådana poster själv och tar inte emot andras",
-        "the national portal keeps such records itself and takes no others",
+        "the national portal creates its own catalogue records and rejects any others",
     ),
     remedy: words(
         "utelämna posten; det den säger om datamängden kan stå på datamängden",
-        "leave it out; what it says of the dataset can be said of the dataset",
+        "remove the catalogue record and move its properties to the dataset",
     ),
 };
 
@@ -178,7 +178,8 @@ pub(super) const SHARED_CONTACT: Saying = Saying {
     ),
     why: words(
         "en organisation och en adress är olika saker; portalen tar då bara emot en av dem",
-        "an organisation and an address are different things; the portal then takes one of them",
+        "a publisher and a contact point are different resources, and the portal keeps only one \
+         of them",
     ),
     remedy: words("ge kontakten en egen IRI", "give the contact an IRI of its own"),
 };
@@ -187,11 +188,12 @@ pub(super) const SHARED_CONTACT: Saying = Saying {
 pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
     message: words(
         "datamängden är särskilt värdefull enligt lag, men ingen distribution sägs omfattas",
-        "the dataset is of high value by law, but no distribution is said to be covered",
+        "the dataset falls under the high-value datasets regulation, but none of its \
+         distributions cites the regulation",
     ),
     why: words(
         "i rapporteringen till EU räknas datamängden först när en distribution omfattas",
-        "it counts in the report to the EU only once a distribution is covered",
+        "the dataset is only included in reports to the EU if a distribution cites the regulation",
     ),
     remedy: words(
         "lägg till dcatap:applicableLegislation <http://data.europa.eu/eli/reg_impl/2023/138/oj> på minst en distribution",
@@ -203,11 +205,11 @@ pub(super) const NO_HIGH_VALUE_FORM: Saying = Saying {
 pub(super) const CATEGORY_WITHOUT_LAW: Saying = Saying {
     message: words(
         "kategorin för särskilt värdefulla data är angiven, men inte lagen",
-        "a category of high-value data is given, but not the law",
+        "the dataset has a high-value dataset category but does not cite the regulation",
     ),
     why: words(
         "det är lagen som gör datamängden särskilt värdefull; utan den räknas kategorin inte",
-        "it is the law that makes it one; without it the category does not count",
+        "the category is ignored unless the dataset cites the regulation that defines it",
     ),
     remedy: words(
         "lägg till dcatap:applicableLegislation <http://data.europa.eu/eli/reg_impl/2023/138/oj>",

@@ -1,15 +1,13 @@
-//! A dataset as somebody is filling it in: what was typed, field by field,
-//! whether it can be used or not.
+//! The state of the dataset form: the raw input of each field, valid or not.
 //!
-//! A form shows part of what DCAT can say. What a description says beside is
-//! kept ([`Existing`]): changing a dataset by the form changes the fields that were
-//! changed and nothing else, and no dataset is refused for what the form cannot show.
+//! The form covers a subset of DCAT. Editing a dataset changes only the edited fields and preserves
+//! all other properties ([`Existing`]), so no dataset is rejected for having properties that the
+//! form cannot show.
 //!
 //! Invariants:
-//! - What was typed is kept as it was typed, so that it can be shown again
-//!   beside what is wrong with it.
-//! - A draft without faults becomes a description that passes the mandatory
-//!   rules of DCAT-AP-SE, whatever texts it has.
+//! - Input is kept as typed, so that it can be shown again next to its error message.
+//! - A draft without faults becomes a description that passes the mandatory rules of DCAT-AP-SE,
+//!   whatever text it contains.
 //! - The same draft gives the same bytes.
 
 use dela_protocol::description::Description;

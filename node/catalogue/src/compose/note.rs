@@ -1,7 +1,7 @@
-//! From a form or flags to a note.
+//! Builds a note from form fields or command-line flags.
 //!
-//! Invariant: a note says something, an answer says to what, and the same words of an agency
-//! get the same IRI, so that sending them twice says them once.
+//! Invariant: a note is never empty, and an answer names its request. The same content from the
+//! same agency gets the same IRI, so submitting a note twice publishes it once.
 
 use dela_protocol::api::NewNote;
 use dela_protocol::dcat::Text;
@@ -35,7 +35,11 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
         return Err(ComposeError::Missing { field: "about" });
     }
     if let Some(state) = new.state.filter(|_| !is_answer) {
-        return Err(invalid("state", state.name(), "said of a request but in an answer to it"));
+        return Err(invalid(
+            "state",
+            state.name(),
+            "allowed except in an answer to a data request",
+        ));
     }
     title.iter().try_for_each(|one| demand_short("title", &one.text, LINE_CHARS_MAX))?;
     text.iter().try_for_each(|one| demand_short("text", &one.text, TEXT_CHARS_MAX))?;
@@ -69,7 +73,7 @@ fn each(
     read: fn(&'static str, &str) -> Result<String, ComposeError>,
 ) -> Result<Vec<String>, ComposeError> {
     if iris.len() > NAMED_MAX {
-        return Err(invalid(field, &iris.len().to_string(), "at most 20 of them"));
+        return Err(invalid(field, &iris.len().to_string(), "within the limit of 20 values"));
     }
     iris.iter().filter_map(|iri| given(Some(iri))).map(|iri| read(field, iri)).collect()
 }
@@ -84,8 +88,8 @@ fn demand_short(field: &'static str, text: &str, chars_max: usize) -> Result<(),
     let Some((end, _)) = text.char_indices().nth(chars_max) else { return Ok(()) };
     let beginning: String = text.get(..end).unwrap_or_default().chars().take(40).collect();
     let expected = match chars_max {
-        LINE_CHARS_MAX => "as short as 200 characters",
-        _ => "as short as 10,000 characters",
+        LINE_CHARS_MAX => "within the limit of 200 characters",
+        _ => "within the limit of 10,000 characters",
     };
     Err(invalid(field, &format!("{beginning}…"), expected))
 }

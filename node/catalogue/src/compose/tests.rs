@@ -1,4 +1,4 @@
-//! Tests of making a description from a form.
+//! Tests of building a description from form fields.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::Resource;

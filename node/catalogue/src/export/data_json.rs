@@ -1,14 +1,14 @@
-//! An agency's datasets as DCAT-US 1.1: the `data.json` that data.gov and portals like it
+//! Exports an agency's datasets as DCAT-US 1.1, the `data.json` that data.gov and similar portals
 //! harvest.
 //!
 //! Invariants:
-//! - Every dataset and series is in it once, under an identifier that no other has.
-//! - What came as a `data.json` goes out under the names it came with.
-//! - Nothing is made up: a field that is required there and was not given is left out.
-//!   Two follow from what is known: a dataset that was never changed was last changed when
-//!   it was issued, and what nobody may have only in part is public.
-//! - Where DCAT has several of something and DCAT-US has room for one, it is the first. The
-//!   whole is what is served as RDF.
+//! - Every dataset and series appears once, with a unique identifier.
+//! - Fields imported from a `data.json` are exported under their original names.
+//! - No value is invented: a required field without a value is omitted. Two defaults are derived:
+//!   the modification date defaults to the release date, and a dataset without access restrictions
+//!   is public.
+//! - Where DCAT allows several values and DCAT-US allows one, the first is used. The RDF export has
+//!   all of them.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

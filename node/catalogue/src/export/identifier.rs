@@ -1,12 +1,10 @@
-//! One identifier for each entry, for readers that know things by nothing else.
+//! Gives each exported entry one unique identifier, for harvesters that match on nothing else.
 //!
-//! udata knows a dataset by its `dcterms:identifier`, whoever publishes it. One
-//! without is passed over, and of two agencies' datasets with the identifier `1` only the
-//! first is taken.
+//! udata identifies a dataset by its `dcterms:identifier`, regardless of publisher. It skips a
+//! dataset without one, and keeps only the first if two agencies both use the identifier `1`.
 //!
-//! Invariant: the identifier is the IRI, whatever else is published. One that stood only
-//! until another agency has the same would change on that day, and the reader would drop
-//! the dataset and take it for a new one.
+//! Invariant: the identifier is always the IRI. If it were replaced only after a collision with
+//! another agency's, the harvester would then drop the dataset and import it as a new one.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Making one graph of many descriptions.
+//! Merges many descriptions into one graph.
 
 use std::borrow::Cow;
 use std::collections::HashMap;

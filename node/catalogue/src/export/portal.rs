@@ -1,17 +1,16 @@
-//! One agency's catalogue, as national portals harvest it.
+//! Exports one agency's catalogue in the structure that national portals harvest.
 //!
-//! The rules are those of dataportal.se. They are kept on the way out; what the
-//! agency signed is not touched.
+//! The rules are those of dataportal.se. They are applied during export and do not modify signed
+//! descriptions.
 //!
-//! Invariants of what is made here:
-//! - There is one main `dcat:Catalog`; others are its parts, one level deep, and
-//!   none is empty: the harvester takes an empty one for the address of another
-//!   source, and a source that fails ends the whole harvest.
+//! Invariants of the output:
+//! - There is one main `dcat:Catalog`. Any others are its direct parts, and none is empty: the
+//!   harvester treats an empty one as the URL of another source, and one failed source aborts the
+//!   whole harvest.
 //! - Every dataset, service and series is listed by a catalogue.
-//! - Distributions, publishers and contacts have IRIs. A name that is made here
-//!   follows from what the thing says, so it is the same in every run, wherever
-//!   the thing stands.
-//! - A publisher and a contact are never the same thing.
+//! - Distributions, publishers and contacts have IRIs. A generated IRI is derived from the
+//!   resource's properties, so it is the same in every export and wherever the resource appears.
+//! - A publisher and a contact are never the same resource.
 //! - There is no `dcat:CatalogRecord`.
 
 use std::borrow::Cow;

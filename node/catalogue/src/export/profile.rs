@@ -1,13 +1,12 @@
-//! Profiles: the same facts in the words that different readers expect.
+//! Export profiles, which express the same facts in the vocabularies that a client expects.
 //!
-//! Catalogues in Sweden say `dcterms:format "text/csv"`, the rest of Europe
-//! expects a term of the EU's vocabulary there and one of IANA's beside it. A
-//! reader chooses; what was signed stays what it is.
+//! Swedish catalogues write `dcterms:format "text/csv"`, while the rest of Europe expects a term
+//! from the EU vocabulary and an IANA media type. The client selects a profile, and the signed
+//! description is not modified.
 //!
-//! Invariant: no fact is added and none is lost. A value for which the
-//! vocabularies have a term becomes that term; one for which they have none
-//! becomes the label of a node without a name, because DCAT-AP wants a node; a
-//! text that is a date or a number gets the datatype it has anyway.
+//! Invariant: no fact is added or lost. A value that has a vocabulary term becomes that term. Any
+//! other value becomes the label of a blank node, because DCAT-AP requires a node. Text that is a
+//! date or a number gets the matching datatype.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

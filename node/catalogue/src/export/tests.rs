@@ -1,4 +1,4 @@
-//! Tests of writing descriptions as one document.
+//! Tests of exporting descriptions as one document.
 
 use dela_protocol::id::AgencyId;
 

@@ -1,9 +1,8 @@
-//! Numbering the blank nodes of a part, so that equal graphs get equal numbers.
+//! Canonicalises blank node labels with RDFC-1.0, so that equal graphs get equal numbers.
 //!
-//! The numbers are those of RDFC-1.0. Its work explodes on graphs made for it
-//! (and on nothing found in real catalogues), so it is bounded beforehand: only
-//! blank nodes that look alike cost more than one hash each, and how much they
-//! can cost follows from how they refer to each other.
+//! The algorithm's running time explodes on crafted graphs, though not on any real catalogue seen
+//! so far, so its cost is estimated and limited beforehand. Only similar blank nodes cost more than
+//! one hash each, and their worst case follows from how they refer to each other.
 
 use core::hash::{Hash, Hasher as _};
 use std::collections::{BTreeMap, BTreeSet, HashMap};

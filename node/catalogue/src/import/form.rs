@@ -1,4 +1,4 @@
-//! The forms catalogues come in.
+//! The catalogue formats that can be imported.
 
 use core::fmt;
 

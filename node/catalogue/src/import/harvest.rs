@@ -1,14 +1,12 @@
-//! From an address to a whole catalogue, however it is offered there.
+//! Harvests a whole catalogue from a URL.
 //!
-//! An address is a document, or the first of many: pages by Hydra, a CKAN site,
-//! a feed of changes. What it is shows in what it answers, unless the operator
-//! has said it.
+//! The URL leads to a single document or to the first of many: Hydra pages, a CKAN site or a change
+//! feed. The kind is detected from the response, unless the operator has specified it.
 //!
 //! Invariants:
-//! - A catalogue is read whole or not at all. A page that is missing, a count
-//!   that does not come out, or links that go round in circles are errors: half
-//!   a catalogue would withdraw the other half.
-//! - How often is asked and how much is kept is bounded, whatever is answered.
+//! - A catalogue is read completely or not at all. A missing page, a count mismatch or a loop of
+//!   links is an error, because importing half a catalogue would withdraw the other half.
+//! - The number of requests and the memory used are limited, whatever the server returns.
 
 use crate::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
 use crate::rdf::{self, FILE_BYTES_MAX, Format, Remark};
@@ -122,8 +120,8 @@ fn whole(
         let page = ckan::harvest(session, address, address)?;
         return page.map(|page| Some(many(page))).ok_or_else(|| HarvestError::Answer {
             address: address.to_owned(),
-            what: "is no CKAN site: nothing answers at /api/3/action/status_show".to_owned(),
-            hint: "give the address of the site's front page",
+            what: "is not a CKAN site: there is no API at /api/3/action/status_show".to_owned(),
+            hint: "use the URL of the site's front page",
         });
     }
     ckan::refuse_ignored_filter(session, address)?;

@@ -1,21 +1,20 @@
-//! Names for entities that their publisher has given none.
+//! Generates stable IRIs for entities that have none.
 //!
-//! A dataset that is a blank node is another one each time the file is read. To
-//! recognise it, it gets the IRI `urn:dela:<agency>:<hash>`, where the hash (the
-//! first 128 bits of BLAKE3, hexadecimal) is over the first of these that no
-//! other unnamed entity of the file shares:
+//! A dataset that is a blank node has no identity from one import to the next. It gets the IRI
+//! `urn:dela:<agency>:<hash>`, where the hash is the first 128 bits of BLAKE3, in hexadecimal. The
+//! input to the hash is the first of these keys that no other unnamed entity in the file shares:
 //!
 //! 1. its `dcterms:identifier`s,
 //! 2. its `dcat:landingPage`s and `dcat:endpointURL`s,
 //! 3. the `dcat:accessURL`s and `dcat:downloadURL`s of its distributions,
 //! 4. its titles,
-//! 5. that it is the only catalogue without an IRI,
-//! 6. the first of 1 to 4 that it has, if all who share it are the same in
-//!    everything; they are numbered,
-//! 7. everything that is said about it and refers to it (then it is a new one
-//!    when that changes); equal ones are numbered.
+//! 5. the fact that it is the only catalogue without an IRI,
+//! 6. the first of 1 to 4 that it has, if all entities that share the key are identical;
+//!    these are numbered,
+//! 7. all statements about it or referring to it, so that any change gives a new IRI;
+//!    identical entities are numbered.
 //!
-//! So it keeps its name as long as the publisher keeps that one property.
+//! The IRI is therefore stable for as long as the publisher keeps that one property unchanged.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -228,7 +227,7 @@ impl<'a> Subjects<'a> {
         triples.sort_unstable();
         triples.dedup();
         canonical::text(self.graph, entity, &triples).map_err(|canonical::Entangled| {
-            let title = self.title(entity).unwrap_or("an entity without an IRI and title");
+            let title = self.title(entity).unwrap_or("an entity without an IRI or a title");
             ImportError::Entangled { iri: title.to_owned() }
         })
     }

@@ -1,10 +1,9 @@
-//! From bytes to one graph of DCAT, whatever form they have.
+//! Parses a document in any supported format into a DCAT graph.
 //!
-//! One file for each form. What a form says beside the catalogue (the links
-//! between its pages, the envelope of its changes) is taken out here, and what
-//! of it matters is handed on.
+//! Each format has its own file. Metadata that is not part of the catalogue, such as page links and
+//! feed activities, is removed from the graph here, and the relevant parts are returned separately.
 //!
-//! Invariant: what is read is a whole catalogue, or says that it is not.
+//! Invariant: the result is either a whole catalogue or is marked as partial.
 
 use dela_protocol::api::NotCarried;
 

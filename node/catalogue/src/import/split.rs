@@ -1,4 +1,4 @@
-//! Dividing a graph into the parts that become records.
+//! Splits a graph into the parts that become records.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -342,7 +342,7 @@ pub(super) fn found_instead(graph: &Graph) -> String {
         }
     }
     if classes.is_empty() {
-        return format!("the file has {} triples, and nothing in it has a type", graph.len());
+        return format!("the file has {} triples, but no resource in it has a type", graph.len());
     }
     let mut classes: Vec<(&str, usize)> = classes.into_iter().collect();
     classes.sort_by_key(|(class, count)| (core::cmp::Reverse(*count), *class));

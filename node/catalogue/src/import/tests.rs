@@ -1,4 +1,4 @@
-//! Tests of dividing a graph into records.
+//! Tests of splitting a graph into records.
 
 #![expect(clippy::format_collect, reason = "what tests make up may be made slowly")]
 
@@ -140,7 +140,7 @@ fn a_file_without_datasets_says_what_it_has_instead() {
     assert!(error.to_string().contains("2 of type <http://xmlns.com/foaf/0.1/Agent>"), "{error}");
     assert!(error.hint().contains("dcat:Dataset"));
     let error = import(":p :q :r .").unwrap_err();
-    assert!(error.to_string().contains("nothing in it has a type"), "{error}");
+    assert!(error.to_string().contains("no resource in it has a type"), "{error}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Characters that HTML writes by name or number.
+//! Decodes HTML entities (named and numeric character references).
 
 use std::borrow::Cow;
 

@@ -1,8 +1,7 @@
-//! A text in its tags and what is between them.
+//! Tokenises text into HTML tags and the text between them.
 //!
-//! Invariant: only the tags of HTML are taken for tags, so that `a < b` and
-//! `<https://data.norrvik.example>` stay text; and no tag reaches beyond the next `<`,
-//! so that each part of a text is looked at once.
+//! Invariant: only known HTML tags count as tags, so `a < b` and `<https://data.norrvik.example>`
+//! remain text. No tag extends past the next `<`, so each part of the text is scanned once.
 
 /// A part of a text.
 #[derive(Debug, Clone, PartialEq, Eq)]

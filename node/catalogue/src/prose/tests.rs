@@ -1,4 +1,4 @@
-//! Tests of texts as agencies write them, and as somebody might who means harm.
+//! Tests of sanitising descriptions, with typical and malicious input.
 
 use super::*;
 

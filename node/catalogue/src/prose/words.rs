@@ -1,4 +1,4 @@
-//! Addresses in a text, and what of Markdown people write without knowing it.
+//! Detects URLs, e-mail addresses and common inline Markdown in text.
 
 use std::borrow::Cow;
 

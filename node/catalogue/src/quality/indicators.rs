@@ -1,4 +1,4 @@
-//! The indicators: what each asks, of what, and what it is worth.
+//! The quality indicators, each with its test, its target and its points.
 //!
 //! Source: the method of data.europa.eu's Metadata Quality Assessment
 //! (data.europa.eu/mqa/methodology), with its lists of formats.
@@ -153,10 +153,10 @@ pub const INDICATORS: [Indicator; 23] = [
         Dimension::Accessibility,
         Of::Distribution,
         50,
-        words("Åtkomstadressen svarar", "The access address answers"),
+        words("Åtkomstadressen svarar", "Access URL is reachable"),
         words(
             "ange en dcat:accessURL som svarar när den anropas",
-            "give a dcat:accessURL that answers when it is called",
+            "use a dcat:accessURL that responds to requests",
         ),
     )
     .unchecked(),
@@ -165,10 +165,10 @@ pub const INDICATORS: [Indicator; 23] = [
         Dimension::Accessibility,
         Of::Distribution,
         20,
-        words("Nedladdningsadress", "Download address"),
+        words("Nedladdningsadress", "Download URL"),
         words(
             "lägg till dcat:downloadURL med filens egen adress",
-            "add dcat:downloadURL with the address of the file itself",
+            "add dcat:downloadURL with the direct URL of the file",
         ),
     ),
     indicator(
@@ -176,10 +176,10 @@ pub const INDICATORS: [Indicator; 23] = [
         Dimension::Accessibility,
         Of::Distribution,
         30,
-        words("Nedladdningsadressen svarar", "The download address answers"),
+        words("Nedladdningsadressen svarar", "Download URL is reachable"),
         words(
             "ange en dcat:downloadURL som svarar när den anropas",
-            "give a dcat:downloadURL that answers when it is called",
+            "use a dcat:downloadURL that responds to requests",
         ),
     )
     .unchecked(),
@@ -207,7 +207,8 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Format och mediatyp ur vokabulär", "Format and media type from vocabularies"),
         words(
             "ange formatet ur EU:s filtyper och mediatypen ur IANA:s register, båda som IRI",
-            "give the format from the EU's file types and the media type from IANA's, both as IRIs",
+            "use IRIs from the EU file type vocabulary for the format and from the IANA registry \
+             for the media type",
         ),
     ),
     indicator(
@@ -218,7 +219,7 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Öppet format", "Non-proprietary format"),
         words(
             "erbjud data också i ett öppet format som CSV, JSON eller XML",
-            "offer the data also in an open format such as CSV, JSON or XML",
+            "also offer the data in an open format such as CSV, JSON or XML",
         ),
     ),
     indicator(
@@ -229,7 +230,7 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Maskinläsbart format", "Machine-readable format"),
         words(
             "erbjud data också i ett format som program läser: CSV, JSON, XML, XLSX",
-            "offer the data also in a format programs read: CSV, JSON, XML, XLSX",
+            "also offer the data in a machine-readable format such as CSV, JSON, XML or XLSX",
         ),
     ),
     indicator(
@@ -240,7 +241,7 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Följer DCAT-AP", "Complies with DCAT-AP"),
         words(
             "åtgärda det som `dela check --profile dcat-ap` listar",
-            "mend what `dela check --profile dcat-ap` lists",
+            "fix the problems that `dela check --profile dcat-ap` reports",
         ),
     ),
     indicator(
@@ -262,7 +263,8 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Känd licens", "Known licence"),
         words(
             "ange licensens exakta IRI, till exempel http://creativecommons.org/publicdomain/zero/1.0/",
-            "give the exact IRI of the licence, such as http://creativecommons.org/publicdomain/zero/1.0/",
+            "use the exact IRI of the licence, such as \
+             http://creativecommons.org/publicdomain/zero/1.0/",
         ),
     ),
     indicator(
@@ -281,7 +283,7 @@ pub const INDICATORS: [Indicator; 23] = [
         words("Åtkomsträttigheter ur vokabulär", "Access rights from the vocabulary"),
         words(
             "använd PUBLIC, RESTRICTED eller NON_PUBLIC ur EU:s vokabulär",
-            "use PUBLIC, RESTRICTED or NON_PUBLIC of the EU vocabulary",
+            "use PUBLIC, RESTRICTED or NON_PUBLIC from the EU vocabulary",
         ),
     ),
     indicator(
@@ -324,7 +326,7 @@ pub const INDICATORS: [Indicator; 23] = [
         Dimension::Contextuality,
         Of::Dataset,
         5,
-        words("Utgivningsdatum", "Date of issue"),
+        words("Utgivningsdatum", "Release date"),
         words("lägg till dcterms:issued", "add dcterms:issued"),
     ),
     indicator(
@@ -332,7 +334,7 @@ pub const INDICATORS: [Indicator; 23] = [
         Dimension::Contextuality,
         Of::Dataset,
         5,
-        words("Ändringsdatum", "Date of change"),
+        words("Ändringsdatum", "Modification date"),
         words("lägg till dcterms:modified", "add dcterms:modified"),
     ),
 ];

@@ -1,4 +1,4 @@
-//! From what is met to points and a rating.
+//! Converts the indicators that are met into points and a rating.
 
 use super::indicators::{INDICATORS, Indicator};
 use crate::language::{Words, words};

@@ -1,5 +1,4 @@
-//! Tests of the score: that of the method's own sums, and of descriptions whose
-//! points can be counted by hand.
+//! Tests of the quality score, against the method's own totals and descriptions with known points.
 
 use dela_protocol::id::AgencyId;
 

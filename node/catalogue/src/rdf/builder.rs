@@ -1,9 +1,7 @@
-//! Putting a graph together: of what a parser says, of other graphs, or of what
-//! another form than RDF means.
+//! Builds a graph from parser output, from other graphs or from a format that is not RDF.
 //!
-//! Invariant: whatever is added, the graph keeps the promises of [`rdf`](super):
-//! valid absolute IRIs, well-formed language tags, bounded size. What had to be
-//! repaired for that is reported.
+//! Invariant: for any input, the graph keeps the guarantees of [`rdf`](super): valid absolute IRIs,
+//! well-formed language tags and a limited size. Every repair is reported.
 
 use core::time::Duration;
 use std::borrow::Cow;
@@ -199,12 +197,12 @@ impl Builder {
     fn within_bounds(&self, triples: usize) -> Result<(), ParseError> {
         let split = "split the catalogue into several files";
         if triples > FILE_TRIPLES_MAX {
-            let message = format!("more than {FILE_TRIPLES_MAX} triples, the most that are read");
+            let message = format!("the file has more than the limit of {FILE_TRIPLES_MAX} triples");
             return Err(ParseError::new(None, message, split));
         }
         if self.text_bytes > FILE_TEXT_BYTES_MAX {
             let message = format!(
-                "names and texts that take more than {FILE_TEXT_BYTES_MAX} bytes when written out"
+                "the IRIs and literals expand to more than the limit of {FILE_TEXT_BYTES_MAX} bytes"
             );
             return Err(ParseError::new(None, message, split));
         }
@@ -401,7 +399,7 @@ pub(super) fn bad_base(error: impl core::fmt::Display) -> ParseError {
     ParseError::new(
         None,
         format!("the base is not an absolute IRI: {error}"),
-        "give the address the file was fetched from, such as https://example.org/dcat.ttl",
+        "use the URL that the file was fetched from, such as https://example.org/dcat.ttl",
     )
 }
 

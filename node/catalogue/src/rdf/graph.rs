@@ -1,4 +1,4 @@
-//! A graph in memory: terms are kept once and named by number.
+//! An in-memory RDF graph with interned terms.
 
 use std::collections::HashMap;
 use std::sync::Arc;

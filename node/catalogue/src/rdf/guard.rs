@@ -1,9 +1,9 @@
-//! What is looked at before a parser sees a file.
+//! Input checks that run before an RDF parser sees a file.
 //!
-//! Parsers are made for files that are what they claim to be. An XML parser
-//! expands 668 bytes of nested entities to 3 GB, one of JSON-LD follows terms
-//! until its stack is full, and both say of an HTML error page that something is
-//! unexpected. All of that is cheaper to see, and better to explain, here.
+//! Parsers assume that their input is benign. An XML parser expands 668 bytes of nested entities to
+//! 3 GB, a JSON-LD parser follows term definitions until its stack overflows, and both report an
+//! HTML error page as an unexpected token. These cases are cheaper to detect and easier to explain
+//! here.
 
 use core::ops::Range;
 use std::borrow::Cow;
@@ -137,7 +137,7 @@ impl Checked<'_> {
         Err(ParseError::new(
             Some(line_at(self.text.as_bytes(), self.text.len())),
             "the file ends before its elements are closed",
-            "the file is cut off: fetch it again",
+            "the file is truncated: fetch it again",
         ))
     }
 }
@@ -147,8 +147,8 @@ fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(ParseError::new(
             None,
-            format!("the file has {} bytes, where at most {FILE_BYTES_MAX} are read", bytes.len()),
-            "split the catalogue into several files, or leave out what nobody needs",
+            format!("the file has {} bytes, more than the limit of {FILE_BYTES_MAX}", bytes.len()),
+            "split the catalogue into several files, or remove content that is not needed",
         ));
     }
     let text = text(bytes)?;
@@ -156,15 +156,15 @@ fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
         return Err(ParseError::new(
             Some(1),
             "this is an HTML page, not RDF",
-            "the address probably answers with an error or login page: open it in a browser, \
-             then use the address of the RDF file itself",
+            "the URL probably returns an error or login page: open it in a browser, then use the \
+             URL of the RDF file itself",
         ));
     }
     if text.starts_with("---") {
         return Err(ParseError::new(
             Some(1),
             "this is a template with front matter, not RDF",
-            "give the file that is made of the template",
+            "use the file that is generated from the template",
         ));
     }
     Ok(text)
@@ -216,10 +216,10 @@ fn text(bytes: &[u8]) -> Result<&str, ParseError> {
     if let Some((_, kind)) = NOT_TEXT.iter().find(|(magic, _)| bytes.starts_with(magic)) {
         return Err(ParseError::new(
             None,
-            format!("the file is {kind}, where UTF-8 text is expected"),
+            format!("the file is {kind}, but UTF-8 text is expected"),
             match *kind {
                 "UTF-16" => "save it as UTF-8",
-                "PDF" => "give the RDF file instead",
+                "PDF" => "use the RDF file instead",
                 _ => "unpack it first",
             },
         ));
@@ -233,7 +233,7 @@ fn text(bytes: &[u8]) -> Result<&str, ParseError> {
         return Err(ParseError::new(
             None,
             "the file is empty",
-            "check that whatever writes it has finished",
+            "check that the program that writes it has finished",
         ));
     }
     Ok(text)
@@ -274,18 +274,18 @@ fn other_format(format: Format, looks: Option<Format>) -> ParseError {
     match looks {
         Some(Format::JsonLd) => ParseError::new(
             Some(1),
-            format!("this is JSON, where {format} is expected"),
-            "if it is JSON-LD, say so: give json-ld as the format",
+            format!("this is JSON, but {format} is expected"),
+            "if it is JSON-LD, set the format to json-ld",
         ),
         Some(_) => ParseError::new(
             Some(1),
-            format!("this is XML, where {format} is expected"),
-            "if it is RDF/XML, say so: give rdf-xml as the format",
+            format!("this is XML, but {format} is expected"),
+            "if it is RDF/XML, set the format to rdf-xml",
         ),
         None => ParseError::new(
             Some(1),
-            format!("this does not begin like {format}"),
-            "give the format it is in: turtle, rdf-xml, json-ld, n-triples, n-quads or trig",
+            format!("this does not look like {format}"),
+            "set the format to turtle, rdf-xml, json-ld, n-triples, n-quads or trig",
         ),
     }
 }
@@ -322,8 +322,8 @@ fn json_depth(text: &str) -> Result<(), ParseError> {
         if depth > JSON_DEPTH_MAX {
             return Err(ParseError::new(
                 Some(line_at(text.as_bytes(), at)),
-                format!("JSON nested more than {JSON_DEPTH_MAX} deep"),
-                "put the resources beside each other under @graph",
+                format!("the JSON is nested more than {JSON_DEPTH_MAX} levels deep"),
+                "list the resources under @graph instead of nesting them",
             ));
         }
     }
@@ -336,9 +336,9 @@ fn json_ld(text: &str) -> Result<(), ParseError> {
     {
         return Err(ParseError::new(
             None,
-            "this is JSON without anything of JSON-LD in it",
-            "add an @context that says what the names mean, or export Turtle or RDF/XML; if it is a \
-             data.json or what CKAN answers, give dcat-us or ckan as the format",
+            "this is plain JSON, not JSON-LD",
+            "add an @context that defines the keys, or export Turtle or RDF/XML; if it is a \
+             data.json or a CKAN response, set the format to dcat-us or ckan",
         ));
     }
     json_ld::check(text)

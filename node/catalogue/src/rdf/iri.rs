@@ -1,9 +1,8 @@
-//! Making valid, absolute IRIs of what real feeds contain.
+//! Repairs invalid IRIs by percent-encoding them and resolving relative references.
 //!
-//! Real catalogues have IRIs with spaces and braces in them, and addresses
-//! without a scheme. Refusing a catalogue for one such value helps nobody;
-//! carrying it as it is would make every export invalid. So it is repaired, and
-//! the repair reported.
+//! Real catalogues contain IRIs with spaces and braces, and URLs without a scheme. Rejecting a
+//! catalogue for one such value would be unhelpful, and keeping the value would make every export
+//! invalid. It is therefore repaired, and the repair is reported.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;

@@ -1,8 +1,8 @@
-//! On which line of a file something is first named.
+//! Finds the line on which an IRI first appears in a file.
 //!
-//! Parsers of RDF do not say where a triple came from. Names do stand in the
-//! file, though, between angle brackets or quotes, so one pass over the bytes
-//! finds nearly all of them, at a cost that does not grow with their number.
+//! RDF parsers do not report the source position of a triple. IRIs do appear in the file between
+//! angle brackets or quotes, so one pass over the bytes finds nearly all of them, at a cost that is
+//! independent of their number.
 
 use std::collections::HashMap;
 

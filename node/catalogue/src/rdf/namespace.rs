@@ -1,5 +1,4 @@
-//! Namespaces of vocabularies that pages and feeds are described in, for those
-//! who read them and those who write them.
+//! Namespaces of the pagination and feed vocabularies, shared by import and export.
 
 /// Activity Streams 2.0, in which feeds tell what happened.
 pub const AS: &str = "https://www.w3.org/ns/activitystreams#";

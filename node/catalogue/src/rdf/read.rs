@@ -1,5 +1,4 @@
-//! From bytes to a graph: parsers run leniently, and what they let through is
-//! repaired on the way.
+//! Runs the RDF parsers in lenient mode and repairs their output while building a graph.
 
 use oxjsonld::{JsonLdErrorCode, JsonLdParser, JsonLdSyntaxError};
 use oxrdfxml::RdfXmlParser;
@@ -88,7 +87,7 @@ fn turtle_error(error: &TurtleSyntaxError) -> ParseError {
     let hint = if message.contains("prefix") {
         "declare the prefix at the top of the file: @prefix dcat: <http://www.w3.org/ns/dcat#> ."
     } else if message.contains("end of file") || message.contains("end of the file") {
-        "the file is cut off, or a statement lacks the full stop that ends it"
+        "the file is truncated, or a statement is missing its final full stop"
     } else {
         "look for a missing full stop, semicolon or quote just before this line"
     };
@@ -97,14 +96,14 @@ fn turtle_error(error: &TurtleSyntaxError) -> ParseError {
 
 fn xml_error(line: u64, message: &str) -> ParseError {
     let hint = if message.contains("Unexpected text") {
-        "RDF/XML alternates between resources and their properties: text stands in a property, \
-         never directly in the element of a resource"
+        "RDF/XML alternates between resources and properties: put the text in a property element, \
+         not directly in a resource element"
     } else if message.contains("EOF") || message.contains("close tag") || message.contains("end") {
-        "the file is cut off, or an element before this line is not closed"
+        "the file is truncated, or an element before this line is not closed"
     } else if message.contains("escape") || message.contains("entity") || message.contains('&') {
-        "write & as &amp; and only use the five entities of XML"
+        "write & as &amp; and use only the five predefined XML entities"
     } else {
-        "look at the elements just before this line"
+        "check the elements just before this line"
     };
     ParseError::new(Some(line), message, hint)
 }
@@ -119,19 +118,19 @@ fn json_error(error: &JsonLdSyntaxError, text: &str) -> ParseError {
             ParseError::new(
                 Some(guard::line_at(text.as_bytes(), offset)),
                 format!("the JSON-LD context {context} is not in the file"),
-                "contexts are not fetched from elsewhere, so that a file always means the same: \
-                 put what the context says into the file, or export Turtle or RDF/XML",
+                "remote contexts are not fetched, so that a file's meaning cannot change: include \
+                 the context in the file, or export Turtle or RDF/XML",
             )
         }
         Some(_) => ParseError::new(
             line,
             error.to_string(),
-            "check the file in the JSON-LD playground; Turtle and RDF/XML are read too",
+            "check the file in the JSON-LD playground, or export Turtle or RDF/XML",
         ),
         None => ParseError::new(
             line,
             error.to_string(),
-            "the file is not JSON: look for a missing comma, quote or bracket",
+            "the file is not valid JSON: look for a missing comma, quote or bracket",
         ),
     }
 }

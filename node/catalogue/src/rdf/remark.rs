@@ -1,8 +1,7 @@
-//! What is noticed while a file is read: what had to be repaired, left out or
-//! made up.
+//! Parser warnings about values that were repaired, skipped or generated.
 //!
-//! A remark says what happened and with which values; the words for it, in each
-//! language, are in [`check`](crate::check).
+//! A remark holds the kind of warning and its values. The message in each language is in
+//! [`check`](crate::check).
 
 use super::shorten;
 

@@ -115,7 +115,7 @@ fn terms_that_lead_from_one_to_the_next_are_followed_so_far_and_no_further() {
     assert_eq!(json_ld(&chain(20), said).unwrap().len(), 1);
     for length in [40, 1_500] {
         let error = refused(json_ld(&chain(length), said));
-        assert!(error.contains("defined by each other more than 32 deep"), "{error}");
+        assert!(error.contains("chained more than 32 levels deep"), "{error}");
     }
     // Through what they hold, too, and in a circle.
     let within = (0..40).fold("\"a\":\"urn:a\"".to_owned(), |inner, n| {
@@ -135,10 +135,10 @@ fn contexts_that_are_added_to_others_are_counted() {
     let uses = |number: usize| format!(",\"a\":[{}]", vec!["{\"k1\":1}"; number].join(","));
     assert_eq!(json_ld(&context, &uses(10)).unwrap().len(), 20);
     let error = refused(json_ld(&context, &uses(2_000)));
-    assert!(error.contains("added to others more than"), "{error}");
+    assert!(error.contains("are extended more than"), "{error}");
     let many: Vec<String> = (0..5_000).map(|n| format!("\"k{n}\":\"urn:{n}\"")).collect();
     let error = refused(json_ld(&many.join(","), ""));
-    assert!(error.starts_with("line 2: more than 4096 terms"), "{error}");
+    assert!(error.starts_with("line 2: more than 4096 JSON-LD terms"), "{error}");
     refused(json_ld(&format!("\"a\":\"urn:{}\"", "x".repeat(3_000)), ""));
 }
 
@@ -162,7 +162,7 @@ fn namespaces_cannot_be_made_to_fill_the_memory() {
     assert_eq!(rdf_xml(&declared(30, 40), &literal(100)).unwrap().len(), 1);
     // 200 KB that the parser would write out as 4 GB.
     let error = refused(rdf_xml(&declared(200, 1_000), &literal(20_000)));
-    assert!(error.contains("with their namespaces"), "{error}");
+    assert!(error.contains("and their namespaces"), "{error}");
     let nested = |depth: usize| {
         let open = format!("<e:p><e:q {}>", declared(200, 1));
         format!("{}{}", open.repeat(depth), "</e:q></e:p>".repeat(depth))

@@ -1,9 +1,8 @@
-//! From triples to bytes.
+//! Serialises triples as RDF.
 //!
-//! Descriptions come from other nodes too, which may have checked less than we
-//! do. What is written is valid whatever comes in: IRIs and language tags are
-//! repaired once more, and what a format cannot say is written as near as it
-//! can.
+//! Descriptions also come from peers, which may have validated them less strictly. The output is
+//! valid for any input: IRIs and language tags are repaired again, and a value that a format cannot
+//! express is written as its closest equivalent.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

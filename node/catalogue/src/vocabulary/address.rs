@@ -1,10 +1,10 @@
-//! Addresses, as they are shown to people.
+//! Formats URLs for display.
 //!
-//! Where an address is expected, catalogues have `www.norrvik.example` or
-//! `application/javascript`. The reader makes IRIs of them all the same, below a
-//! base that leads nowhere.
+//! Catalogues contain values such as `www.norrvik.example` or `application/javascript` where a URL
+//! is expected. The parser still turns them into IRIs, under a placeholder base that never
+//! resolves.
 //!
-//! Invariant: that base is neither shown nor followed.
+//! Invariant: the placeholder base is never displayed or followed.
 
 use std::borrow::Cow;
 

@@ -1,10 +1,10 @@
-//! What CKAN calls what is published: names of packages, tags, licences.
+//! Generates CKAN package names, tags and licence identifiers.
 //!
 //! Invariants:
-//! - A name is one by CKAN's rules: 2 to 100 of `a-z`, `0-9`, `-` and `_`. So is
-//!   a tag: 2 to 100 letters, digits, spaces, `-`, `_` and `.`.
-//! - A name ends in what identifies the thing, and the words before it only help
-//!   people: it still leads there when the title has changed.
+//! - Names and tags follow CKAN's rules. A name has 2 to 100 of `a-z`, `0-9`, `-` and `_`. A tag
+//!   has 2 to 100 letters, digits, spaces, `-`, `_` and `.`.
+//! - A name ends in an identifier, and the words before it are only for readability. An old name
+//!   therefore still resolves after the title has changed.
 
 use std::collections::BTreeSet;
 

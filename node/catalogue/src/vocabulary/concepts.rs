@@ -1,5 +1,5 @@
-//! Closed vocabularies of the EU, with the labels the Publications Office gives
-//! them in Swedish and English. They stand in `concepts.tsv`.
+//! The EU's controlled vocabularies, with the Publications Office's Swedish and English labels. The
+//! data is in `concepts.tsv`.
 
 use std::sync::LazyLock;
 

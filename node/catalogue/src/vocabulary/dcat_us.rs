@@ -1,5 +1,4 @@
-//! What DCAT-US 1.1 calls what it has no term of DCAT for, for those who read a
-//! `data.json` and those who write one.
+//! The DCAT-US 1.1 terms that have no DCAT equivalent, shared by `data.json` import and export.
 
 /// The vocabulary of Project Open Data.
 pub(crate) const POD: &str = "https://project-open-data.cio.gov/v1.1/schema#";

@@ -1,8 +1,8 @@
-//! Formats in the two vocabularies that DCAT-AP expects: the file types of the
-//! EU's Publications Office, and the media types registered with IANA.
+//! Maps formats to the two vocabularies that DCAT-AP expects: the file types of the EU's
+//! Publications Office, and IANA media types.
 //!
-//! Invariant: what is returned is in its vocabulary. A format that a vocabulary
-//! has no term for gets none, rather than one that is nearly right.
+//! Invariant: every returned term exists in its vocabulary. A format without a term gets none,
+//! rather than an approximate one.
 
 use super::{bare, format};
 

@@ -1,8 +1,7 @@
-//! Formats: file types of the EU vocabulary, media types, and what people
-//! write.
+//! Normalises formats given as EU file types, media types or free text.
 //!
-//! Invariant: a key is the name of a format, a code of the EU, or [`OTHER`]: never an
-//! address, and never what one agency alone has made up.
+//! Invariant: a key is the name of a format, an EU code or [`OTHER`]. It is never a URL or a name
+//! that only one agency uses.
 
 use std::cell::RefCell;
 use std::collections::HashMap;

@@ -1,7 +1,7 @@
-//! Licences: every way of writing one leads to the same key.
+//! Normalises licences, so that every spelling of a licence maps to the same key.
 //!
-//! Invariant: a key is the name of a licence, `none`, or [`OTHER`] for terms that an
-//! agency has written itself: never an address, and never a text of its own.
+//! Invariant: a key is the name of a licence, `none`, or [`OTHER`] for an agency's own terms. It is
+//! never a URL or free text.
 
 use std::cell::RefCell;
 use std::collections::HashMap;

@@ -1,7 +1,7 @@
-//! What a licence lets people do, in their own words.
+//! Plain-language summaries of the permissions that each licence grants.
 //!
-//! Invariant: nothing is promised that a licence does not say. One that nobody here
-//! has read says nothing.
+//! Invariant: a summary never promises more than its licence. An unrecognised licence has no
+//! summary.
 
 use crate::language::{Words, words};
 

@@ -1,9 +1,8 @@
-//! Places that a form offers: the country, by the EU's vocabulary of countries,
-//! and its counties, which are the regions of the third level of the EU's
-//! nomenclature (NUTS), of Regulation (EC) No 1059/2003. The codes were compared
-//! with copies of its list, not with the list itself.
-//! What is smaller is told by its name, or by an IRI that whoever fills in the form
-//! knows.
+//! The places that the dataset form offers: Sweden and its counties.
+//!
+//! The country comes from the EU's country vocabulary, and the counties are the NUTS level 3
+//! regions of Regulation (EC) No 1059/2003. The codes were checked against copies of that list, not
+//! against the original. The user enters a smaller place by its name or IRI.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! Who publishes data, where another agency passes them on.
+//! Finds the original publisher of a dataset that another agency republishes.
 
 use dela_protocol::dcat::{Resource, Text};
 

@@ -1,8 +1,8 @@
-//! Services that are known by their address.
+//! Recognises the type of an API from its URL.
 //!
-//! Many catalogues say of an API no more than where it is and that it answers in JSON.
+//! Many catalogues give only an API's URL and state that it returns JSON.
 //!
-//! Invariant: what is named here is in the address itself. Nobody is asked.
+//! Invariant: the type is derived from the URL alone, without any request.
 
 use super::web_address;
 

@@ -1,9 +1,9 @@
-//! Rows of cells with marks between them: `;`, `,`, tabs and `|`.
+//! Parses CSV and other text delimited by `;`, `,`, tabs or `|`.
 //!
-//! Invariants: the text between two marks comes out to the letter, but for the quotation
-//! marks around it; and a quotation mark that is never closed spoils one cell, not the
-//! rest of the file. That last is why this reader is our own: it is one page, and has to
-//! know where a quotation ends before it believes that it began.
+//! Invariants: a field is returned exactly as written, without its enclosing quotation marks. An
+//! unclosed quotation mark affects one cell, not the rest of the file. This recovery is the reason
+//! for having our own short parser: it must find the closing quotation mark before it treats a
+//! field as quoted.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

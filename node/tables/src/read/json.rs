@@ -1,7 +1,7 @@
-//! GeoJSON, lists of objects, and lines of objects.
+//! Parses GeoJSON, JSON arrays of objects and JSON Lines.
 //!
-//! Invariant: numbers, nested values and coordinates come out to the letter, since they
-//! are never made into numbers; and the names of columns keep the order of the file.
+//! Invariant: numbers, nested values and coordinates are kept as their original text and are never
+//! converted. Columns keep the order of the file.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -114,7 +114,7 @@ pub(crate) fn read(file: &str) -> Result<Table, Refusal> {
     if others > 0 {
         table.note(say(
             format!("{others} av posterna är inte objekt och visas inte."),
-            format!("{others} of the items are no objects and are not shown."),
+            format!("{others} of the items are not objects and are not shown."),
         ));
     }
     if let Some(members) = members {
@@ -178,7 +178,7 @@ fn note_system(table: &mut Table, members: &Members<'_>) {
         let digits = excerpt(&digits);
         table.note(say(
             format!("Koordinaterna är i ett annat system än WGS 84: EPSG {digits}."),
-            format!("The coordinates are in another system than WGS 84: EPSG {digits}."),
+            format!("The coordinates use EPSG {digits}, not WGS 84."),
         ));
     }
 }
@@ -199,7 +199,8 @@ fn note_order(table: &mut Table) {
     if others > 0 {
         table.note(say(
             "Koordinaterna är inte i grader, och filen säger inte i vilket system de är.",
-            "The coordinates are not in degrees, and the file does not say in which system they are.",
+            "The coordinates are not in degrees, and the file does not specify their coordinate \
+             system.",
         ));
     } else if places > 0 && swapped == places {
         table.note(say(
@@ -321,14 +322,14 @@ fn find(file: &str) -> Result<(Found<'_>, Option<Members<'_>>), Refusal> {
                     error.column()
                 ),
                 format!(
-                    "the file is broken JSON: line {}, column {}",
+                    "the file has invalid JSON at line {}, column {}",
                     error.line(),
                     error.column()
                 ),
             ),
             say(
                 "Skapa filen på nytt; kanske blev den avkortad.",
-                "make the file anew; it may have been cut off",
+                "export the file again; it may have been cut off",
             ),
         )),
     }
@@ -338,9 +339,9 @@ fn no_table() -> Refusal {
     Refusal::with_hint(
         say(
             "Filen är JSON, men ingen lista av objekt: den kan inte visas som tabell.",
-            "the file is JSON, but no list of objects: it cannot be shown as a table",
+            "the file is JSON but not a list of objects, so it cannot be shown as a table",
         ),
-        say("Filen kan hämtas som den är.", "the file can be downloaded as it is"),
+        say("Filen kan hämtas som den är.", "the file can still be downloaded"),
     )
 }
 

@@ -1,8 +1,7 @@
-//! Where in a sheet the table is: titles above it, the row that names the columns, notes
-//! below it.
+//! Detects the layout of a sheet: titles above the table, the header row and notes below it.
 //!
-//! Invariant: no row is lost. What is not a row of the table stands in its title or its
-//! notes, and rows that were left out as repetitions are counted there.
+//! Invariant: no row is lost. Rows outside the table become its title or notes, and the notes also
+//! count the repeated header rows that were skipped.
 
 use std::collections::BTreeSet;
 
@@ -55,14 +54,11 @@ pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
     let mut above = above.iter();
     table.title = around.name.or_else(|| above.next().map(|title| excerpt(title)));
     let above: Vec<&String> = around.above.iter().chain(above).collect();
-    note_lines(&mut table, &above, "Ovanför tabellen står", "Above the table stands");
+    note_lines(&mut table, &above, "Ovanför tabellen står", "Above the table");
     let below: Vec<&String> = below.iter().collect();
-    note_lines(&mut table, &below, "Under tabellen står", "Below the table stands");
+    note_lines(&mut table, &below, "Under tabellen står", "Below the table");
     if !is_named {
-        table.note(say(
-            "Ingen rad med kolumnernas namn hittades.",
-            "No row with the names of the columns was found.",
-        ));
+        table.note(say("Ingen rad med kolumnernas namn hittades.", "No header row was found."));
     }
     if is_single {
         table.note(say("Filen har bara en kolumn.", "The file has only one column."));
@@ -70,26 +66,29 @@ pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
     if let Some(name) = other {
         table.note(say(
             format!(
-                "Under en tom rad verkar en annan tabell börja (”{name}”): dess värden står under \
-                 den förstas namn på kolumner."
+                "Under en tom rad verkar en annan tabell börja (”{name}”): dess värden visas \
+                 under den första tabellens kolumnnamn."
             ),
             format!(
-                "Below an empty row another table seems to begin (“{name}”): its values stand \
-                 under the first one's names of columns."
+                "After an empty row, another table seems to begin (“{name}”). Its values are \
+                 shown under the first table's column names."
             ),
         ));
     }
     if repeated > 0 {
         table.note(say(
-            format!("Raden med kolumnernas namn upprepas {repeated} gånger och räknas inte som data."),
-            format!("The row with the names of the columns is repeated {repeated} times and is not counted as data."),
+            format!(
+                "Raden med kolumnernas namn upprepas {repeated} gånger och räknas inte som data."
+            ),
+            format!("The header row is repeated {repeated} times and is not counted as data."),
         ));
     }
     if let Some(word) = total {
         table.note(say(
             format!("Sista raden ser ut som en summa (”{word}”): den som summerar räknar dubbelt."),
             format!(
-                "The last row looks like a total (“{word}”): whoever sums the column counts twice."
+                "The last row looks like a total (“{word}”), so summing the column would count \
+                 the values twice."
             ),
         ));
     }
@@ -106,7 +105,7 @@ fn note_lines(table: &mut Table, lines: &[&String], swedish: &str, english: &str
     if let Some(more) = lines.len().checked_sub(LINES).filter(|more| *more > 0) {
         table.note(say(
             format!("{swedish} {more} rader till."),
-            format!("{english} {more} lines more."),
+            format!("{english}: {more} more lines."),
         ));
     }
 }

@@ -1,8 +1,8 @@
-//! PC-Axis, the form of official statistics: keywords, then one number for each
+//! Parses PC-Axis, the format of official statistics: keywords followed by one number for each
 //! combination of values.
 //!
-//! Invariants: a table has a row for each number and a column for each variable, whichever
-//! way the file lays them out; and labels are kept once, however many rows have them.
+//! Invariants: the table has a row for each number and a column for each variable, regardless of
+//! the file's layout. Each label is stored once, however many rows use it.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -89,7 +89,8 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
     if !is_whole {
         table.note(say(
             "Filen har inte ett tal för varje kombination av värden: den är skadad eller avkortad.",
-            "The file has not one number for each combination of values: it is damaged or cut off.",
+            "The file does not have a number for each combination of values: it is damaged or cut \
+             off.",
         ));
     }
     for (keyword, swedish, english) in [
@@ -121,11 +122,11 @@ fn incomplete() -> Refusal {
     Refusal::with_hint(
         say(
             "PC-Axis-filen säger inte vilka variabler och värden tabellen har.",
-            "the PC-Axis file does not say which variables and values its table has",
+            "the PC-Axis file does not specify which variables and values its table has",
         ),
         say(
             "Filen behöver STUB eller HEADING, och VALUES för varje variabel där.",
-            "it needs STUB or HEADING, and VALUES for each variable there",
+            "the file needs STUB or HEADING, and VALUES for each variable that they list",
         ),
     )
 }
@@ -152,7 +153,7 @@ fn keywords(text: &str) -> Result<(Keywords<'_>, &str), Refusal> {
         say("PC-Axis-filen har inga data.", "the PC-Axis file has no data"),
         say(
             "Skapa den på nytt; kanske blev den avkortad.",
-            "make it anew; it may have been cut off",
+            "export the file again; it may have been cut off",
         ),
     ))
 }

@@ -1,10 +1,10 @@
-//! Bytes as text, whichever way an agency's programs wrote them.
+//! Detects the character encoding of a file and decodes it.
 //!
-//! Invariants: a file that is UTF-8 is never taken for something else; every byte comes
-//! out as some character; and what had to be guessed is said.
+//! Invariants: valid UTF-8 is always read as UTF-8, every byte decodes to some character, and a
+//! guessed encoding is reported.
 //!
-//! Statistics of letters, as browsers use them, are not needed: what is neither UTF-8 nor
-//! UTF-16 is Windows-1252 here, unless å, ä and ö stand where DOS or an old Mac put them.
+//! Statistical detection, as in browsers, is unnecessary. A file that is neither UTF-8 nor UTF-16
+//! is read as Windows-1252, unless it has å, ä and ö at their DOS or classic Mac byte values.
 
 use std::borrow::Cow;
 
@@ -109,7 +109,8 @@ fn narrow(bytes: &[u8]) -> Text<'_> {
             "Filen har en gammal teckenkodning, {name}; den lästes så att å, ä och ö blev rätt."
         ),
         format!(
-            "The file has an old character encoding, {name}; it was read so that å, ä and ö are right."
+            "The file uses the legacy character encoding {name}; it was converted so that å, ä \
+             and ö display correctly."
         ),
     );
     Text { text, notes: vec![note] }

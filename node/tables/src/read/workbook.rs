@@ -1,11 +1,11 @@
-//! Workbooks: xlsx, OpenDocument, xls of before 2007, and what others hand out as such.
+//! Parses workbooks: xlsx, OpenDocument, pre-2007 xls, and other formats that are named as
+//! workbooks.
 //!
-//! Invariants: a table is made for each visible sheet with something in it; what a
-//! workbook holds and does not show is counted, since people share it without knowing;
-//! and a value is what the sheet shows, so that 164 with the format `0000` is `0164`.
+//! Invariants: each visible, non-empty sheet becomes a table. Hidden content is counted, because
+//! people share it unknowingly. A value is the one that the sheet displays, so 164 with the format
+//! `0000` is `0164`.
 //!
-//! These readers are our own because of the second: no library tells of hidden rows and
-//! columns or of comments.
+//! We have our own parsers because no library reports hidden rows, hidden columns and comments.
 
 pub(crate) mod format;
 pub(crate) mod ods;
@@ -207,11 +207,11 @@ pub(crate) fn all_hidden() -> Refusal {
     Refusal::with_hint(
         say(
             "Arbetsboken visar ingenting: alla blad med innehåll är dolda.",
-            "the workbook shows nothing: all sheets with something in them are hidden",
+            "the workbook has no visible data: all sheets with content are hidden",
         ),
         say(
             "Ta bort de dolda bladen, eller visa det som ska delas.",
-            "delete the hidden sheets, or show what is to be shared",
+            "delete the hidden sheets, or unhide the ones that should be shared",
         ),
     )
 }

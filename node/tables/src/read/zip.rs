@@ -1,7 +1,7 @@
-//! Packed files: workbooks, and tables sent together.
+//! Unpacks zip and gzip files: workbooks and archives of tables.
 //!
-//! Invariant: all that is unpacked from one file, together and also from files in files, is in
-//! proportion to its length. A file made to burst ends with an error.
+//! Invariant: the total unpacked size of a file, including nested archives, is proportional to its
+//! length. A zip bomb causes an error.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -86,7 +86,7 @@ pub(crate) fn too_large() -> Refusal {
     Refusal::with_hint(
         say(
             "Filen blir för stor när den packas upp för att läsas som tabell.",
-            "the file becomes too large when it is unpacked to be read as a table",
+            "the unpacked file is too large to read as a table",
         ),
         say(
             "Dela tabellen som CSV, eller i flera filer.",
@@ -227,9 +227,9 @@ pub(crate) fn broken() -> Refusal {
     Refusal::with_hint(
         say(
             "Filen är skadad och kan inte läsas till slut.",
-            "the file is damaged and cannot be read to its end",
+            "the file is damaged and cannot be read to the end",
         ),
-        say("Spara den på nytt och dela den igen.", "save it anew and share it again"),
+        say("Spara den på nytt och dela den igen.", "save the file again and share the new copy"),
     )
 }
 
@@ -301,10 +301,11 @@ impl Read for Inflated<'_> {
         self.checksum.update(buffer.get(..count).unwrap_or_default());
         let is_end = count == 0 && !buffer.is_empty();
         if is_end && self.expected.is_some_and(|expected| expected != self.checksum.sum()) {
-            return Err(io::Error::other("other bytes than were packed"));
+            return Err(io::Error::other("the unpacked data does not match its checksum"));
         }
         let left = self.left.get().checked_sub(u64::try_from(count).unwrap_or(u64::MAX));
         self.left.set(left.unwrap_or(0));
-        left.map(|_| count).ok_or_else(|| io::Error::other("more than may be unpacked"))
+        left.map(|_| count)
+            .ok_or_else(|| io::Error::other("the unpacked data exceeds the size limit"))
     }
 }

@@ -1,4 +1,4 @@
-//! What is asked of who publishes and whom to ask.
+//! Validation rules for publishers and contact points.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

@@ -1,4 +1,4 @@
-//! What is asked of a catalogue.
+//! Validation rules for a catalogue.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

@@ -1,4 +1,4 @@
-//! What is asked of a data service.
+//! Validation rules for a data service.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

@@ -1,4 +1,4 @@
-//! What is asked of a dataset.
+//! Validation rules for a dataset.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

@@ -1,4 +1,4 @@
-//! What is asked of a dataset series.
+//! Validation rules for a dataset series.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

@@ -1,4 +1,4 @@
-//! What is asked of a distribution and its checksum.
+//! Validation rules for a distribution and its checksum.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::term;

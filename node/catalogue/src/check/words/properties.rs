@@ -1,5 +1,4 @@
-//! The properties of DCAT-AP-SE, in words: what each is called, why it matters
-//! and how to give it.
+//! The display name of each DCAT-AP-SE property, the reason it matters and advice on adding it.
 
 use dela_protocol::dcat::term;
 
@@ -45,20 +44,20 @@ const PROPERTIES: &[PropertyWords] = &[
         words("titel", "title"),
         words(
             "titeln är det enda som syns i en träfflista",
-            "the title is all that a list of hits shows",
+            "a list of search results shows only the title",
         ),
-        words(" på svenska, märkt xml:lang=sv eller @sv", " in Swedish, marked xml:lang=sv or @sv"),
+        words(" på svenska, märkt xml:lang=sv eller @sv", " in Swedish, tagged xml:lang=sv or @sv"),
     ),
     property(
         term::DCTERMS_DESCRIPTION,
         words("beskrivning", "description"),
         words(
             "den som söker avgör med beskrivningen om data duger",
-            "by the description people judge whether the data will do",
+            "people read the description to decide whether the data meets their needs",
         ),
         words(
             " som säger vad det är, märkt med sitt språk",
-            " that says what it is, marked with its language",
+            " with a summary of the content and a language tag",
         ),
     ),
     property(
@@ -66,7 +65,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("utgivare", "publisher"),
         words(
             "utan utgivare vet ingen vem som svarar för uppgifterna",
-            "without a publisher nobody knows who answers for the data",
+            "without a publisher, users cannot tell who is responsible for the data",
         ),
         words(" med organisationens IRI", " with the IRI of the organisation"),
     ),
@@ -75,7 +74,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("licens", "licence"),
         words(
             "utan licens får ingen använda data med säkerhet",
-            "without a licence nobody can be sure to be allowed to use the data",
+            "without a licence, users cannot be sure that they may use the data",
         ),
         words(
             ", till exempel <http://creativecommons.org/publicdomain/zero/1.0/>",
@@ -84,37 +83,41 @@ const PROPERTIES: &[PropertyWords] = &[
     ),
     property(
         term::DCTERMS_ISSUED,
-        words("utgivningsdatum", "date of issue"),
-        words("det säger hur länge data har funnits", "it says how long the data have existed"),
+        words("utgivningsdatum", "release date"),
+        words(
+            "det säger hur länge data har funnits",
+            "it shows how long the data has been available",
+        ),
         words(" med ett datum", " with a date"),
     ),
     property(
         term::DCTERMS_MODIFIED,
-        words("ändringsdatum", "date of change"),
-        words("det säger om data är färska", "it says whether the data are fresh"),
+        words("ändringsdatum", "modification date"),
+        words("det säger om data är färska", "it shows whether the data is up to date"),
         words(" med ett datum", " with a date"),
     ),
     property(
         term::DCTERMS_LANGUAGE,
         words("språk", "language"),
-        words("det säger vem som kan läsa innehållet", "it says who can read what is in it"),
+        words("det säger vem som kan läsa innehållet", "it shows which language the content is in"),
         words(
             " med en kod ur EU:s vokabulär: <http://publications.europa.eu/resource/authority/language/SWE>",
-            " with a code of the EU vocabulary: <http://publications.europa.eu/resource/authority/language/SWE>",
+            " with a code from the EU vocabulary: \
+             <http://publications.europa.eu/resource/authority/language/SWE>",
         ),
     ),
     property(
         term::FOAF_HOMEPAGE,
         words("hemsida", "home page"),
-        words("där kan läsaren få veta mer", "there the reader can learn more"),
-        words(" med en adress", " with an address"),
+        words("där kan läsaren få veta mer", "it leads users to more information"),
+        words(" med en adress", " with a URL"),
     ),
     property(
         term::DCTERMS_SPATIAL,
         words("område", "area"),
         words(
             "den som söker efter en plats hittar annars inget",
-            "whoever looks for a place finds nothing otherwise",
+            "without it, searches by place do not find the data",
         ),
         words(
             " med en plats, till exempel <http://publications.europa.eu/resource/authority/country/SWE>",
@@ -124,7 +127,7 @@ const PROPERTIES: &[PropertyWords] = &[
     property(
         term::DCTERMS_TEMPORAL,
         words("tidsperiod", "period"),
-        words("den säger vilka år data handlar om", "it says which years the data are about"),
+        words("den säger vilka år data handlar om", "it shows which years the data covers"),
         words(
             " med en dcterms:PeriodOfTime som har dcat:startDate och dcat:endDate",
             " with a dcterms:PeriodOfTime that has dcat:startDate and dcat:endDate",
@@ -133,7 +136,10 @@ const PROPERTIES: &[PropertyWords] = &[
     property(
         term::DCAT_THEME_TAXONOMY,
         words("temavokabulär", "theme vocabulary"),
-        words("den säger var temana kommer ifrån", "it says where the themes come from"),
+        words(
+            "den säger var temana kommer ifrån",
+            "it shows which vocabulary the themes come from",
+        ),
         words(
             " <http://publications.europa.eu/resource/authority/data-theme>",
             " <http://publications.europa.eu/resource/authority/data-theme>",
@@ -144,7 +150,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("kontakt", "contact"),
         words(
             "den som hittar ett fel eller undrar något har annars ingen att fråga",
-            "whoever finds a fault or has a question has nobody to ask otherwise",
+            "without it, users have nowhere to report errors or send questions",
         ),
         words(" med namn och e-postadress", " with a name and an e-mail address"),
     ),
@@ -153,20 +159,21 @@ const PROPERTIES: &[PropertyWords] = &[
         words("nyckelord", "keyword"),
         words(
             "med nyckelord hittas data även av den som använder andra ord än titeln",
-            "by keywords it is found also by those who use other words than the title",
+            "keywords let people find the data with words that are not in the title",
         ),
-        words(" med ord som folk söker på", " with words people search for"),
+        words(" med ord som folk söker på", " with words that people search for"),
     ),
     property(
         term::DCAT_THEME,
         words("tema", "theme"),
         words(
             "portaler delar in allt efter tema; det som saknar tema syns inte där",
-            "portals divide everything by theme; what has none is not seen there",
+            "portals group everything by theme, so an entry without one is missing from those \
+             lists",
         ),
         words(
             " med en kod ur EU:s vokabulär för datateman",
-            " with a code of the EU vocabulary of data themes",
+            " with a code from the EU data theme vocabulary",
         ),
     ),
     property(
@@ -174,32 +181,32 @@ const PROPERTIES: &[PropertyWords] = &[
         words("specifikation", "specification"),
         words(
             "program som kan en specifikation hittar då data som följer den",
-            "programs that know a specification then find the data that follow it",
+            "it lets software that supports a specification find conforming data",
         ),
-        words(" med specifikationen som följs", " with the specification it follows"),
+        words(" med specifikationen som följs", " with the specification that it conforms to"),
     ),
     property(
         term::DCTERMS_ACCESS_RIGHTS,
         words("åtkomsträttigheter", "access rights"),
         words(
             "de säger om data är öppna eller måste begäras ut",
-            "they say whether the data are open or must be asked for",
+            "they show whether the data is open or must be requested",
         ),
         words(
             ": PUBLIC, RESTRICTED eller NON_PUBLIC ur EU:s vokabulär",
-            ": PUBLIC, RESTRICTED or NON_PUBLIC of the EU vocabulary",
+            ": PUBLIC, RESTRICTED or NON_PUBLIC from the EU vocabulary",
         ),
     ),
     property(
         term::DCATAP_HVD_CATEGORY,
-        words("kategori för särskilt värdefulla data", "category of high-value data"),
+        words("kategori för särskilt värdefulla data", "high-value dataset category"),
         words(
             "lagen om särskilt värdefulla datamängder kräver den, och EU räknar med den",
-            "the law on high-value datasets demands it, and the EU counts by it",
+            "the high-value datasets regulation requires it, and the EU's statistics use it",
         ),
         words(
             " med en kategori ur http://data.europa.eu/bna/",
-            " with a category of http://data.europa.eu/bna/",
+            " with a category from http://data.europa.eu/bna/",
         ),
     ),
     property(
@@ -207,7 +214,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("tillämplig lagstiftning", "applicable legislation"),
         words(
             "med den räknas datamängden i rapporteringen till EU",
-            "by it the dataset is counted in the report to the EU",
+            "it is needed for the dataset to be included in reports to the EU",
         ),
         words(
             " <http://data.europa.eu/eli/reg_impl/2023/138/oj>",
@@ -217,36 +224,39 @@ const PROPERTIES: &[PropertyWords] = &[
     property(
         term::DCAT_LANDING_PAGE,
         words("ingångssida", "landing page"),
-        words("där kan läsaren få veta mer", "there the reader can learn more"),
-        words(" med en adress", " with an address"),
+        words("där kan läsaren få veta mer", "it leads users to more information"),
+        words(" med en adress", " with a URL"),
     ),
     property(
         term::DCAT_DISTRIBUTION,
         words("distribution", "distribution"),
         words(
             "utan distribution säger posten att data finns, men inte hur man får dem",
-            "without one it says that data exist, but not how to have them",
+            "without a distribution, users can see that the data exists but not how to get it",
         ),
-        words(" för varje sätt att få data", " for each way to have the data"),
+        words(" för varje sätt att få data", " for each way to get the data"),
     ),
     property(
         term::DCAT_ACCESS_URL,
-        words("webbadress för åtkomst", "access address"),
-        words("utan adress kan ingen hämta data", "without an address nobody can have the data"),
-        words(" med adressen där data finns", " with the address where the data can be had"),
+        words("webbadress för åtkomst", "access URL"),
+        words("utan adress kan ingen hämta data", "without a URL, users cannot get the data"),
+        words(" med adressen där data finns", " with the URL where the data is available"),
     ),
     property(
         term::DCAT_DOWNLOAD_URL,
-        words("nedladdningsadress", "download address"),
-        words("program hämtar data direkt från den", "programs fetch the data from it directly"),
-        words(" med filens adress", " with the address of the file"),
+        words("nedladdningsadress", "download URL"),
+        words(
+            "program hämtar data direkt från den",
+            "software uses it to download the data directly",
+        ),
+        words(" med filens adress", " with the URL of the file"),
     ),
     property(
         term::DCTERMS_FORMAT,
         words("format", "format"),
         words(
             "den som söker väljer ofta efter vad det egna programmet kan läsa",
-            "people often choose by what their program can read",
+            "people often filter by the formats that their software can read",
         ),
         words(" med en mediatyp som text/csv", " with a media type such as text/csv"),
     ),
@@ -255,7 +265,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("mediatyp", "media type"),
         words(
             "program avgör med den hur filen ska läsas",
-            "by it programs know how to read the file",
+            "software uses it to decide how to read the file",
         ),
         words(
             " <https://www.iana.org/assignments/media-types/text/csv>",
@@ -267,11 +277,11 @@ const PROPERTIES: &[PropertyWords] = &[
         words("tillgänglighet", "availability"),
         words(
             "den säger om man kan bygga något som ska hålla på data",
-            "it says whether one can build on the data something that is to last",
+            "it shows whether the data will stay available long enough to build on",
         ),
         words(
             " med ett värde ur EU:s vokabulär för planerad tillgänglighet",
-            " with a value of the EU vocabulary of planned availability",
+            " with a value from the EU planned availability vocabulary",
         ),
     ),
     property(
@@ -279,14 +289,14 @@ const PROPERTIES: &[PropertyWords] = &[
         words("storlek", "size"),
         words(
             "den som hämtar vill veta hur stort det är",
-            "whoever downloads wants to know how much it is",
+            "people want to know the size before they download a file",
         ),
         words(" i byte", " in bytes"),
     ),
     property(
         term::SPDX_CHECKSUM_VALUE,
         words("värde", "value"),
-        words("utan värde kan ingen kontrollera filen", "without it nobody can check the file"),
+        words("utan värde kan ingen kontrollera filen", "without it, users cannot verify the file"),
         words("", ""),
     ),
     property(
@@ -294,7 +304,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("algoritm", "algorithm"),
         words(
             "utan algoritm kan ingen räkna ut kontrollsumman",
-            "without it nobody can work out the checksum",
+            "without it, users cannot compute the checksum",
         ),
         words(
             ", till exempel spdx:checksumAlgorithm_sha256",
@@ -303,31 +313,31 @@ const PROPERTIES: &[PropertyWords] = &[
     ),
     property(
         term::DCAT_ENDPOINT_URL,
-        words("tjänsteadress", "address of the service"),
+        words("tjänsteadress", "endpoint URL"),
         words(
             "utan adress kan inget program nå tjänsten",
-            "without an address no program can reach the service",
+            "without a URL, clients cannot reach the service",
         ),
-        words(" med tjänstens adress", " with the address of the service"),
+        words(" med tjänstens adress", " with the URL of the service"),
     ),
     property(
         term::DCAT_ENDPOINT_DESCRIPTION,
-        words("tjänstebeskrivning", "description for programs"),
+        words("tjänstebeskrivning", "endpoint description"),
         words(
             "med den kan program och utvecklare använda tjänsten utan att gissa",
-            "by it programs and developers use the service without guessing",
+            "it shows developers and their tools how to call the service",
         ),
         words(
             " med adressen till dess OpenAPI eller annan beskrivning",
-            " with the address of its OpenAPI or other description",
+            " with the URL of its OpenAPI document or other API description",
         ),
     ),
     property(
         term::DCAT_SERVES_DATASET,
-        words("datamängd som tillhandahålls", "dataset it serves"),
+        words("datamängd som tillhandahålls", "served dataset"),
         words(
             "den som hittar datamängden hittar annars inte tjänsten",
-            "whoever finds the dataset does not find the service otherwise",
+            "without it, people who find the dataset do not find the service",
         ),
         words(" med datamängdens IRI", " with the IRI of the dataset"),
     ),
@@ -336,14 +346,14 @@ const PROPERTIES: &[PropertyWords] = &[
         words("dokumentation", "documentation"),
         words(
             "lagen om särskilt värdefulla datamängder kräver att tjänsten är dokumenterad",
-            "the law on high-value datasets demands that the service is documented",
+            "the high-value datasets regulation requires the service to be documented",
         ),
-        words(" med adressen till dokumentationen", " with the address of the documentation"),
+        words(" med adressen till dokumentationen", " with the URL of the documentation"),
     ),
     property(
         term::FOAF_NAME,
         words("namn", "name"),
-        words("det är namnet som visas", "it is the name that is shown"),
+        words("det är namnet som visas", "portals display this name"),
         words(" i samma fil", " in the same file"),
     ),
     property(
@@ -351,11 +361,11 @@ const PROPERTIES: &[PropertyWords] = &[
         words("typ", "type"),
         words(
             "portalen delar in utgivare efter typ: stat, region, kommun",
-            "the portal divides publishers by type: state, region, municipality",
+            "the portal groups publishers by type: state, region or municipality",
         ),
         words(
             " med ett värde ur http://purl.org/adms/publishertype/",
-            " with a value of http://purl.org/adms/publishertype/",
+            " with a value from http://purl.org/adms/publishertype/",
         ),
     ),
     property(
@@ -363,7 +373,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("organisationsnummer", "organisation number"),
         words(
             "numret säger säkert vilken organisation det är, också när namnet ändras",
-            "the number says for certain which organisation it is, also when its name changes",
+            "the number identifies the organisation even if its name changes",
         ),
         words(" med organisationsnumret", " with the organisation number"),
     )
@@ -373,7 +383,7 @@ const PROPERTIES: &[PropertyWords] = &[
         words("typ", "type"),
         words(
             "den säger om man skriver till en person eller en organisation",
-            "it says whether one writes to a person or an organisation",
+            "it shows whether the contact is a person or an organisation",
         ),
         words(
             " vcard:Organization eller vcard:Individual",
@@ -383,7 +393,7 @@ const PROPERTIES: &[PropertyWords] = &[
     property(
         term::VCARD_FN,
         words("namn", "name"),
-        words("det är namnet som visas", "it is the name that is shown"),
+        words("det är namnet som visas", "portals display this name"),
         words(" i samma fil", " in the same file"),
     ),
     property(
@@ -391,14 +401,14 @@ const PROPERTIES: &[PropertyWords] = &[
         words("e-postadress", "e-mail address"),
         words(
             "den är ofta det enda sättet att nå någon",
-            "it is often the only way to reach anybody",
+            "it is often the only way to reach the contact",
         ),
         words(" med en mailto:-IRI", " with a mailto: IRI"),
     ),
     property(
         term::VCARD_HAS_TELEPHONE,
-        words("telefonnummer", "telephone number"),
-        words("den som har bråttom kan ringa", "whoever is in a hurry can call"),
+        words("telefonnummer", "phone number"),
+        words("den som har bråttom kan ringa", "it lets people call about urgent matters"),
         words(" med en tel:-IRI", " with a tel: IRI"),
     ),
     property(
@@ -406,11 +416,11 @@ const PROPERTIES: &[PropertyWords] = &[
         words("uppdateringsfrekvens", "frequency"),
         words(
             "den säger när nästa uppdatering är att vänta",
-            "it says when the next update is to be expected",
+            "it shows when to expect the next update",
         ),
         words(
             " med ett värde ur http://publications.europa.eu/resource/authority/frequency/",
-            " with a value of http://publications.europa.eu/resource/authority/frequency/",
+            " with a value from http://publications.europa.eu/resource/authority/frequency/",
         ),
     ),
 ];

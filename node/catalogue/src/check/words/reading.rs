@@ -1,4 +1,4 @@
-//! What is said of what was noticed while a file was read.
+//! The messages of parser and import warnings, in Swedish and English.
 
 use dela_protocol::api::{Finding, Severity};
 
@@ -129,7 +129,7 @@ fn key(from: &str) -> Option<Words> {
         "identifier" => words("sin identifierare", "its identifier"),
         "landing page" => words("sin landningssida", "its landing page"),
         "addresses" => {
-            words("adresserna till sina distributioner", "the addresses of its distributions")
+            words("adresserna till sina distributioner", "the URLs of its distributions")
         }
         "title" => words("sin titel", "its title"),
         _ => return None,
@@ -139,22 +139,22 @@ fn key(from: &str) -> Option<Words> {
 const NAMED_GRAPHS: Saying = Saying {
     message: words(
         "tripplar står i namngivna grafer; graferna slogs ihop utan sina namn",
-        "triples stand in named graphs; the graphs were merged without their names",
+        "triples are in named graphs; the graphs were merged and their names dropped",
     ),
     why: words(
         "en katalog är en enda graf, och dess poster kan inte bära namn på grafer",
-        "a catalogue is one graph, and its records cannot carry the names of others",
+        "a catalogue is a single graph, so its records cannot store graph names",
     ),
     remedy: words(
         "om namnen inte betyder något behöver du inte göra något",
-        "nothing needs to be done if the names carry no meaning",
+        "no action is needed if the graph names carry no meaning",
     ),
 };
 const IRI_CHARACTERS: Saying = Saying {
-    message: words("är ingen giltig IRI och lästes som", "is not a valid IRI and was taken as"),
+    message: words("är ingen giltig IRI och lästes som", "is not a valid IRI and was read as"),
     why: words(
         "en del program vägrar läsa en ogiltig IRI, och andra läser den på sitt eget sätt",
-        "some readers refuse an IRI that is not valid, and others read it their own way",
+        "some parsers reject an invalid IRI, and others each interpret it differently",
     ),
     remedy: words(
         "procentkoda tecken som mellanslag, klamrar och hakparenteser",
@@ -164,92 +164,89 @@ const IRI_CHARACTERS: Saying = Saying {
 const IRI_SCHEME: Saying = Saying {
     message: words(
         "en IRI med ett sådant schema visas som text och aldrig som länk",
-        "an IRI with such a scheme is shown as text, never as a link",
+        "an IRI with this scheme is shown as text, never as a link",
     ),
     why: words(
         "en sådan adress kan köra kod hos den som öppnar den",
-        "such an address can run code where it is opened",
+        "such a URL can run code when it is opened",
     ),
-    remedy: words(
-        "ange en adress som börjar med http eller https",
-        "give an http or https address",
-    ),
+    remedy: words("ange en adress som börjar med http eller https", "use an http or https URL"),
 };
 const IRI_RELATIVE: Saying = Saying {
     message: words(
         "är relativ, och filen har ingen basadress",
-        "is relative, and the file has no base",
+        "is relative, and the file has no base IRI",
     ),
     why: words(
         "utan basadress går det inte att veta vilken adress som menas",
-        "without a base nobody can tell which address is meant",
+        "a relative IRI cannot be resolved without a base",
     ),
     remedy: words(
         "skriv hela adressen (https://…) eller ange filens basadress",
-        "write it in full with its scheme (https://…), or give the base of the file",
+        "write the full IRI with its scheme (https://…), or set a base IRI for the file",
     ),
 };
 const IRI_WITHOUT_SCHEME: Saying = Saying {
-    message: words("börjar inte med https:// och lästes som", "has no https:// and was taken as"),
+    message: words("börjar inte med https:// och lästes som", "has no https:// and was read as"),
     why: words(
         "utan https:// betyder det en fil bredvid katalogen, och länken går ingenstans",
-        "without https:// it means a file beside the catalogue, and the link leads nowhere",
+        "without https:// it is resolved relative to the catalogue, which gives a broken link",
     ),
-    remedy: words("skriv hela adressen", "write the whole address"),
+    remedy: words("skriv hela adressen", "write the full URL"),
 };
 const STRAY_TEXT: Saying = Saying {
     message: words(
         "står där RDF/XML inte har plats för någon text, och utelämnades",
-        "stands where RDF/XML has no place for text, and was left out",
+        "is text in a position where RDF/XML does not allow it, and was skipped",
     ),
     why: words(
         "text är värdet av en egenskap, och den här hör inte till någon som saknar värde",
-        "text is the value of a property, and this belongs to none that has no other value",
+        "text must be the only value of a property element",
     ),
     remedy: words(
         "ta bort texten, eller ge den en egen egenskap, som dcterms:title",
-        "remove it, or give it a property of its own, such as dcterms:title",
+        "remove the text, or put it in a property of its own, such as dcterms:title",
     ),
 };
 const HALF_CHARACTER: Saying = Saying {
     message: words(
         "har ett halvt tecken, som lästes som \u{FFFD}",
-        "has half a character in it, which was taken as \u{FFFD}",
+        "contains half a character (an unpaired surrogate), which was read as \u{FFFD}",
     ),
     why: words(
         "ett halvt tecken betyder ingenting, och en del program vägrar läsa hela filen",
-        "half a character means nothing, and some readers refuse the whole file for it",
+        "an unpaired surrogate is not valid Unicode, and some parsers reject the whole file",
     ),
-    remedy: words("skriv tecknet på nytt", "write the character anew"),
+    remedy: words("skriv tecknet på nytt", "retype the character"),
 };
 const FEED_IN_PART: Saying = Saying {
     message: words(
-        "flödet verkar fortsätta ett tidigare eller glömma det som är gammalt, men lästes som hela \
-         katalogen",
-        "the feed seems to go on from an earlier one or to forget what is old, and was read as the \
+        "flödet verkar fortsätta ett tidigare flöde eller gallra äldre poster, men lästes som \
+         hela katalogen",
+        "the feed appears to continue an earlier feed or to drop old entries, but was read as the \
          whole catalogue",
     ),
     why: words(
-        "det som flödet inte berättar om finns inte i katalogen",
-        "what the feed does not tell of is not in the catalogue",
+        "poster som saknas i flödet saknas också i katalogen",
+        "entries that are not in the feed are missing from the catalogue",
     ),
     remedy: words(
-        "ange ett flöde som berättar om allt, eller katalogen själv",
-        "give a feed that tells of everything, or the catalogue itself",
+        "ange ett flöde som innehåller alla poster, eller katalogen själv",
+        "import a feed that contains every entry, or the catalogue itself",
     ),
 };
 const ONE_PAGE: Saying = Saying {
     message: words(
         "filen är en sida av flera, och bara den lästes; nästa sida",
-        "the file is one page of several, and only this one was read; the next page",
+        "the file is one page of several, and only this one was read; next page",
     ),
     why: words(
         "det som står på de andra sidorna finns inte med",
-        "what is on the others is not among what was read",
+        "the entries on the other pages are missing",
     ),
     remedy: words(
         "ange adressen till den första sidan, så läses alla",
-        "give the address of the first page, and all are read",
+        "import the URL of the first page to read all pages",
     ),
 };
 const INCOMPLETE: Saying = Saying {
@@ -276,82 +273,88 @@ const NOT_PUBLIC: Saying = Saying {
 const SAME_IRI: Saying = Saying {
     message: words(
         "har samma IRI som en post före den, och fick en annan",
-        "has the IRI of an entry before it, and got another",
+        "has the same IRI as an earlier entry and was given a new one",
     ),
     why: words(
         "två poster med samma IRI är en och samma för den som läser",
-        "two entries of one IRI are one and the same to whoever reads them",
+        "clients treat two entries with the same IRI as one",
     ),
     remedy: words("ge varje post en egen IRI", "give each entry an IRI of its own"),
 };
 const LANGUAGE_TAG: Saying = Saying {
-    message: words("är ingen språktagg och utelämnades", "is not a language tag and was left out"),
+    message: words("är ingen språktagg och utelämnades", "is not a language tag and was dropped"),
     why: WHY_LANGUAGE,
     remedy: words("använd en tagg som sv, en eller nb", "use a tag such as sv, en or nb"),
 };
 const WHY_TEXT: Words = words(
     "enligt formatet ska det vara en text, och andra läsare hoppar över fältet",
-    "the form wants a text there, and other readers skip the field",
+    "the format requires a string here, and other harvesters skip the field",
 );
-const GIVE_TEXT: Words = words("ange en text", "give a text");
+const GIVE_TEXT: Words = words("ange en text", "use a string");
 const KEPT_AS_JSON: Saying = Saying {
-    message: words("är ingen text och behölls som JSON", "is no text and was kept as JSON"),
+    message: words("är ingen text och behölls som JSON", "is not a string and was kept as JSON"),
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
 const NUMBER_AS_TEXT: Saying = Saying {
-    message: words("är ett tal och lästes som text", "is a number and was taken as text"),
+    message: words("är ett tal och lästes som text", "is a number and was read as a string"),
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
 const BOOL_AS_TEXT: Saying = Saying {
     message: words(
         "är sant eller falskt och lästes som text",
-        "is true or false and was taken as text",
+        "is true or false and was read as a string",
     ),
     why: WHY_TEXT,
     remedy: GIVE_TEXT,
 };
 const NULL: Saying = Saying {
-    message: words("är null och utelämnades", "is null and was left out"),
+    message: words("är null och utelämnades", "is null and was skipped"),
     why: words(
         "null säger ingenting, och läsare som prövar formatet godtar det inte",
-        "null says nothing, and readers that check the form do not take it",
+        "null carries no information, and validators reject it",
     ),
-    remedy: words("utelämna fältet", "leave the field out"),
+    remedy: words("utelämna fältet", "omit the field"),
 };
 const EMPTY_DATASET: Saying = Saying {
-    message: words("beskriver ingenting och utelämnades", "describes nothing and was left out"),
+    message: words("beskriver ingenting och utelämnades", "is empty and was skipped"),
     why: words(
         "en tom datamängd går varken att hitta eller att känna igen nästa gång",
-        "an empty dataset can neither be found nor be recognised next time",
+        "an empty dataset cannot be found in a search or recognised in the next import",
     ),
-    remedy: words("ta bort den, eller beskriv den", "remove it, or say what it describes"),
+    remedy: words("ta bort den, eller beskriv den", "remove it, or fill in its fields"),
 };
 const NO_IDENTIFIER: Saying = Saying {
     message: words("saknar identifierare", "has no identifier"),
     why: words(
         "utan identifierare blir den en annan datamängd när titeln ändras",
-        "without one it is another dataset when its title changes",
+        "without an identifier, it is treated as a new dataset when its title changes",
     ),
-    remedy: words("ge den en identifierare som inte ändras", "give it an identifier that stays"),
+    remedy: words("ge den en identifierare som inte ändras", "give it a stable identifier"),
 };
 const PART_OF_NOTHING: Saying = Saying {
-    message: words("anger ingen datamängd som finns i filen", "names no dataset of this file"),
+    message: words(
+        "anger ingen datamängd som finns i filen",
+        "does not refer to a dataset in this file",
+    ),
     why: words(
         "den som läser hittar inte samlingen som datamängden hör till",
-        "whoever reads does not find the collection that the dataset belongs to",
+        "clients cannot find the collection that the dataset belongs to",
     ),
     remedy: words(
         "ange identifieraren för en datamängd i filen",
-        "give the identifier of a dataset of this file",
+        "use the identifier of a dataset in this file",
     ),
 };
 const NO_PERIOD: Saying = Saying {
-    message: words("är ingen tidsperiod och behölls som text", "is no period and was kept as text"),
+    message: words(
+        "är ingen tidsperiod och behölls som text",
+        "is not a valid period and was kept as text",
+    ),
     why: words(
         "den som söker på tid hittar inte datamängden",
-        "whoever searches by time does not find the dataset",
+        "searches by date do not find the dataset",
     ),
     remedy: words(
         "skriv den som start/slut: 2009-09-01/2010-05-31",
@@ -359,34 +362,37 @@ const NO_PERIOD: Saying = Saying {
     ),
 };
 const GIVE_OWN_IRI: Words =
-    words("ge den en egen IRI (rdf:about, @id)", "give it an IRI of your own (rdf:about, @id)");
+    words("ge den en egen IRI (rdf:about, @id)", "give it an IRI of its own (rdf:about, @id)");
 const BY_KEY: Saying = Saying {
-    message: words("en post utan IRI fick ett namn av", "an entity without an IRI was named from"),
+    message: words(
+        "en post utan IRI fick ett namn av",
+        "an entity without an IRI was given one derived from",
+    ),
     why: words(
         "den blir en annan post när det som namnet kommer av ändras",
-        "it becomes another one when what it was named from changes",
+        "it is treated as a new entity if that value changes",
     ),
     remedy: GIVE_OWN_IRI,
 };
 const BY_CONTENT: Saying = Saying {
     message: words(
         "en post utan IRI fick ett namn av allt som sägs om den",
-        "an entity without an IRI was named from all that is said about it",
+        "an entity without an IRI was given one derived from all its properties",
     ),
     why: words(
         "den blir en annan post så snart något ändras i den",
-        "it becomes another one as soon as anything in it changes",
+        "it is treated as a new entity as soon as any property changes",
     ),
     remedy: GIVE_OWN_IRI,
 };
 const ONLY_CATALOGUE: Saying = Saying {
     message: words(
         "katalogen har ingen IRI och fick ett namn som den enda i filen",
-        "the catalogue has no IRI and was named as the only one of the file",
+        "the catalogue has no IRI and was given the default one for a file's only catalogue",
     ),
     why: words(
         "den blir en annan katalog om filen får en till utan IRI",
-        "it becomes another one if the file gets a second without an IRI",
+        "it is treated as a new catalogue if a second one without an IRI is added to the file",
     ),
     remedy: GIVE_OWN_IRI,
 };

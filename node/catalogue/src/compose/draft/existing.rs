@@ -1,15 +1,14 @@
-//! A dataset that is there, changed by a form that shows part of it.
+//! Applies form edits to an existing dataset, of which the form shows only a part.
 //!
-//! What a form shows is what writing its draft gives, and a change is the difference
-//! between two drafts, written.
+//! The triples that the form covers are those that its draft produces. An edit is the difference
+//! between the triples of the old draft and those of the new one.
 //!
 //! Invariants:
-//! - A field that was not changed changes nothing, and is not judged either: what was
-//!   published with a fault may stay.
-//! - What the form does not show is kept, as long as the dataset still leads to
-//!   it: what described a distribution goes with the distribution.
-//! - Facts about a file or a place that another address, format or name would make
-//!   untrue are not kept: its size, its checksum, its media type, its outline.
+//! - An unedited field is neither changed nor validated, so a published fault may remain.
+//! - Triples that the form does not show are kept while they are reachable from the dataset.
+//!   Removing a distribution also removes its properties.
+//! - Changing the URL, format or name of a file or place drops the facts that would become untrue:
+//!   its size, checksum, media type or outline.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,13 +56,13 @@ pub struct Kept {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
     /// Fields are wrong.
-    #[error("{} fields cannot be used", .0.len())]
+    #[error("{} fields are invalid", .0.len())]
     Fields(Vec<FieldFault>),
     /// All of it together does not fit in a record.
     #[error(transparent)]
     Description(#[from] DescriptionError),
     /// The whole cannot be written in the one way there is.
-    #[error("the dataset cannot be put together again: {0}")]
+    #[error("could not rebuild the edited dataset: {0}")]
     Unsettled(ImportError),
 }
 

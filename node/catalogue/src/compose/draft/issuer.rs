@@ -1,5 +1,4 @@
-//! Who publishes a new dataset: DCAT-AP-SE wants every dataset to name its
-//! publisher, with a name and a type.
+//! The publisher of a new dataset. DCAT-AP-SE requires one, with a name and a type.
 
 use dela_protocol::dcat::{Agent, Text, term};
 use dela_protocol::description::{Description, Node, Object, Triple};

@@ -1,8 +1,7 @@
-//! From a description to what a form shows of it.
+//! Fills the dataset form from an existing description.
 //!
-//! Invariant: nothing is refused. Where the form has room for one value and the
-//! description has several, or one without words, that is noted, and the field is
-//! empty.
+//! Invariant: no description is rejected. If a single-valued field has several values, or a value
+//! that cannot be shown as text, the field is left empty and the draft records this.
 
 use std::collections::{BTreeMap, BTreeSet};
 

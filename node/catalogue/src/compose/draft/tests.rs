@@ -1,4 +1,4 @@
-//! Tests of making a description from what was typed, and of changing one.
+//! Tests of creating and editing a description through the dataset form.
 
 use dela_protocol::api::Severity;
 use dela_protocol::dcat::{Resource, term};

@@ -1,7 +1,7 @@
-//! Single values: from what people type to what DCAT has, and back.
+//! Converts single values between form input and DCAT terms.
 //!
-//! Invariant: whatever is typed becomes some object, also what cannot be used, so
-//! that two drafts are compared by what is written of them.
+//! Invariant: every input becomes an RDF object, even if it is invalid, so that two drafts can be
+//! compared by their triples.
 
 use dela_protocol::dcat::term::XSD;
 use dela_protocol::description::Object;

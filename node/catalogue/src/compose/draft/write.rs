@@ -1,10 +1,10 @@
-//! From what was typed to triples.
+//! Validates the dataset form and converts it to triples.
 //!
 //! Invariants:
-//! - All faults are found at once, each by the name of its field, and where there is
-//!   none the triples pass the mandatory rules.
-//! - What cannot be used is written too, as the text it is, so that two drafts differ
-//!   in what is written of them wherever they differ.
+//! - All faults are reported at once, each with its field name. If there are none, the triples pass
+//!   the mandatory rules.
+//! - Invalid input is also written, as plain text, so that different drafts always produce
+//!   different triples.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Tests of catalogues for portals.
+//! Tests of the export for national portals.
 
 use super::*;
 use crate::import::{ImportOptions, read};

@@ -1,9 +1,8 @@
-//! Reading a CKAN site through its Action API.
+//! Harvests a CKAN site through its Action API.
 //!
-//! A site that also offers DCAT (ckanext-dcat) is still read through its API
-//! unless the address is that of the DCAT: the API has everything and answers a
-//! thousand packages at once, while the DCAT leaves out extras that its profile
-//! does not know. Who wants the DCAT gives its address: `/catalog.ttl`.
+//! The API is preferred even if the site also offers DCAT (ckanext-dcat). It returns every field
+//! and a thousand packages per request, while the DCAT export omits extras that its profile does
+//! not define. To harvest the DCAT export instead, use its URL: `/catalog.ttl`.
 
 use std::collections::BTreeSet;
 
@@ -258,7 +257,7 @@ fn search(
             };
         }
         if seen.len() == before {
-            let what = "answered the same packages again: its paging does not work";
+            let what = "repeated the same packages, so its paging does not work";
             return Err(strange(site, "package_search", what));
         }
         if repeated {
@@ -296,7 +295,7 @@ fn list(session: &mut Session<'_>, site: &str, reader: &mut Reader) -> Result<()
     let names = action(session, site, "package_list", "")?;
     for (at, name) in names.items().iter().enumerate() {
         let Some(name) = name.text() else {
-            return Err(strange(site, "package_list", "has something else than names"));
+            return Err(strange(site, "package_list", "contains values that are not names"));
         };
         show(session, site, name, at, reader)?;
     }
@@ -329,17 +328,17 @@ fn action(
     let address = format!("{}{API}{name}{query}", site.trim_end_matches('/'));
     let document = session.document(&address, ACCEPT)?;
     let Ok(mut answer) = json::parse(&document.body, &mut session.remarks) else {
-        return Err(strange(site, name, "is no JSON"));
+        return Err(strange(site, name, "is not JSON"));
     };
     session.remarks.truncate(FINDINGS_MAX);
     let success = answer.get("success").map(|success| &success.kind);
     if success != Some(&Kind::Bool(true)) {
         let message = answer.get("error").and_then(|error| error.text_of("message"));
-        let what = format!("is an error: {}", message.unwrap_or("without a message"));
+        let what = format!("is an error: {}", message.unwrap_or("no message"));
         return Err(strange(site, name, &what));
     }
     let Kind::Object(members) = &mut answer.kind else {
-        return Err(strange(site, name, "is no object"));
+        return Err(strange(site, name, "is not a JSON object"));
     };
     let result = members.iter().position(|(name, _)| name == "result");
     match result {
@@ -351,9 +350,9 @@ fn action(
 fn strange(site: &str, action: &str, what: &str) -> HarvestError {
     HarvestError::Answer {
         address: site.to_owned(),
-        what: format!("is a CKAN site whose answer to {action} {what}"),
-        hint: "see in a browser what it answers; if the site offers DCAT (/catalog.ttl), give \
-               that address",
+        what: format!("is a CKAN site whose response to {action} {what}"),
+        hint: "check the response in a browser; if the site offers DCAT (/catalog.ttl), use that \
+            URL",
     }
 }
 

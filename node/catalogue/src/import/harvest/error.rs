@@ -1,4 +1,4 @@
-//! Why an address could not be read.
+//! Harvest errors and their hints.
 
 use crate::fetch::FetchError;
 use crate::import::ImportError;
@@ -30,7 +30,7 @@ pub enum HarvestError {
         hint: &'static str,
     },
     /// Fewer datasets came than it says there are.
-    #[error("{address} says it has {total}, and {came} came")]
+    #[error("{address} reports {total} entries but returned {came}")]
     Half {
         /// The address.
         address: String,
@@ -40,21 +40,21 @@ pub enum HarvestError {
         total: u64,
     },
     /// The links from page to page lead back.
-    #[error("the pages go round in circles: {address} came before")]
+    #[error("the page links form a loop: {address} was already read")]
     Circle {
         /// The page that came again.
         address: String,
     },
     /// It changed each time it was read.
-    #[error("{address} changed while it was read, {ATTEMPTS_MAX} times")]
+    #[error("{address} changed while it was being read, in each of {ATTEMPTS_MAX} attempts")]
     Changing {
         /// The address.
         address: String,
     },
     /// It has no end.
     #[error(
-        "{address} would be more than {DOCUMENTS_MAX} documents or {BYTES_MAX} bytes, the most that \
-         are read"
+        "{address} exceeds the limit of {DOCUMENTS_MAX} documents or {BYTES_MAX} bytes for one \
+         harvest"
     )]
     TooManyDocuments {
         /// The one that was too much.
@@ -92,16 +92,16 @@ impl HarvestError {
             Self::Import { error, .. } => error.hint(),
             Self::Answer { hint, .. } => hint,
             Self::Half { .. } => {
-                "nothing was changed; tell whoever runs the portal that its pages leave \
-                 datasets out, or give the address of one file with all of them"
+                "nothing was changed; report the missing datasets to the portal's operator, or \
+                 use the URL of one file with all datasets"
             }
             Self::Circle { .. } => {
-                "tell whoever runs the portal that a page links back to an earlier one, or give \
-                 the address of one file with all datasets"
+                "report to the portal's operator that a page links back to an earlier one, or use \
+                 the URL of one file with all datasets"
             }
-            Self::Changing { .. } => "the node asks again later",
+            Self::Changing { .. } => "the node will retry later",
             Self::TooManyDocuments { .. } => {
-                "let the portal cut larger pages, or give the address of one file"
+                "increase the portal's page size, or use the URL of one file with all datasets"
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Following a feed from page to page (LDES, by the words of TREE).
+//! Follows the pagination of an LDES feed, which uses the TREE vocabulary.
 
 use std::collections::{BTreeSet, VecDeque};
 

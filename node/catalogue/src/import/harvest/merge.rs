@@ -1,10 +1,10 @@
-//! Putting the pages of a catalogue together.
+//! Merges the pages of a catalogue into one graph.
 //!
-//! Every page says again who publishes the catalogue and whom to ask, and where
-//! that is a blank node, it is another one on each page.
+//! Every page repeats the catalogue's publisher and contact point. If these are blank nodes, each
+//! page has its own copy.
 //!
-//! Invariant: what several pages say alike of one subject is said once, however
-//! the catalogue was cut into pages.
+//! Invariant: statements about a subject that are repeated on several pages are kept once, however
+//! the catalogue was paginated.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,8 +1,8 @@
-//! Following a catalogue from page to page, by the links in its documents or their headers.
+//! Follows a catalogue's pagination links, in its documents or in their HTTP headers.
 //!
-//! Portals behind a proxy name their pages by the host they see themselves,
-//! which nobody outside reaches; so only the path and query of a link are
-//! followed, on the host that was asked.
+//! A portal behind a reverse proxy may link to its pages by an internal host name that is
+//! unreachable from outside. Only the path and query of a link are therefore used, on the host of
+//! the original request.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;

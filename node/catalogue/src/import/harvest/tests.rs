@@ -1,4 +1,4 @@
-//! Tests of reading addresses: a site in memory answers.
+//! Tests of harvesting, against an in-memory site.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -212,7 +212,7 @@ fn pages_that_lead_back_are_refused() {
     let error = site.harvest(AT).unwrap_err();
     assert_eq!(
         error.to_string(),
-        format!("the pages go round in circles: {AT}?page=2 came before")
+        format!("the page links form a loop: {AT}?page=2 was already read")
     );
     assert_eq!(site.asked().len(), 3);
     // The same page under ever new addresses is a circle too.
@@ -244,7 +244,7 @@ fn fewer_than_promised_is_an_error() {
     let site = Site::default()
         .turtle(AT, ":a a dcat:Dataset . <> a hydra:PagedCollection ; hydra:totalItems \"5\" .");
     let error = site.harvest(AT).unwrap_err();
-    assert_eq!(error.to_string(), format!("{AT} says it has 5, and 1 came"));
+    assert_eq!(error.to_string(), format!("{AT} reports 5 entries but returned 1"));
     assert!(error.may_pass());
 }
 

@@ -1,13 +1,12 @@
-//! What CKAN's Action API answers: packages, and their resources.
+//! Maps the packages and resources of CKAN's Action API to DCAT.
 //!
-//! Packages become datasets as ckanext-dcat makes them (its mapping of
-//! DCAT-AP 3), so that a portal that is read through its API and one that is
-//! read through its RDF give the same. What ckanext-dcat leaves out is carried
-//! as `schema:additionalProperty`, a name and a value, which is what extras are.
+//! The mapping follows the DCAT-AP 3 profile of ckanext-dcat, so a portal gives the same datasets
+//! through its API as through its RDF. Fields that ckanext-dcat omits are kept as
+//! `schema:additionalProperty`, a name and a value like CKAN's extras.
 //!
 //! Invariants:
-//! - Nothing of a private, draft or deleted package or resource is in the graph.
-//! - Every field of a public package is, except those that CKAN derives or counts (`DERIVED`).
+//! - The graph contains nothing from a private, draft or deleted package or resource.
+//! - It contains every field of a public package, except those that CKAN computes (`DERIVED`).
 
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;

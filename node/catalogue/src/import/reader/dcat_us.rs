@@ -1,11 +1,9 @@
-//! DCAT-US: the `data.json` of the United States.
+//! Parses DCAT-US 1.1, the `data.json` format of the United States. Version 3 is in [`third`].
 //!
-//! Version 3 is read in [`third`]; this is version 1.1. It is JSON-LD with a context
-//! that is never in the file. The context is short and official, so it is known here:
-//! as a table, with what the schema's own page says where the context says nothing
-//! useful (`references`, `isPartOf`). People and places become nodes, as DCAT has
-//! them. What has no term in DCAT keeps its name in the vocabulary of Project Open
-//! Data, so that an export still has it.
+//! The format is JSON-LD with an external context. The context is short and official, so it is
+//! built in as a table, supplemented from the schema's documentation where it is unhelpful
+//! (`references`, `isPartOf`). People and places become nodes, as in DCAT. A field without a DCAT
+//! term keeps its name in the Project Open Data vocabulary, so that exports still include it.
 //!
 //! Invariant: every field of the file is in the graph or in a finding.
 
@@ -78,8 +76,8 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     } else {
         return Err(ParseError::new(
             Some(file.line),
-            "this has no list of datasets at its top, as a data.json of DCAT-US has",
-            "give the file whose top has a field `dataset`",
+            "this is not a DCAT-US data.json: it has no top-level list of datasets",
+            "use a file with a top-level `dataset` field",
         ));
     };
     Ok(Page {

@@ -1,16 +1,14 @@
-//! DCAT-AP Feeds: catalogues as streams of changes (LDES).
+//! Parses DCAT-AP Feeds, which publish a catalogue as a stream of changes (LDES).
 //!
-//! A page holds activities: that an entity was created or updated, with what is
-//! said of it from then on in the named graph of the activity, or that it was
-//! deleted. Datasets, distributions, agents and contacts are entities of their
-//! own; together, the newest of each are the catalogue.
+//! A page contains activities that create, update or delete an entity. The entity's new description
+//! is in the activity's named graph. Datasets, distributions, agents and contacts are separate
+//! entities, and the catalogue consists of the newest version of each.
 //!
-//! A feed may also go on from an earlier one, or forget what is old, and nothing says
-//! so for certain. It is read as the whole, and where it seems to be less, that is
-//! reported.
+//! A feed may continue an earlier feed or drop old activities, and this cannot be detected
+//! reliably. It is read as the whole catalogue, with a warning if it appears to be partial.
 //!
-//! Invariant: of each entity the newest activity counts, in whatever order they
-//! come; what was deleted leaves nothing.
+//! Invariant: the newest activity for each entity wins, in whatever order they arrive. A deleted
+//! entity leaves no triples.
 
 use std::collections::BTreeMap;
 
@@ -130,12 +128,13 @@ impl Feed {
         let name = page.graph.iri(activity).unwrap_or("an activity without an IRI").to_owned();
         let Some(object) = about.object else { return Ok(()) };
         let refuse = |what: &str| {
-            let hint = "tell whoever runs the feed; DCAT-AP Feeds says what an activity must have";
+            let hint = "report this to the feed's operator; DCAT-AP Feeds specifies the required \
+                properties of an activity";
             Err(ParseError::new(None, format!("{name} {what}"), hint))
         };
         let published = match about.published.as_deref().map(|text| (text, moment(text))) {
             Some((text, None)) => {
-                return refuse(&format!("was published at `{text}`, which is no time"));
+                return refuse(&format!("has the invalid publication time `{text}`"));
             }
             Some((_, moment)) => moment,
             None => None,
@@ -148,8 +147,8 @@ impl Feed {
                 builder.append(&page.graph, triples)?;
                 Some(builder.finish())
             }
-            (Some("Create" | "Update"), None) => return refuse("says nothing of what it is about"),
-            _ => return refuse("neither creates, updates nor deletes"),
+            (Some("Create" | "Update"), None) => return refuse("has no description of its object"),
+            _ => return refuse("is not a Create, Update or Delete activity"),
         };
         let at = (published, number, activity);
         let mut is_created = about.kind.as_deref() == Some("Create");
@@ -166,7 +165,7 @@ impl Feed {
             self.triples -= before.content.as_ref().map_or(0, Graph::len);
         }
         if self.triples > FILE_TRIPLES_MAX {
-            let message = format!("more than {FILE_TRIPLES_MAX} triples, the most that are read");
+            let message = format!("the feed has more than the limit of {FILE_TRIPLES_MAX} triples");
             return Err(ParseError::new(None, message, "split the catalogue into several feeds"));
         }
         Ok(())
@@ -185,9 +184,7 @@ impl Feed {
         }
         let left_out = NotCarried {
             triples: self.left_out,
-            subjects: vec![
-                "the feed itself: when what changed, and where its pages are".to_owned(),
-            ],
+            subjects: vec!["the feed's own metadata: its activities and page links".to_owned()],
         };
         let paging = Paging::default();
         Ok(Page { form: Form::Feed, graph: builder.finish(), left_out, paging })

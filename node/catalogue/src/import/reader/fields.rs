@@ -1,11 +1,10 @@
-//! From fields of JSON to properties: what the forms that are no RDF share.
+//! Maps JSON fields to RDF properties, for all formats that are not RDF.
 //!
-//! A form is a table of fields, each with the property it becomes and how its
-//! value is written ([`Field`]). What is in no table is carried too, under names
-//! of its own.
+//! A format is a table of fields, each with its target property and value type ([`Field`]). Fields
+//! that are not in the table are kept under their own names.
 //!
-//! Invariants: no value is dropped in silence, and a value of the wrong kind is
-//! taken for what it says and reported with its path and line.
+//! Invariants: no value is dropped silently. A value of the wrong type is converted, and reported
+//! with its path and line.
 
 use std::collections::HashMap;
 

@@ -1,11 +1,11 @@
-//! Catalogues in pages, by the words of Hydra.
+//! Extracts Hydra pagination metadata from a graph.
 //!
-//! Portals say in the RDF itself where the next page is: in two vocabularies
-//! (`PagedCollection` with `nextPage`, and `PartialCollectionView` with `next`),
-//! often in both at once, and as IRIs or as texts.
+//! Portals put the link to the next page in the RDF itself, as an IRI or as text. They use two
+//! vocabularies, often both at once: `PagedCollection` with `nextPage`, and `PartialCollectionView`
+//! with `next`.
 //!
-//! Invariant: what pages say of themselves is no part of the catalogue; it would
-//! change a record each time the portal cuts its pages otherwise.
+//! Invariant: pagination metadata is not part of the catalogue. Otherwise a record would change
+//! whenever the portal paginated differently.
 
 use std::collections::BTreeSet;
 
@@ -83,9 +83,7 @@ pub(in super::super) fn take_out(graph: &mut Graph) -> (Paging, NotCarried) {
     graph.retain(|triple| !taken.contains(triple));
     let left_out = NotCarried {
         triples: count(before - graph.len()),
-        subjects: vec![
-            "what pages say of themselves (Hydra): it is said anew on export".to_owned(),
-        ],
+        subjects: vec!["paging metadata (Hydra), which is regenerated on export".to_owned()],
     };
     (paging, left_out)
 }

@@ -1,9 +1,8 @@
-//! JSON with line numbers, for the forms that are no RDF.
+//! A JSON parser that keeps line numbers, for the formats that are not RDF.
 //!
-//! Findings say on which line a value stands, which ordinary JSON values have
-//! forgotten.
+//! Findings report the line of a value, which ordinary JSON parsers discard.
 //!
-//! Invariant: how many values there are and how deep they are nested is bounded.
+//! Invariant: the number of values and their nesting depth are limited.
 
 use core::fmt;
 
@@ -123,7 +122,7 @@ pub(in super::super) fn parse(
             remarks.extend(checked.remarks);
             Ok(value)
         }
-        _ => Err(events.error("more follows after the end")),
+        _ => Err(events.error("unexpected data after the end of the JSON value")),
     }
 }
 
@@ -223,7 +222,7 @@ impl<'a> Events<'a> {
         match result.event {
             Some(Ok(event)) => Ok(event),
             Some(Err(error)) => Err(self.syntax(&error)),
-            None => Err(self.error("the file ends too early")),
+            None => Err(self.error("the file ends unexpectedly")),
         }
     }
 
@@ -232,7 +231,7 @@ impl<'a> Events<'a> {
     }
 
     fn error(&self, message: &str) -> ParseError {
-        let hint = "the file is not JSON: look for a missing comma, quote or bracket";
+        let hint = "the file is not valid JSON: look for a missing comma, quote or bracket";
         ParseError::new(Some(self.line), message, hint)
     }
 
@@ -245,7 +244,7 @@ impl<'a> Events<'a> {
     fn value_of(&mut self, event: JsonEvent<'a>) -> Result<Value, ParseError> {
         self.values += 1;
         if self.values > VALUES_MAX {
-            let message = format!("more than {VALUES_MAX} values, the most that are read");
+            let message = format!("the file has more than the limit of {VALUES_MAX} JSON values");
             return Err(ParseError::new(Some(self.line), message, "split it into several files"));
         }
         let line = self.line;
@@ -280,7 +279,7 @@ impl<'a> Events<'a> {
             match self.next()? {
                 JsonEvent::EndObject => return Ok(members),
                 JsonEvent::ObjectKey(name) => members.push((name.into_owned(), self.value()?)),
-                _ => return Err(self.error("a name is missing")),
+                _ => return Err(self.error("a key is missing")),
             }
         }
     }

@@ -1,4 +1,4 @@
-//! A document's own statements about the other pages of its catalogue.
+//! The pagination metadata of a document.
 
 use super::json::Value;
 use crate::import::url::Url;

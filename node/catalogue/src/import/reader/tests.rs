@@ -1,4 +1,4 @@
-//! Tests of the forms that are no RDF.
+//! Tests of the import formats that are not RDF.
 
 use std::collections::BTreeMap;
 
@@ -325,7 +325,7 @@ fn a_feed_that_says_too_little_is_refused() {
     let stream = format!("{FEED_PREFIXES} :feed a ldes:EventStream .\n");
     let without = activity(":1", "Create", ":d", 1, "");
     let error = import(&format!("{stream}{without}"), None).unwrap_err().to_string();
-    assert!(error.contains("says nothing of what it is about"), "{error}");
+    assert!(error.contains("has no description of its object"), "{error}");
     let next =
         "<> tree:relation [ a tree:Relation ; tree:node <https://example.org/feed?page=2> ] .";
     let whole = activity(":1", "Create", ":d", 1, ":d a dcat:Dataset .");

@@ -1,11 +1,11 @@
-//! Halves of characters in JSON.
+//! Repairs unpaired surrogate escapes in JSON.
 //!
-//! JSON escapes a character outside the first plane as two halves, `\ud83d\ude00`.
-//! Old systems cut between them, or write a quote of theirs as one half; browsers
-//! and Python read such a file, and parsers that are strict refuse all of it.
+//! JSON escapes a character outside the Basic Multilingual Plane as a surrogate pair,
+//! `\ud83d\ude00`. Legacy systems truncate text between the two halves, or write one of their
+//! quotation marks as a single half. Browsers and Python accept such a file, but strict parsers
+//! reject all of it.
 //!
-//! Invariant: what is replaced is as long as before, so that every place in the text
-//! stays where it is.
+//! Invariant: a replacement has the same length as the original, so all offsets are preserved.
 
 use core::ops::Range;
 use std::borrow::Cow;

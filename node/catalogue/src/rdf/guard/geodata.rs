@@ -1,8 +1,7 @@
-//! Catalogues of maps, which speak of themselves in other words than DCAT.
+//! Recognises geospatial metadata that is not DCAT, in order to give a useful error.
 //!
-//! Their metadata (ISO 19139, ISO 19115-3) and their answers (CSW) are XML and no
-//! RDF. `GeoNetwork`, which most of them run, has the same as DCAT at an address of
-//! its own, and who gives the one is told the other.
+//! ISO 19139, ISO 19115-3 and CSW responses are XML but not RDF. Most geospatial catalogues run
+//! `GeoNetwork`, which serves the same metadata as DCAT at another URL, so the hint gives that URL.
 
 use quick_xml::Reader;
 use quick_xml::events::Event;
@@ -11,13 +10,13 @@ use super::{ParseError, line_at};
 
 /// The elements that such files begin with, and what they are.
 const ROOTS: [(&[u8], &str); 7] = [
-    (b"MD_Metadata", "metadata of maps (ISO 19115)"),
-    (b"MI_Metadata", "metadata of maps (ISO 19115)"),
-    (b"GetRecordsResponse", "the answer of a catalogue of maps (CSW)"),
-    (b"GetRecordByIdResponse", "the answer of a catalogue of maps (CSW)"),
-    (b"Capabilities", "what a service of maps says of itself"),
-    (b"WMS_Capabilities", "what a service of maps says of itself"),
-    (b"WFS_Capabilities", "what a service of maps says of itself"),
+    (b"MD_Metadata", "geospatial metadata (ISO 19115)"),
+    (b"MI_Metadata", "geospatial metadata (ISO 19115)"),
+    (b"GetRecordsResponse", "a response from a geospatial catalogue service (CSW)"),
+    (b"GetRecordByIdResponse", "a response from a geospatial catalogue service (CSW)"),
+    (b"Capabilities", "the capabilities document of a map service"),
+    (b"WMS_Capabilities", "the capabilities document of a map service"),
+    (b"WFS_Capabilities", "the capabilities document of a map service"),
 ];
 
 /// What stands in every address of `GeoNetwork`, after its own.
@@ -42,14 +41,14 @@ pub(super) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
     };
     let hint = match base.and_then(server).or_else(|| server(text)) {
         Some(server) => format!(
-            "GeoNetwork has the same as DCAT: give the address {server}/srv/eng/rdf.search, or, \
-             from version 4 on, {server}/api/collections/main/items?f=dcat (import the URL, \
-             because a saved response has only the first page)"
+            "GeoNetwork also serves this metadata as DCAT: use {server}/srv/eng/rdf.search or, \
+             from version 4, {server}/api/collections/main/items?f=dcat (import the URL, because \
+             a saved response has only the first page)"
         ),
-        None => "ask whoever runs it for the address of the same as DCAT-AP or GeoDCAT-AP; \
-                 GeoNetwork has it at /srv/eng/rdf.search, or, from version 4 on, at \
-                 /api/collections/main/items?f=dcat (import the URL, because a saved response \
-                 has only the first page)"
+        None => "ask the operator for the URL of a DCAT-AP or GeoDCAT-AP export; GeoNetwork \
+            serves one at /srv/eng/rdf.search or, from version 4, at \
+            /api/collections/main/items?f=dcat (import the URL, because a saved response has only \
+            the first page)"
             .to_owned(),
     };
     let line = line_at(text.as_bytes(), at);
@@ -90,7 +89,7 @@ mod tests {
         let here = "https://kartor.example/geo/srv/eng/rdf.search";
         assert!(hint(&linked, None).contains(here));
         assert!(hint(ANSWER, Some("https://kartor.example/geo/srv/eng/csw?x=1")).contains(here));
-        assert!(hint(ANSWER, None).starts_with("ask whoever runs it"));
+        assert!(hint(ANSWER, None).starts_with("ask the operator"));
         assert!(refuse("<rdf:RDF><a>https://x.example/srv/</a></rdf:RDF>", None).is_ok());
     }
 }

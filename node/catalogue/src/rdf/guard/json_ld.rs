@@ -1,11 +1,10 @@
-//! What makes a parser of JSON-LD work without bound: contexts.
+//! Limits JSON-LD contexts, which can otherwise make a parser do unlimited work.
 //!
-//! A parser follows a term to the terms that it is defined by, one call within
-//! another, and copies all terms that are in force wherever a context is added to
-//! them. The file is read here with the parser's own reader of JSON.
+//! A parser resolves term definitions recursively, and copies all terms in scope whenever a context
+//! is extended. This check reads the file with the same JSON tokeniser as the parser.
 //!
-//! Invariant: after this a parser's stack, memory and work are bounded by the
-//! numbers below and the length of the file.
+//! Invariant: for a file that passes, the parser's stack, memory and time are limited by the
+//! constants below and the length of the file.
 
 use std::collections::{HashMap, HashSet};
 
@@ -126,14 +125,14 @@ impl<'a> Scan<'a> {
     }
 
     fn within_bounds(&self) -> Result<(), End> {
-        let hint = "say what the names mean once, in one @context at the top of the file";
+        let hint = "define all terms once, in a single @context at the top of the file";
         if self.terms_max > TERMS_MAX {
-            let message = format!("more than {TERMS_MAX} terms of JSON-LD in force at one place");
+            let message = format!("more than {TERMS_MAX} JSON-LD terms are in scope at once");
             return Err(self.refused(message, hint));
         }
         if self.added.saturating_mul(self.terms_max) > COPIES_MAX {
             let message = format!(
-                "contexts of JSON-LD that are added to others more than {} times",
+                "JSON-LD contexts are extended more than {} times",
                 COPIES_MAX / self.terms_max.max(1)
             );
             return Err(self.refused(message, hint));
@@ -203,9 +202,10 @@ impl<'a> Scan<'a> {
         let event = self.next()?;
         match &event {
             JsonEvent::String(text) | JsonEvent::ObjectKey(text) if text.len() > TEXT_BYTES_MAX => {
-                let message =
-                    format!("a text of more than {TEXT_BYTES_MAX} bytes in a context of JSON-LD");
-                Err(self.refused(message, "a context has names and addresses: shorten them"))
+                let message = format!(
+                    "a JSON-LD context contains a string of more than {TEXT_BYTES_MAX} bytes"
+                );
+                Err(self.refused(message, "shorten the terms and IRIs in the context"))
             }
             _ => Ok(event),
         }
@@ -234,10 +234,10 @@ impl<'a> Scan<'a> {
         let own = terms.values().map(|term| term.own.terms).fold(0, usize::saturating_add);
         let Some(chain) = longest_chain(&terms) else {
             let message = format!(
-                "terms in a context of JSON-LD that are defined by each other more than \
-                 {CHAIN_MAX} deep"
+                "term definitions in a JSON-LD context are chained more than {CHAIN_MAX} levels \
+                 deep"
             );
-            return Err(self.refused(message, "define each term by its whole address"));
+            return Err(self.refused(message, "define each term by its full IRI"));
         };
         Ok(Context { terms: terms.len().saturating_add(own), chain })
     }

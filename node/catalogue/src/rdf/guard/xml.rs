@@ -1,12 +1,10 @@
-//! What makes a parser of RDF/XML work without bound, and text where it has no
-//! place for any.
+//! Limits the RDF/XML constructs that can make a parser do unlimited work, and finds misplaced
+//! text.
 //!
-//! The file is taken apart here by the same tokenizer, with the same settings, as
-//! the parser has: there is one reading of it, and nothing that one of the two
-//! sees is hidden from the other.
+//! This check uses the same tokeniser and settings as the parser, so the two cannot interpret a
+//! file differently.
 //!
-//! Invariant: after this a parser's work and memory grow with the file and not
-//! faster.
+//! Invariant: for a file that passes, the parser's time and memory are linear in the file's length.
 
 use core::ops::Range;
 
@@ -97,8 +95,8 @@ impl Scope {
         for (number, attribute) in element.attributes().with_checks(false).enumerate() {
             if number == ATTRIBUTES_MAX {
                 return Err((
-                    format!("an element with more than {ATTRIBUTES_MAX} attributes"),
-                    "write properties as elements of their own",
+                    format!("an element has more than {ATTRIBUTES_MAX} attributes"),
+                    "write the properties as child elements",
                 ));
             }
             let Ok(attribute) = attribute else { break };
@@ -177,21 +175,21 @@ impl Scope {
     fn within_bounds(&self) -> Result<(), Refusal> {
         if self.open.len() > DEPTH_MAX {
             return Err((
-                format!("elements nested more than {DEPTH_MAX} deep"),
+                format!("elements are nested more than {DEPTH_MAX} levels deep"),
                 "refer to resources with rdf:resource instead of nesting them",
             ));
         }
         if self.namespaces > NAMESPACES_MAX {
             return Err((
-                format!("more than {NAMESPACES_MAX} namespaces in force at one place"),
+                format!("more than {NAMESPACES_MAX} namespaces are in scope at once"),
                 "declare each namespace once, on the root element",
             ));
         }
         if self.literal_bytes > FILE_TEXT_BYTES_MAX {
             return Err((
                 format!(
-                    "values in XML that take more than {FILE_TEXT_BYTES_MAX} bytes with their \
-                     namespaces"
+                    "the XML literals and their namespaces expand to more than \
+                     {FILE_TEXT_BYTES_MAX} bytes"
                 ),
                 "write descriptions as text, without rdf:parseType=\"Literal\"",
             ));
@@ -245,7 +243,8 @@ fn without_entities(declared: &[u8]) -> Result<(), Refusal> {
         return Ok(());
     }
     Err((
-        "entity declarations are not read: they can be made to fill the memory".to_owned(),
+        "XML entity declarations are not allowed, because expanding them can exhaust memory"
+            .to_owned(),
         "remove them from the <!DOCTYPE …> and write namespaces with xmlns",
     ))
 }

@@ -1,7 +1,7 @@
-//! How a workbook shows its numbers: as days, as codes with zeros in front, or plainly.
+//! Applies workbook number formats: dates, times, zero-padded codes and plain numbers.
 //!
-//! Invariant: a number is shown with at most the 15 digits that workbooks count with, and
-//! never rounded further.
+//! Invariant: a number is shown with at most the 15 significant digits that spreadsheets use, and
+//! is never rounded further.
 
 use core::fmt::Write as _;
 

@@ -1,7 +1,7 @@
-//! Workbooks of LibreOffice and others: OpenDocument.
+//! Parses OpenDocument spreadsheets (ods), as written by LibreOffice and others.
 //!
-//! Invariant: rows and cells that a sheet repeats are repeated only as far as they have
-//! values; the empty million at its end costs nothing.
+//! Invariant: repeated rows and cells are expanded only if they have values, so the million empty
+//! rows at the end of a sheet cost nothing.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Tables of web pages, which many systems hand out under the name of a workbook.
+//! Parses HTML tables, which many systems export under a workbook's file name.
 //!
-//! Invariant: a page that merely has a table somewhere is none. Most of its text stands in
-//! tables, and it neither runs programs nor asks for anything, as one to sign in does.
+//! Invariant: an ordinary web page that happens to contain a table is rejected. Most of the text
+//! must be inside tables, and the page must have no scripts or forms, as a login page does.
 
 use super::{Merged, Sheet, Sheets};
 use crate::limits::COLUMNS_MAX;

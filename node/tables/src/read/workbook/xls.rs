@@ -1,7 +1,7 @@
-//! Workbooks of Excel before 2007, which agencies still share.
+//! Parses the binary workbooks of Excel before 2007 (xls), which agencies still share.
 //!
-//! Invariant: the file is a disk in small, with chains of sectors; none is followed
-//! further than the file is long.
+//! Invariant: the container is a small file system with chains of sectors, and no chain is followed
+//! for longer than the length of the file.
 
 mod content;
 
@@ -26,12 +26,12 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
         let message = if disk.find("Book").is_some() {
             say(
                 "Arbetsboken är från 1995 eller tidigare och kan inte läsas här.",
-                "the workbook is of 1995 or before, and is not read here",
+                "the workbook is in a format from 1995 or earlier, which is not supported",
             )
         } else {
             say(
-                "Filen är ett gammalt Office-dokument, ingen arbetsbok.",
-                "the file is an old Office document, no workbook",
+                "Filen är ett gammalt Office-dokument, inte en arbetsbok.",
+                "the file is an old Office document, not a workbook",
             )
         };
         let hint =

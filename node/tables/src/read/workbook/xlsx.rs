@@ -1,6 +1,7 @@
-//! Workbooks of Excel since 2007.
+//! Parses the workbooks of Excel 2007 and later (xlsx).
 //!
-//! Invariant: a sheet is read while it is unpacked, cell by cell, and never kept as XML.
+//! Invariant: a sheet is parsed cell by cell while it is decompressed, and its XML is never held in
+//! memory.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
-//! Workbooks as one document of XML: of Excel 2002 and 2003, and still written by many
-//! systems, mostly under the name `.xls`.
+//! Parses the single-file XML workbooks of Excel 2002 and 2003. Many systems still write them,
+//! usually with the extension `.xls`.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
-//! Which field of CKAN is which property: the tables of ckanext-dcat.
+//! The mapping tables from CKAN fields to DCAT properties, following ckanext-dcat.
 //!
-//! Where several fields stand for one property, they follow each other, and the
-//! first that a package has counts.
+//! Alternative fields for one property are listed consecutively, and the first one present in a
+//! package is used.
 
 use dela_protocol::dcat::term;
 

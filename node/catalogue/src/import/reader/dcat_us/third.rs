@@ -1,8 +1,8 @@
-//! DCAT-US 3: catalogues in catalogues, data services and series beside datasets.
+//! Parses DCAT-US 3, which adds nested catalogues, data services and dataset series.
 //!
-//! It is JSON-LD too, with a context that is not in the file. A name in it means the
-//! same wherever it stands, so that tables of names are enough: an object becomes a
-//! node of its class, anything else a value.
+//! This version is also JSON-LD with an external context. A key has the same meaning wherever it
+//! appears, so lookup tables are enough: an object becomes a node of its class, and anything else
+//! becomes a value.
 //!
 //! Invariant: every field of the file is in the graph or in a finding.
 
