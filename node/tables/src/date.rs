@@ -2,7 +2,16 @@
 //!
 //! Invariant: a text is a date only if it exists in the calendar, so 30 February is rejected.
 
+use time::{Date, Duration, Month, OffsetDateTime, Weekday};
+
 use crate::sentence::trim;
+
+const EPOCH: Date = OffsetDateTime::UNIX_EPOCH.date();
+
+/// The Gregorian calendar repeats after 400 years. [`Date`] ends with the year 9999, which a
+/// week number, a time zone or a workbook can exceed, so whole cycles are counted separately.
+const CYCLE_YEARS: i64 = 400;
+const CYCLE_DAYS: i64 = 146_097;
 
 /// Returns a moment as seconds since 1970, if the text is a date. Periods count from
 /// their first day; times without a zone are compared as they stand.
@@ -84,9 +93,9 @@ fn period(text: &str) -> Option<i64> {
         }
         'W' | 'w' | 'V' | 'v' => {
             let week = number(rest.get(1..)?, 1..=2).filter(|week| (1..=53).contains(week))?;
-            // The week with 4 January is the first; weeks begin on Monday.
-            let fourth = days(year, 1, 4)?;
-            Some(fourth - (fourth + 3).rem_euclid(7) + (week - 1) * 7)
+            // Week 53 is accepted in every year, so the weeks are counted from the first.
+            let first = Date::from_iso_week_date(year.try_into().ok()?, 1, Weekday::Monday).ok()?;
+            Some((first - EPOCH).whole_days() + (week - 1) * 7)
         }
         _ if has_mark => days(year, number(rest, 2..=2)?, 1),
         _ => None,
@@ -95,33 +104,18 @@ fn period(text: &str) -> Option<i64> {
 
 /// Returns the days from 1970 to a day of the Gregorian calendar, if it has that day.
 pub(crate) fn days(year: i64, month: i64, day: i64) -> Option<i64> {
-    let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let length = match month {
-        2 => 28 + i64::from(is_leap),
-        4 | 6 | 9 | 11 => 30,
-        1 | 3 | 5 | 7 | 8 | 10 | 12 => 31,
-        _ => return None,
-    };
-    if !(1..=length).contains(&day) {
-        return None;
-    }
-    // Years begin in March here, so that the leap day is the last.
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let in_year = (153 * month + 2) / 5 + day - 1;
-    let leaps = year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
-    Some(365 * year + leaps + in_year - 719_468)
+    let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
+    let in_cycle = year.rem_euclid(CYCLE_YEARS).try_into().ok()?;
+    let date = Date::from_calendar_date(in_cycle, month, day.try_into().ok()?).ok()?;
+    Some((date - EPOCH).whole_days() + year.div_euclid(CYCLE_YEARS) * CYCLE_DAYS)
 }
 
-/// Returns the year and the month, from 1, of a day that is so many days after 1970 began.
-pub(crate) const fn month(days: i64) -> (i64, i64) {
-    // Years begin in March, as above; 146,097 days are 400 years.
-    let days = days + 719_468;
-    let (era, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let in_year = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * in_year + 2) / 153;
-    let year = year + 400 * era;
-    if month < 10 { (year, month + 3) } else { (year + 1, month - 9) }
+/// Converts days since 1970 to a year, a month and a day of the month.
+pub(crate) fn year_month_day(days: i64) -> (i64, i64, i64) {
+    let date = EPOCH.saturating_add(Duration::days(days.rem_euclid(CYCLE_DAYS)));
+    let (year, month, day) = date.to_calendar_date();
+    let year = i64::from(year) + days.div_euclid(CYCLE_DAYS) * CYCLE_YEARS;
+    (year, u8::from(month).into(), day.into())
 }
 
 /// Reads a time of day, with its zone if it has one: `11:22`, `11:22:33.5+02:00`, `11:22Z`.
@@ -191,12 +185,22 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_in_its_month() {
-        for (year, month_of_year, day) in
-            [(1969, 12, 31), (1970, 1, 1), (2000, 2, 29), (1900, 3, 1), (2024, 12, 31), (1, 1, 1)]
-        {
-            let days = days(year, month_of_year, day).unwrap();
-            assert_eq!(month(days), (year, month_of_year));
+    fn day_numbers_convert_to_dates_and_back() {
+        for (number, (year, month, day)) in [
+            (-719_162, (1, 1, 1)),
+            (-25_508, (1900, 3, 1)),
+            (-1, (1969, 12, 31)),
+            (0, (1970, 1, 1)),
+            (11_016, (2000, 2, 29)),
+            (20_088, (2024, 12, 31)),
+            (2_932_897, (10_000, 1, 1)),
+        ] {
+            assert_eq!(days(year, month, day), Some(number));
+            assert_eq!(year_month_day(number), (year, month, day));
+        }
+        for number in (-200_000..200_000).step_by(37) {
+            let (year, month, day) = year_month_day(number);
+            assert_eq!(days(year, month, day), Some(number));
         }
     }
 

@@ -26,17 +26,17 @@ pub enum Step {
 
 impl Step {
     /// Returns the number of the step that a moment is in: seconds since 1970.
-    const fn of(self, moment: i64) -> i64 {
+    fn of(self, moment: i64) -> i64 {
         let days = moment.div_euclid(86_400);
         match self {
             Self::Number => moment,
             Self::Hour => moment.div_euclid(3_600),
             Self::Day => days,
             Self::Month => {
-                let (year, month) = date::month(days);
+                let (year, month, _) = date::year_month_day(days);
                 12 * year + month - 1
             }
-            Self::Year => date::month(days).0,
+            Self::Year => date::year_month_day(days).0,
         }
     }
 
@@ -121,8 +121,7 @@ impl Steps {
         let number = self.first + place * self.stride;
         let moment = self.step.begin(number);
         let days = moment.div_euclid(86_400);
-        let (year, month) = date::month(days);
-        let day = days - date::days(year, month, 1).unwrap_or(days) + 1;
+        let (year, month, day) = date::year_month_day(days);
         match self.step {
             Step::Number | Step::Year => number.to_string(),
             Step::Month if self.stride == 3 && month % 3 == 1 => {

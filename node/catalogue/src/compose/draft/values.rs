@@ -6,6 +6,7 @@
 use dela_protocol::dcat::term::XSD;
 use dela_protocol::description::Object;
 use dela_protocol::federation::card;
+use time::{Date, Month};
 
 use super::{ADDRESS_CHARS_MAX, Fault, LINE_CHARS_MAX};
 use crate::compose::{LICENCES, address_meant, mailto, web};
@@ -119,16 +120,13 @@ fn is_month(text: &str) -> bool {
 
 fn is_day(text: &str) -> bool {
     let Some((month, day)) = text.rsplit_once('-') else { return false };
-    let numbers = month.split_once('-').and_then(|(y, m)| Some((digits(y, 4)?, digits(m, 2)?)));
-    let (Some((year, number)), true) = (numbers, is_month(month)) else { return false };
-    let leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-    let last = match number {
-        2 if leap => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
+    let date = || {
+        let (year, month) = month.split_once('-')?;
+        let month = Month::try_from(u8::try_from(digits(month, 2)?).ok()?).ok()?;
+        let day = digits(day, 2)?.try_into().ok()?;
+        Date::from_calendar_date(digits(year, 4)?.try_into().ok()?, month, day).ok()
     };
-    digits(day, 2).is_some_and(|day| (1..=last).contains(&day))
+    is_month(month) && date().is_some()
 }
 
 /// A time of XML Schema: `08:30:00`, with parts of a second and a time zone.

@@ -5,6 +5,8 @@
 
 use core::fmt::Write as _;
 
+use crate::date;
+
 /// How numbers of a cell are shown, as far as it says what they are.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) enum Format {
@@ -138,7 +140,7 @@ fn moment(value: f64, from_1904: bool) -> Option<String> {
     if day > 0 || time == 0 {
         // Workbooks have a 29 February 1900, which never was.
         let since_1970 = if from_1904 { day - 24_107 } else { day - 25_569 + i64::from(day < 60) };
-        let (year, month, day) = civil(since_1970);
+        let (year, month, day) = date::year_month_day(since_1970);
         write!(text, "{year:04}-{month:02}-{day:02}").ok()?;
     }
     if time > 0 {
@@ -146,19 +148,6 @@ fn moment(value: f64, from_1904: bool) -> Option<String> {
         write!(text, "{separator}{:02}{}", time / 3_600, minutes(time)).ok()?;
     }
     Some(text)
-}
-
-/// Returns the year, month and day of a day since 1970.
-fn civil(days: i64) -> (i64, i64, i64) {
-    let days = days + 719_468;
-    let era = days.div_euclid(146_097);
-    let day = days.rem_euclid(146_097);
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let in_year = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * in_year + 2) / 153;
-    let day = in_year - (153 * month + 2) / 5 + 1;
-    let (month, next) = if month < 10 { (month + 3, 0) } else { (month - 9, 1) };
-    (era * 400 + year + next, month, day)
 }
 
 #[cfg(test)]
@@ -188,13 +177,5 @@ mod tests {
         assert_eq!(Format::Moment.show("1", false), "1900-01-01");
         assert_eq!(Format::Moment.show("61", false), "1900-03-01");
         assert_eq!(Format::Moment.show("0", true), "1904-01-01");
-    }
-
-    #[test]
-    fn days_come_out_of_the_calendar_as_they_went_in() {
-        for day in (-200_000..200_000).step_by(37) {
-            let (year, month, of_month) = civil(day);
-            assert_eq!(crate::date::days(year, month, of_month), Some(day));
-        }
     }
 }
