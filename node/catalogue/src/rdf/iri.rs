@@ -5,9 +5,9 @@
 //! invalid. It is therefore repaired, and the repair is reported.
 
 use std::borrow::Cow;
-use std::fmt::Write as _;
 
 use oxiri::Iri;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode_byte, utf8_percent_encode};
 
 /// What relative IRIs are resolved against when nobody has given a base.
 ///
@@ -137,12 +137,9 @@ pub(crate) fn escape(text: &str) -> String {
 
 /// Escapes all but letters, digits and `-._~`.
 fn escape_all(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        let allowed = character.is_ascii_alphanumeric() || "-._~".contains(character);
-        push(&mut escaped, character, allowed);
-    }
-    escaped
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 fn push(escaped: &mut String, character: char, allowed: bool) {
@@ -150,10 +147,7 @@ fn push(escaped: &mut String, character: char, allowed: bool) {
         escaped.push(character);
         return;
     }
-    for byte in character.encode_utf8(&mut [0; 4]).bytes() {
-        // Writing to a String has no way to fail.
-        _ = write!(escaped, "%{byte:02X}");
-    }
+    escaped.extend(character.encode_utf8(&mut [0; 4]).bytes().map(percent_encode_byte));
 }
 
 fn starts_with_escape(text: &str) -> bool {
@@ -206,6 +200,13 @@ mod tests {
         for (text, iri) in cases {
             assert_eq!(repaired(text), iri);
         }
+    }
+
+    /// Repaired IRIs are signed and determine ids, so their spelling must never change.
+    #[test]
+    fn escapes_are_upper_case_utf_8() {
+        assert_eq!(escape("å \u{9f}\u{fffe}|%c3"), "å%20%C2%9F%EF%BF%BE%7C%c3");
+        assert_eq!(escape_all("aZ0-._~/å %c3"), "aZ0-._~%2F%C3%A5%20%25c3");
     }
 
     #[test]

@@ -5,9 +5,9 @@
 //! the original request.
 
 use std::collections::HashSet;
-use std::fmt::Write as _;
 
 use oxiri::Iri;
+use percent_encoding::{AsciiSet, utf8_percent_encode};
 
 use crate::fetch::Document;
 use crate::import::reader::{self, Page};
@@ -209,15 +209,7 @@ pub(super) fn rebased(link: &str, page: &str, asked: &str) -> Result<String, Har
 
 /// Percent-encodes the characters outside ASCII.
 fn ascii(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut encoded, byte| {
-        if byte.is_ascii() {
-            encoded.push(char::from(byte));
-        } else {
-            // Writing to a String cannot fail.
-            _ = write!(encoded, "%{byte:02X}");
-        }
-        encoded
-    })
+    utf8_percent_encode(text, &AsciiSet::EMPTY).to_string()
 }
 
 /// Refuses pages that together have less than they say.
