@@ -1,6 +1,7 @@
-//! The command line: global flags and the verbs. Help, man pages, completions
-//! and the reference page are all made from what stands here and in
-//! [`commands`](crate::commands).
+//! Command-line parsing and the global flags.
+//!
+//! The help, man pages, shell completions and reference page are all generated from the definitions
+//! here and in [`commands`](crate::commands).
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -12,19 +13,19 @@ use clap::{Args, CommandFactory as _, Parser, ValueEnum};
 use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog};
 use crate::commands::Command;
 
-/// Search, publish and follow open data, shared among agencies without a middle
+/// Search, publish and follow open data in a federated catalogue
 ///
-/// Dela is a catalogue of open data that belongs to no one: each agency runs a
-/// node, signs what it publishes, and every node holds it all. dela is the
-/// client of a node.
+/// Dela is a catalogue of open data with no central server. Each agency runs a node and signs the
+/// records it publishes, and every node holds the whole catalogue. dela is the command-line client
+/// of a node; delad is the node itself.
 #[derive(Debug, Parser)]
 #[command(
     name = "dela",
     version = env!("VERSION_AND_COMMIT"),
     disable_help_subcommand = true,
     max_term_width = 100,
-    after_help = "Exit codes: 0 done · 1 refused, or nothing found · 2 wrong command line or \
-                  configuration · 3 node not reachable"
+    after_help = "Exit codes: 0 success · 1 request refused or nothing found · 2 invalid command \
+                  line or configuration · 3 node unreachable"
 )]
 pub(crate) struct Cli {
     #[command(flatten)]
@@ -39,7 +40,7 @@ pub(crate) struct Cli {
 pub(crate) struct Global {
     // `help` where an environment variable is named: it takes no backticks there.
     #[arg(
-        help = "Talk to the node at this address [env: DELA_NODE]",
+        help = "Connect to the node at this URL [env: DELA_NODE]",
         long,
         global = true,
         value_name = "URL",
@@ -48,13 +49,13 @@ pub(crate) struct Global {
         default_value = "http://127.0.0.1:4800"
     )]
     pub(crate) node: NodeAddress,
-    /// Write the node's own JSON instead of text for people
+    /// Print the node's JSON response instead of formatted text
     #[arg(long, global = true)]
     pub(crate) json: bool,
-    /// Say nothing but data, warnings and errors
+    /// Print only data, warnings and errors
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
-    /// Colour the output
+    /// Choose when to colour the output
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: Color,
     /// Shared by the clients that decode responses and the output that shows them.
@@ -79,10 +80,13 @@ pub(crate) enum Color {
 /// Without any of them, the environment is asked (`DELA_TOKEN`,
 /// `DELA_TOKEN_FILE`, `DELA_DATA`), and then a node on this machine itself.
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Token for writing (found by itself for a node of yours)")]
+#[command(
+    next_help_heading = "API token (found automatically if you run the node on this machine)"
+)]
 pub(crate) struct TokenArgs {
     #[arg(
-        help = "Use this token; a file is safer, as others see command lines [env: DELA_TOKEN]",
+        help = "Use this token; prefer --token-file, since other users can see command lines \
+                [env: DELA_TOKEN]",
         long, conflicts_with_all = ["token_file", "data"])]
     token: Option<String>,
     #[arg(
@@ -93,7 +97,7 @@ pub(crate) struct TokenArgs {
     )]
     token_file: Option<PathBuf>,
     #[arg(
-        help = "Read it from the file `token` in this data folder of a node [env: DELA_DATA]",
+        help = "Read the token from the file `token` in this node data folder [env: DELA_DATA]",
         long,
         value_name = "DIR"
     )]
@@ -125,7 +129,8 @@ impl Global {
         output: &mut crate::output::Output,
     ) -> Client {
         if !self.node.is_encrypted() && !self.node.is_loopback() {
-            output.warning("the token goes to the node unencrypted; use https beyond this machine");
+            output
+                .warning("the token is sent unencrypted; use https for a node on another machine");
         }
         self.client().with_token(token.source())
     }
@@ -156,7 +161,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
     let mut stderr = anstream::stderr();
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
-    let hint = format!("{style}hint:{style:#} `{} --help` tells how it is used", verb(&arguments));
+    let hint = format!("{style}hint:{style:#} run `{} --help` for usage", verb(&arguments));
     drop(std::io::Write::write_all(&mut stderr, format!("{text}\n{hint}\n").as_bytes()));
     Invocation::Say(ExitCode::from(2))
 }
@@ -164,9 +169,9 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
 /// Returns the command that was meant, as far as it is one: `dela search`.
 fn verb(arguments: &[OsString]) -> String {
     let command = Cli::command();
-    let known = |name: &&str| command.get_subcommands().any(|sub| sub.get_name() == *name);
-    match arguments.iter().skip(1).filter_map(|argument| argument.to_str()).find(known) {
-        Some(name) => format!("dela {name}"),
+    let mut words = arguments.iter().skip(1);
+    match words.find_map(|word| command.find_subcommand(word)) {
+        Some(subcommand) => format!("dela {}", subcommand.get_name()),
         None => "dela".to_owned(),
     }
 }

@@ -1,8 +1,8 @@
-//! The client of a node: one blocking method per endpoint.
+//! The blocking HTTP client of a node: timeouts, authentication and response handling. The
+//! submodules add one method per endpoint.
 //!
-//! Invariant: an answer is either what the endpoint promises, whole, or a
-//! [`ClientError`] that says which of the two sides to look at. Nothing is
-//! followed to another server: the token goes to the node and nowhere else.
+//! Invariant: a method returns either the endpoint's complete response or a [`ClientError`] that
+//! shows which side failed. Redirects are never followed, so the token is sent only to the node.
 
 mod address;
 mod agencies;
@@ -317,10 +317,10 @@ impl Client {
         let status = response.status();
         let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
         let found = match (status.is_redirection(), location) {
-            (true, Some(location)) => format!("it sends us on to {location}"),
-            _ if media_type == "text/html" => format!("it answers {status} with a web page"),
-            _ if media_type.is_empty() => format!("it answers {status}"),
-            _ => format!("it answers {status} with {media_type}"),
+            (true, Some(location)) => format!("it redirects to {location}"),
+            _ if media_type == "text/html" => format!("it returned {status} with a web page"),
+            _ if media_type.is_empty() => format!("it returned {status}"),
+            _ => format!("it returned {status} with {media_type}"),
         };
         ClientError::NotANode { node, found }
     }
@@ -340,17 +340,19 @@ const fn is_broken_off(kind: std::io::ErrorKind) -> bool {
 pub(crate) fn plain(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Io(io) => match io.kind() {
-            std::io::ErrorKind::ConnectionRefused => "the connection is refused".to_owned(),
+            std::io::ErrorKind::ConnectionRefused => "connection refused".to_owned(),
             std::io::ErrorKind::ConnectionReset
             | std::io::ErrorKind::BrokenPipe
-            | std::io::ErrorKind::UnexpectedEof => "the other side closed it".to_owned(),
+            | std::io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
             _ => io.to_string(),
         },
-        ureq::Error::HostNotFound => "there is no host of that name".to_owned(),
-        ureq::Error::Timeout(_) => "it took too long".to_owned(),
+        ureq::Error::HostNotFound => "host not found".to_owned(),
+        ureq::Error::Timeout(_) => "the request timed out".to_owned(),
         ureq::Error::ConnectionFailed => "the connection failed".to_owned(),
-        ureq::Error::TooManyRedirects => "it sends us on and on".to_owned(),
-        ureq::Error::BodyExceedsLimit(limit) => format!("it is longer than {limit} bytes"),
+        ureq::Error::TooManyRedirects => "too many redirects".to_owned(),
+        ureq::Error::BodyExceedsLimit(limit) => {
+            format!("the response is larger than {limit} bytes")
+        }
         other => other.to_string(),
     }
 }

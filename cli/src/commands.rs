@@ -1,7 +1,7 @@
-//! The verbs, one file each.
+//! The subcommands of `dela`, one module each.
 //!
-//! Invariant: a verb asks the node, shows what it answered, and knows nothing
-//! that the API does not tell.
+//! Invariant: a command sends requests to the node and prints the responses. It has no information
+//! about the node that the API does not provide.
 
 mod agencies;
 mod check;
@@ -61,7 +61,8 @@ pub(crate) enum Command {
     Federation(federation::FederationArgs),
     Leave(leave::LeaveArgs),
     Token(token::TokenCommand),
-    Trace(trace::TraceArgs),
+    #[command(alias = "trace")]
+    AuditLog(trace::AuditLogArgs),
     Quality(quality::QualityArgs),
     Watch(watch::WatchArgs),
     Completions(completions::CompletionsArgs),
@@ -96,7 +97,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Peers(args) => args.run(global, output),
         Command::Leave(args) => args.run(global, output),
         Command::Token(args) => args.run(global, output),
-        Command::Trace(args) => args.run(global, output),
+        Command::AuditLog(args) => args.run(global, output),
         Command::Quality(args) => args.run(global, output),
         Command::Watch(args) => args.run(global, output),
         Command::Completions(args) => args.run(output),

@@ -1,7 +1,7 @@
-//! The one error of the command line: what failed, where, and what to do.
+//! The CLI's error type, with its exit codes and hints.
 //!
-//! Invariant: whatever goes wrong becomes one of these, once, here or in the
-//! command that knows more; only [`Error::report`] writes it.
+//! Invariant: every failure is converted to an [`Error`] once, either here or in a command that has
+//! more context. Only [`Error::report`] prints it.
 
 use std::io;
 
@@ -135,20 +135,22 @@ impl From<ClientError> for Error {
             ClientError::Address(_) => Self::usage(message).hint(NAME_NODE),
             ClientError::Unreachable { .. } => Self::new(ErrorKind::Unreachable, message)
                 .hint("start a node with `delad`, or several with `dela-testnet up`")
-                .hint("name another node with `--node URL` or DELA_NODE"),
+                .hint("select another node with `--node URL` or DELA_NODE"),
             ClientError::NotANode { .. } => {
                 Self::new(ErrorKind::Unreachable, message).hint(NAME_NODE)
             }
             ClientError::BrokenOff { .. } => Self::new(ErrorKind::Unreachable, message)
-                .hint("`dela status` tells whether the node still runs; then try again"),
-            ClientError::Unknown { .. } => Self::refused(message)
-                .hint("`dela status` and `dela --version` tell the versions; use the same"),
+                .hint("check with `dela status` that the node is still running, then try again"),
+            ClientError::Unknown { .. } => Self::refused(message).hint(
+                "use the same version of dela as the node; compare `dela status` with `dela \
+                       --version`",
+            ),
             ClientError::Refused { problem, token_from } => Self::of_problem(*problem, token_from),
             ClientError::Token(error) => {
                 let hint = match error {
                     TokenError::Unreadable { .. } => {
-                        "run dela as the user who runs the node, or pass a copy that you may read \
-                         with `--token-file FILE`"
+                        "run dela as the user who runs the node, or pass a readable copy of the \
+                         token with `--token-file FILE`"
                     }
                     TokenError::NotAToken { .. } => {
                         "the token is in the file `token` in the node's data folder; pass it with \
@@ -159,7 +161,7 @@ impl From<ClientError> for Error {
                          `--token-file FILE` or DELA_TOKEN_FILE"
                     }
                     TokenError::NotFound { .. } => {
-                        "name the node's data folder with `--data DIR`, or the token with \
+                        "pass the node's data folder with `--data DIR`, or the token with \
                          `--token-file FILE`"
                     }
                 };
@@ -169,8 +171,8 @@ impl From<ClientError> for Error {
     }
 }
 
-const NAME_NODE: &str = "name the node with `--node URL` or DELA_NODE; a node listens at http://127.0.0.1:4800 unless \
-     told otherwise";
+const NAME_NODE: &str = "select the node with `--node URL` or DELA_NODE; by default a node \
+                         listens at http://127.0.0.1:4800";
 
 impl Error {
     /// Tells why a file is no catalogue that can be read.
@@ -190,20 +192,21 @@ impl Error {
         match (kind, token_from) {
             ("unauthorized", Some(origin)) => error
                 .hint(format!("the token that was sent is from {origin}"))
-                .hint("pass this node's own with `--token-file FILE` or `--data DIR`"),
+                .hint("pass this node's token with `--token-file FILE` or `--data DIR`"),
             ("shrink", _) => error
-                .hint("if the file is right, import it again with `--allow-shrink`")
+                .hint("if the file is complete, import it again with `--allow-shrink`")
                 .hint("`--dry-run --allow-shrink` lists what would be withdrawn"),
             ("faulty", _) if error.findings.iter().any(|found| found.rule == "file-content") => {
                 error.hint(
-                    "nothing was shared; correct the file, or share it as it is with `--anyway`",
+                    "nothing was shared; correct the file, or share it as it is with `--force`",
                 )
             }
             ("faulty", _) => error
-                .hint("nothing was changed; mend it: `dela check FILE` lists all that is found")
-                .hint("without `--strict` it is published as it is"),
+                .hint("nothing was changed; fix the errors, which `dela check FILE` lists in full")
+                .hint("omit `--strict` to publish despite the errors"),
             ("unsupported-media-type", _) => error.hint(
-                "say what it is with `--format`: turtle, rdf-xml, json-ld, n-triples, n-quads or \
+                "specify the format with `--format`: turtle, rdf-xml, json-ld, n-triples, n-quads \
+                 or \
                  trig",
             ),
             _ => match hint {
@@ -226,6 +229,6 @@ impl From<io::Error> for Error {
             Err(error) => error,
         };
         Self::refused(format!("the output cannot be written: {error}"))
-            .hint("see whether the disk is full")
+            .hint("check whether the disk is full")
     }
 }

@@ -1,4 +1,4 @@
-//! The forms of catalogues, as they are named on the command line and in the API.
+//! Catalogue formats and DCAT profiles, with their names on the command line and in the API.
 
 use core::fmt;
 use std::path::Path;
@@ -21,9 +21,9 @@ pub enum InputFormat {
     /// `TriG`
     #[value(name = "trig", help = "TriG")]
     TriG,
-    /// A data.json of DCAT-US 1.1
+    /// A DCAT-US 1.1 data.json file
     DcatUs,
-    /// What CKAN's API answers, or a dump of it
+    /// A response from CKAN's API, or a dump of one
     Ckan,
     /// A DCAT-AP Feed (LDES) in one file
     DcatApFeed,
@@ -90,10 +90,10 @@ impl InputFormat {
 /// A profile of DCAT: in which words a node writes it, or by whose rules it judges.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum Profile {
-    /// As it was published, which for Swedish agencies is DCAT-AP-SE
+    /// DCAT-AP-SE, the Swedish profile; an export keeps the metadata as it was published
     #[default]
     DcatApSe,
-    /// DCAT-AP 3.0.1: formats as terms of the EU's and IANA's vocabularies
+    /// DCAT-AP 3.0.1; an export gives formats as terms from the EU and IANA vocabularies
     DcatAp,
 }
 

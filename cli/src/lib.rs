@@ -1,10 +1,9 @@
-//! The command-line client of a node: knows only the HTTP API.
+//! `dela`, the command-line client of a Dela node, and the HTTP client library behind it.
 //!
-//! Invariant: what the client can do, the API can do. It links no node, reads
-//! no store and speaks no libp2p; the one file of a node that it reads is the
-//! token for writing.
+//! Invariant: the client uses only the node's HTTP API, so any program can do the same. It does not
+//! link the node, read its store or use libp2p. The only node file that it reads is the API token.
 //!
-//! [`Client`] is of use on its own: one blocking method per endpoint.
+//! [`Client`] can be used on its own, and has one blocking method per endpoint.
 //!
 //! ```no_run
 //! use dela_cli::{Client, SearchQuery};

@@ -1,8 +1,7 @@
-//! How people name datasets and agencies: by an id, the beginning of one, an
-//! IRI, or a name.
+//! Resolves dataset and agency arguments, given as an id, an id prefix, an IRI or a name.
 //!
-//! Invariant: a name stands for exactly one thing or is refused with what it
-//! could have meant; nothing is guessed.
+//! Invariant: an argument resolves to exactly one item, or is rejected with a list of candidates.
+//! Nothing is guessed.
 
 use core::str::FromStr;
 
@@ -39,7 +38,7 @@ impl FromStr for DatasetName {
         if is_iri(text) {
             return Ok(Self::Iri(text.to_owned()));
         }
-        Err("neither an id, of which `dela search` shows the first 8 digits, nor an IRI such as \
+        Err("expected a dataset id (`dela search` shows the first 8 digits) or an IRI such as \
              https://data.example.org/dataset/1"
             .to_owned())
     }
@@ -75,7 +74,7 @@ fn ambiguous_iri(iri: &str, datasets: &[DatasetSummary]) -> Error {
     let message = format!("{} agencies describe {iri}", datasets.len());
     datasets.iter().take(MEANINGS_SHOWN_MAX).fold(Error::refused(message), |error, dataset| {
         let title = title(&dataset.title, &[], &dataset.iri);
-        error.hint(format!("{} is \"{title}\" of {}", dataset.id, dataset.agency_name))
+        error.hint(format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name))
     })
 }
 
@@ -96,7 +95,7 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
         after = page.next;
     }
     match named(name, all).as_slice() {
-        [] => Err(Error::refused(format!("no agency is called \"{name}\""))
+        [] => Err(Error::refused(format!("no agency matches \"{name}\""))
             .hint("`dela agencies` lists them with their ids")),
         [(id, _)] => Ok(*id),
         several => Err(ambiguous_agency(name, several)),
@@ -125,7 +124,7 @@ pub(crate) fn named(
 
 /// Says which agencies could be meant.
 pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> Error {
-    let message = format!("\"{name}\" fits {} agencies", agencies.len());
+    let message = format!("\"{name}\" matches {} agencies", agencies.len());
     agencies.iter().take(MEANINGS_SHOWN_MAX).fold(Error::refused(message), |error, (id, name)| {
         error.hint(format!("{} is {}", id.short(), clean(name)))
     })

@@ -1,4 +1,4 @@
-//! The entry point.
+//! The entry point of the `dela` binary.
 
 use std::process::ExitCode;
 

@@ -1,7 +1,7 @@
-//! What the command line says: data on stdout, talk on stderr.
+//! Terminal output: data goes to stdout and messages go to stderr.
 //!
-//! Invariant: stdout holds the data and nothing else, so that it can be piped;
-//! nothing is told by colour alone; a closed pipe ends the program as success.
+//! Invariant: stdout holds only data, so that it can be piped. No information is conveyed by colour
+//! alone. A closed pipe ends the program successfully.
 
 mod json;
 pub(crate) mod pages;
@@ -118,7 +118,8 @@ impl Output {
             more => format!(" and {more} more"),
         };
         self.warning(&format!(
-            "the node sent a value that this version of dela does not know: {field} \"{value}\"{more}"
+            "the node sent a value that this version of dela does not know: {field} \
+             \"{value}\"{more}"
         ));
         self.suggest("upgrade dela, or use `--json` to see the response as it is");
     }

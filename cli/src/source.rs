@@ -1,8 +1,7 @@
-//! Where RDF comes from: a file or stdin, read here, or an address, read by the
-//! node.
+//! Catalogue input: a file or stdin, which is read here, or a URL, which the node fetches.
 //!
-//! Invariant: what is handed on was read whole and is no longer than a node
-//! takes, so that a node never sees half a file.
+//! Invariant: input is read completely and checked against the node's size limit before it is sent,
+//! so a node never receives a truncated file.
 
 use std::fs::File;
 use std::io::{self, IsTerminal as _, Read};
@@ -40,8 +39,11 @@ pub(crate) fn refuse_for_address(
         (Some(_), _) => "--format",
         (None, Some(_)) => "--base",
     };
-    Err(Error::usage(format!("{flag} is for files; the node reads an address as its server says"))
-        .hint("fetch the file and name that, if its server says something wrong"))
+    Err(Error::usage(format!("{flag} applies only to files, not to URLs")).hint(
+        "the node takes the format from the server and uses the URL as the base IRI; to override \
+         them, download \
+               the file and pass its path",
+    ))
 }
 
 /// What was read, and from where.
@@ -59,19 +61,22 @@ impl Source {
         let source = if name == "-" {
             of_stdin()?
         } else if address(name).is_some() {
-            return Err(Error::usage(format!("{name} is an address, where a file is needed"))
+            return Err(Error::usage(format!("{name} is a URL, but this command needs a file"))
                 .hint(
-                    "fetch it and name the file; `dela import` takes a whole catalogue from there",
+                    "download it and pass its path, or use `dela import` to import a whole \
+                     catalogue from a URL",
                 ));
         } else if let Some((scheme, _)) = name.split_once("://") {
-            return Err(Error::usage(format!("{name} cannot be fetched: {scheme} is not http"))
-                .hint("name a file, an http or https URL, or - for stdin"));
+            return Err(Error::usage(format!(
+                "{name} cannot be fetched: the {scheme} scheme is not supported"
+            ))
+            .hint("pass a file, an http or https URL, or - for stdin"));
         } else {
             of_file(name)?
         };
         if source.bytes.iter().all(u8::is_ascii_whitespace) {
             return Err(Error::refused(format!("{} is empty", source.name))
-                .hint("give RDF as Turtle, RDF/XML, JSON-LD, N-Triples, N-Quads or TriG"));
+                .hint("provide RDF as Turtle, RDF/XML, JSON-LD, N-Triples, N-Quads or TriG"));
         }
         Ok(source)
     }
@@ -110,7 +115,7 @@ impl Source {
         send: impl FnOnce(Upload<'_>) -> Result<T, ClientError>,
     ) -> Result<T, Error> {
         let bytes = u64::try_from(self.bytes.len()).unwrap_or(u64::MAX);
-        let bar = output.spinner(&format!("The node reads {}", self.name));
+        let bar = output.spinner(&format!("The node is processing {}", self.name));
         let answer = send(Upload {
             body: &mut bar.wrap_read(self.bytes.as_slice()),
             bytes,
@@ -130,16 +135,17 @@ fn of_file(name: &str) -> Result<Source, Error> {
     let unreadable = |error: io::Error| {
         let error_text = match error.kind() {
             io::ErrorKind::NotFound => "there is no such file".to_owned(),
-            io::ErrorKind::PermissionDenied => "you may not read it".to_owned(),
+            io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
             _ => error.to_string(),
         };
         Error::refused(format!("{name} cannot be read: {error_text}"))
-            .hint("name a file, an http or https URL, or - for stdin")
+            .hint("pass a file, an http or https URL, or - for stdin")
     };
     let file = File::open(Path::new(name)).map_err(unreadable)?;
     if file.metadata().map_err(unreadable)?.is_dir() {
-        return Err(Error::refused(format!("{name} is a folder"))
-            .hint("name one file; an import makes the catalogue equal to that file"));
+        return Err(Error::refused(format!("{name} is a folder")).hint(
+            "pass a single file; an import replaces the catalogue with that file's contents",
+        ));
     }
     Ok(Source {
         name: name.to_owned(),
@@ -176,8 +182,10 @@ fn read_bounded(
 
 fn too_long(name: &str) -> Error {
     let most = FILE_BYTES_MAX / (1024 * 1024);
-    Error::refused(format!("{name} is longer than {most} MiB, which is what a node takes"))
-        .hint("write it as Turtle, which is a third of RDF/XML, or leave out what is no DCAT")
+    Error::refused(format!("{name} is larger than the node's limit of {most} MiB")).hint(
+        "convert it to Turtle, which is about a third of the size of RDF/XML, or remove \
+               data that is not DCAT",
+    )
 }
 
 /// Shows what should be mended, the first of them in full.

@@ -50,7 +50,7 @@ fn the_consequences_are_shown_and_the_typed_name_confirms() {
     for line in REDIRECTED {
         let node = FakeNode::answering(member);
         let shown = at_terminal(&node, line, "leave", "Sjöviks kommun");
-        assert!(shown.contains("withdrawn, at all nodes") && shown.contains("trash"), "{shown}");
+        assert!(shown.contains("withdrawn from all nodes") && shown.contains("trash"), "{shown}");
         assert!(changes(&node).contains(&"POST /api/v1/withdrawals".to_owned()), "{line}");
     }
 }

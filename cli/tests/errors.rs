@@ -1,4 +1,4 @@
-//! Wrong input to every verb: an exit code, an error and a hint.
+//! Invalid input to each command produces an exit code, an error message and a hint.
 
 use std::fs;
 use std::io::Write as _;
@@ -23,24 +23,24 @@ fn a_wrong_command_line_is_told_for_every_verb() {
     let wrong: &[(&[&str], &str)] = &[
         (&["serch"], "unrecognized subcommand 'serch'"),
         (&["status", "now"], "unexpected argument 'now'"),
-        (&["search", "--limit", "0"], "a number from 1"),
-        (&["search", "--limit", "many"], "a number from 1"),
+        (&["search", "--limit", "0"], "a number of at least 1"),
+        (&["search", "--limit", "many"], "a number of at least 1"),
         (&["search", "--all", "--limit", "5"], "cannot be used with"),
         (&["search", "--kind", "map"], "invalid value 'map'"),
         (&["search", "--sort", "size"], "invalid value 'size'"),
         (&["show"], "required arguments were not provided"),
-        (&["show", "badvatten"], "neither an id"),
-        (&["show", "3fa4"], "neither an id"),
+        (&["show", "badvatten"], "expected a dataset id"),
+        (&["show", "3fa4"], "expected a dataset id"),
         (&["show", ID, "--rdf", "csv"], "invalid value 'csv'"),
         (&["show", ID, "--rdf", "--json"], "cannot be used with"),
         (&["rows"], "required arguments were not provided"),
-        (&["rows", ID, "--where", "kommun"], "names a column and a value"),
+        (&["rows", ID, "--where", "kommun"], "a column, an operator and a value"),
         (&["rows", ID, "--csv", "--jsonl"], "cannot be used with"),
         (&["rows", ID, "--limit", "0"], "invalid value '0'"),
         (&["check"], "required arguments were not provided"),
         (&["check", "x.ttl", "--format", "csv"], "invalid value 'csv'"),
         (&["check", "x.ttl", "--base", "here"], "an absolute IRI"),
-        (&["check", "ftp://data.example.org/x.ttl"], "ftp is not http"),
+        (&["check", "ftp://data.example.org/x.ttl"], "the ftp scheme is not supported"),
         (&["import"], "required arguments were not provided"),
         (&["import", "a.ttl", "b.ttl"], "unexpected argument 'b.ttl'"),
         (&["import", "x.ttl", "--base", "here"], "an absolute IRI"),
@@ -56,14 +56,14 @@ fn a_wrong_command_line_is_told_for_every_verb() {
         (&["publish", "x.ttl", "--title", "T"], "cannot be used with"),
         (&["publish", "--format", "turtle"], "required arguments were not provided"),
         (&["withdraw", ID], "--reason <TEXT>"),
-        (&["withdraw", ID, "--reason", " "], "say why"),
-        (&["withdraw", "badvatten", "--reason", "x"], "neither an id"),
-        (&["export", "badvatten"], "neither an id"),
+        (&["withdraw", ID, "--reason", " "], "the reason is empty"),
+        (&["withdraw", "badvatten", "--reason", "x"], "expected a dataset id"),
+        (&["export", "badvatten"], "expected a dataset id"),
         (&["export", "--signed"], "required arguments were not provided"),
         (&["export", "--proof"], "required arguments were not provided"),
         (&["export", ID, "--signed", "--format", "turtle"], "cannot be used with"),
         (&["export", ID, "--agency", "a"], "cannot be used with"),
-        (&["export", ID, "--json"], "not the node's JSON"),
+        (&["export", ID, "--json"], "--json does not apply"),
         (&["export", "--format", "csv"], "invalid value 'csv'"),
         (&["agencies", "a", "b"], "unexpected argument 'b'"),
         (&["peers", "x"], "unexpected argument 'x'"),
@@ -72,13 +72,13 @@ fn a_wrong_command_line_is_told_for_every_verb() {
         (&["sources", "add", "https://a.example/", "--every", "6"], "30m, 6h or 7d"),
         (&["sources", "add", "https://a.example/", "--grace", "30m"], "0h, 72h or 14d"),
         (&["sources", "set", "5ac2f1d0", "--pause", "--resume"], "cannot be used with"),
-        (&["sources", "set", "5ac2f1d0", "--token", "t"], "nothing is to be changed"),
+        (&["sources", "set", "5ac2f1d0", "--token", "t"], "no setting to change"),
         (&["watch", "--since", "yesterday"], "invalid value 'yesterday'"),
         (&["watch", "--limit", "0"], "invalid value '0'"),
         (&["completions"], "required arguments were not provided"),
         (&["completions", "cmd"], "invalid value 'cmd'"),
-        (&["status", "--node", "ftp://127.0.0.1"], "not by ftp"),
-        (&["status", "--node", ""], "the address is empty"),
+        (&["status", "--node", "ftp://127.0.0.1"], "http or https, not ftp"),
+        (&["status", "--node", ""], "the URL is empty"),
         (&["status", "--node", "http://127.0.0.1:port"], "is not a port"),
         (&["status", "--node", "http://bad host"], "is not a host name"),
         (&["status", "--color", "red"], "invalid value 'red'"),
@@ -89,26 +89,26 @@ fn a_wrong_command_line_is_told_for_every_verb() {
         assert!(ended.stdout.is_empty(), "{arguments:?}: {}", ended.stdout);
     }
     let ended = dela(&["status"], &[("DELA_NODE", Path::new("http://:1"))]);
-    expect(&ended, 2, "names no host");
+    expect(&ended, 2, "has no host");
 }
 
 #[test]
 fn what_is_not_there_is_told_with_what_to_do() {
     let node = FakeNode::start();
-    expect(&node.dela(&["search", "kattskott"]), 1, "nothing is found for \"kattskott\"");
-    expect(&node.dela(&["search", "kattskott", "--theme", "ENVI"]), 1, "within these filters");
-    expect(&node.dela(&["search", "--theme", "nowhere"]), 1, "within these filters");
+    expect(&node.dela(&["search", "kattskott"]), 1, "no results for \"kattskott\"");
+    expect(&node.dela(&["search", "kattskott", "--theme", "ENVI"]), 1, "with these filters");
+    expect(&node.dela(&["search", "--theme", "nowhere"]), 1, "with these filters");
     expect(
         &node.dela(&["search", "--agency", "Ingenstans"]),
         1,
-        "no agency is called \"Ingenstans\"",
+        "no agency matches \"Ingenstans\"",
     );
-    expect(&node.dela(&["search", "--agency", "kommun"]), 1, "\"kommun\" fits 2 agencies");
-    expect(&node.dela(&["agencies", "ffffffff"]), 1, "no agency is called");
-    expect(&node.dela(&["export", "--agency", "Ingenstans"]), 1, "no agency is called");
+    expect(&node.dela(&["search", "--agency", "kommun"]), 1, "\"kommun\" matches 2 agencies");
+    expect(&node.dela(&["agencies", "ffffffff"]), 1, "no agency matches");
+    expect(&node.dela(&["export", "--agency", "Ingenstans"]), 1, "no agency matches");
     expect(&node.dela(&["show", "ffffffff"]), 1, "no dataset has that id");
     expect(&node.dela(&["rows", "ffffffff"]), 1, "no dataset has that id");
-    expect(&node.dela(&["rows", ID, "-w", "Kommun=Nowhere"]), 1, "no row is found");
+    expect(&node.dela(&["rows", ID, "-w", "Kommun=Nowhere"]), 1, "no rows found");
     expect(&node.dela(&["show", "https://data.example.org/twice"]), 1, "2 agencies describe");
     expect(&node.dela(&["export", "ffffffff", "--signed"]), 1, "no dataset has that id");
     expect(&node.dela(&["watch", "--since", "1"]), 1, "no longer known");
@@ -172,11 +172,15 @@ fn urls_that_cannot_be_used_are_told() {
     for verb in ["check", "import"] {
         let of = |rest: &[&str]| node.dela(&[&[verb], rest, &token].concat());
         expect(&of(&[page]), 1, "is a web page, not RDF");
-        expect(&of(&[page, "--format", "turtle"]), 2, "--format is for files");
-        expect(&of(&[page, "--base", "https://data.example.org/"]), 2, "--base is for files");
-        expect(&of(&["ftp://data.example.org/a"]), 2, "ftp is not http");
+        expect(&of(&[page, "--format", "turtle"]), 2, "--format applies only to files");
+        expect(
+            &of(&[page, "--base", "https://data.example.org/"]),
+            2,
+            "--base applies only to files",
+        );
+        expect(&of(&["ftp://data.example.org/a"]), 2, "the ftp scheme is not supported");
     }
-    expect(&node.dela(&[&["publish", page], &token[..]].concat()), 2, "where a file is needed");
+    expect(&node.dela(&[&["publish", page], &token[..]].concat()), 2, "this command needs a file");
     let sent = |line: &str| {
         let received = node.received();
         let sent = received.iter().find(|sent| sent.line.starts_with(line)).unwrap();
@@ -195,10 +199,10 @@ fn an_answer_that_breaks_off_is_no_success_and_leaves_no_file() {
         }
         node::answer(request)
     });
-    expect(&node.dela(&["export"]), 3, "broke off");
+    expect(&node.dela(&["export"]), 3, "was interrupted");
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("catalogue.ttl");
-    expect(&node.dela(&["export", "-o", file.to_str().unwrap()]), 3, "broke off");
+    expect(&node.dela(&["export", "-o", file.to_str().unwrap()]), 3, "was interrupted");
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
 }
 
@@ -234,7 +238,7 @@ fn a_node_that_is_not_there_is_exit_code_3_for_every_verb() {
     ];
     for verb in verbs {
         let ended = dela(&[&["--node", &node], *verb].concat(), &[]);
-        expect(&ended, 3, &format!("no node answers at {node}: the connection is refused"));
+        expect(&ended, 3, &format!("cannot reach a node at {node}: connection refused"));
         assert!(ended.stderr.contains("start a node with `delad`"), "{}", ended.stderr);
     }
 }
@@ -242,13 +246,13 @@ fn a_node_that_is_not_there_is_exit_code_3_for_every_verb() {
 #[test]
 fn what_is_not_a_node_is_told() {
     let page = FakeNode::answering(|_| Canned::new(200, "text/html", "<!doctype html>"));
-    expect(&page.dela(&["status"]), 3, "is not a Dela node: it answers 200 OK with a web page");
+    expect(&page.dela(&["status"]), 3, "is not a Dela node: it returned 200 OK with a web page");
     expect(&page.dela(&["export"]), 3, "is not a Dela node");
     expect(&page.dela(&["watch"]), 3, "is not a Dela node");
     let other = FakeNode::answering(|_| Canned::new(404, "application/json", "{}"));
-    expect(&other.dela(&["status"]), 3, "it answers 404 Not Found with application/json");
+    expect(&other.dela(&["status"]), 3, "it returned 404 Not Found with application/json");
     let newer = FakeNode::answering(|_| Canned::json(&[1]));
-    expect(&newer.dela(&["status"]), 1, "does not know: invalid type");
+    expect(&newer.dela(&["status"]), 1, "cannot parse: invalid type");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let gibberish = thread::spawn(move || {

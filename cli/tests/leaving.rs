@@ -1,5 +1,5 @@
-//! `dela leave` changes nothing that would be refused, does the rest in an order in which
-//! nothing comes back, and goes on where it broke off.
+//! `dela leave` changes nothing if the resignation would be refused, removes sources before it
+//! withdraws entries, and resumes after an interruption.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -81,7 +81,7 @@ fn it_goes_on_where_it_broke_off() {
     assert_eq!(leave(&node).code, 3);
     is_broken.store(false, Ordering::Relaxed);
     let told = leave(&node).done();
-    for said in ["24 entries withdrawn", "is no member any more", "What stays"] {
+    for said in ["24 entries withdrawn", "is no longer a member", "Remaining data"] {
         assert!(told.contains(said), "{said}: {told}");
     }
     let changes = changes(&node);

@@ -1,7 +1,8 @@
-//! What `dela` says and how it ends, against a node that gives canned answers.
+//! Integration tests of the output and exit codes of `dela`, against a mock node.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot be set up should end")]
 
+mod aliases;
 #[cfg(target_os = "linux")]
 mod confirming;
 mod errors;

@@ -1,5 +1,5 @@
-//! A node that gives canned answers: the bodies are the API's own types, so
-//! that they cannot drift from it.
+//! A mock node with canned responses. The bodies are built from the API's own types, so they cannot
+//! drift from the API.
 
 mod links;
 mod notes;

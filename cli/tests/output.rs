@@ -1,4 +1,4 @@
-//! What is data, what is talk, and what programs can rely on.
+//! Output that scripts rely on: stdout and stderr, JSON, and exit codes.
 
 use std::fs;
 use std::io::Read as _;

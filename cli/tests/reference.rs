@@ -1,4 +1,4 @@
-//! The reference page is what the command line says of itself.
+//! The reference page, man pages, completions and help are generated from the CLI definition.
 
 use std::path::Path;
 

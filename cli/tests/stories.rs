@@ -1,5 +1,5 @@
-//! The stories in `tests/stories`: what a person sees. Run with
-//! `TRYCMD=overwrite` to write down what is seen now.
+//! Snapshot tests of terminal sessions, in `tests/stories`. Run with `TRYCMD=overwrite` to update
+//! them.
 
 use crate::node::{FakeNode, TOKEN};
 

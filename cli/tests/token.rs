@@ -1,4 +1,4 @@
-//! Where the token comes from, and where it must not go.
+//! Token lookup, and the cases in which a token must not be sent.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -72,7 +72,7 @@ fn the_data_folder_of_the_platform_is_the_last_resort() {
     let nothing = tempfile::tempdir().unwrap();
     let ended = import(&node, &[], &[("HOME", nothing.path())]);
     assert_eq!(ended.code, 2);
-    assert!(ended.stderr.contains("needs its token, and none was found"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("needs a token, but none was found"), "{}", ended.stderr);
     assert!(ended.stderr.contains("--data DIR"), "{}", ended.stderr);
 }
 
@@ -101,7 +101,7 @@ fn a_token_that_was_found_does_not_leave_this_machine() {
     let arguments = ["--node", "http://data.example.org", "withdraw", node::ID, "--reason", "x"];
     let ended = dela(&arguments, &[("XDG_DATA_HOME", data.path())]);
     assert_eq!(ended.code, 2, "{ended:?}");
-    assert!(ended.stderr.contains("warning: the token goes to the node unencrypted"));
+    assert!(ended.stderr.contains("warning: the token is sent unencrypted"));
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! Responses of a later node: unknown enum values and fields are tolerated, shown as they came,
-//! and never taken for known ones.
+//! Forward compatibility with newer nodes: unknown enum values and fields are tolerated, shown
+//! unchanged, and never mistaken for known ones.
 
 use dela_cli::Client;
 use dela_protocol::api::{DatasetKind, NodeState};
@@ -195,7 +195,7 @@ fn changing_the_policy_keeps_its_unknown_fields() {
 #[test]
 fn the_hidden_list_may_have_unknown_fields() {
     let node = FakeNode::answering(|_| Canned::json(&json!({"hidden": [], "next": 1, "total": 0})));
-    assert!(run(&node, "hide").stderr.contains("hides nothing"));
+    assert!(run(&node, "hide").stderr.contains("no datasets are hidden"));
     assert!(run(&node, "hide --json").done().contains("\"total\""));
 }
 

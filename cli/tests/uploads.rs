@@ -1,4 +1,4 @@
-//! A file that is sent over a line that breaks.
+//! An interrupted upload is resumed.
 
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -56,7 +56,7 @@ fn a_file_goes_on_where_the_line_broke_and_a_dry_run_shares_nothing() {
     fs::write(&path, FILE).unwrap();
     let path = path.to_str().unwrap();
     let told = node.dela(&["put", path, "--dataset", ID, "--dry-run", "--token", TOKEN]).done();
-    assert!(told.starts_with("Everybody would see this of prover.csv"), "{told}");
+    assert!(told.starts_with("Public preview of prover.csv"), "{told}");
 
     let received = node.received();
     let [.., first, again, rest, share] = received.as_slice() else { panic!("{received:?}") };

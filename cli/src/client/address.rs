@@ -1,7 +1,7 @@
-//! Where a node is.
+//! Parses and validates a node's base URL, and builds request URLs from it.
 //!
-//! Invariant: an address that exists is one a request can be sent to, so that a
-//! typing mistake is told as one and not as a network that fails.
+//! Invariant: a request can be sent to every [`NodeAddress`], so a typing mistake is reported as an
+//! invalid URL and not as a network failure.
 
 use core::fmt;
 use core::fmt::Write as _;
@@ -22,7 +22,7 @@ pub struct NodeAddress {
 
 /// Why a text is not the address of a node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{reason}; write it like http://127.0.0.1:4800")]
+#[error("{reason}; expected a URL such as http://127.0.0.1:4800")]
 pub struct AddressError {
     reason: String,
 }
@@ -79,25 +79,27 @@ impl FromStr for NodeAddress {
     fn from_str(text: &str) -> Result<Self, AddressError> {
         let text = text.trim();
         if text.is_empty() {
-            return Err(refuse("the address is empty"));
+            return Err(refuse("the URL is empty"));
         }
         let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
         let scheme = scheme.to_ascii_lowercase();
         if scheme != "http" && scheme != "https" {
-            return Err(refuse(format!("a node is reached by http or https, not by {scheme}")));
+            return Err(refuse(format!("the scheme must be http or https, not {scheme}")));
         }
         if rest.contains(['?', '#']) {
-            return Err(refuse("the address of a node has no `?` or `#`"));
+            return Err(refuse("a node's URL cannot contain `?` or `#`"));
         }
         let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
         if authority.contains('@') {
-            return Err(refuse("the address of a node has no user name; see --token-file"));
+            return Err(refuse(
+                "a node's URL cannot contain a user name (authenticate with --token-file)",
+            ));
         }
         let (host, port) = split_port(authority)?;
         check_host(host)?;
         let path = path.trim_matches('/');
         if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte)) {
-            return Err(refuse("the path holds characters that a URL cannot have"));
+            return Err(refuse("the path contains characters that are not allowed in a URL"));
         }
         let mut base = format!("{scheme}://{host}");
         if let Some(port) = port {
@@ -135,7 +137,7 @@ fn split_port(authority: &str) -> Result<(&str, Option<u16>), AddressError> {
 
 fn check_host(host: &str) -> Result<(), AddressError> {
     if host.is_empty() {
-        return Err(refuse("the address names no host"));
+        return Err(refuse("the URL has no host"));
     }
     if let Some(inner) = host.strip_prefix('[') {
         return match inner.strip_suffix(']').map(str::parse::<Ipv6Addr>) {
@@ -203,7 +205,7 @@ mod tests {
             "http://example.org/a b",
         ] {
             let error = text.parse::<NodeAddress>().expect_err(text).to_string();
-            assert!(error.ends_with("; write it like http://127.0.0.1:4800"), "{error}");
+            assert!(error.ends_with("; expected a URL such as http://127.0.0.1:4800"), "{error}");
         }
     }
 

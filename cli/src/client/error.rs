@@ -1,4 +1,4 @@
-//! What can go wrong between a client and its node.
+//! The errors of the HTTP client.
 
 use dela_protocol::api::Problem;
 
@@ -12,7 +12,7 @@ pub enum ClientError {
     #[error(transparent)]
     Address(#[from] AddressError),
     /// Nothing answers there.
-    #[error("no node answers at {node}: {reason}")]
+    #[error("cannot reach a node at {node}: {reason}")]
     Unreachable {
         /// The node.
         node: String,
@@ -20,7 +20,7 @@ pub enum ClientError {
         reason: String,
     },
     /// Something answers, but not as a node does.
-    #[error("what answers at {node} is not a Dela node: {found}")]
+    #[error("the server at {node} is not a Dela node: {found}")]
     NotANode {
         /// The address.
         node: String,
@@ -28,7 +28,7 @@ pub enum ClientError {
         found: String,
     },
     /// A node answers, but differently than this version reads it.
-    #[error("the node at {node} answers in a way this version of dela does not know: {reason}")]
+    #[error("the node at {node} sent a response that this version of dela cannot parse: {reason}")]
     Unknown {
         /// The node.
         node: String,
@@ -36,7 +36,7 @@ pub enum ClientError {
         reason: String,
     },
     /// The node was reached, but did not finish.
-    #[error("the connection to {node} broke off: {reason}")]
+    #[error("the connection to {node} was interrupted: {reason}")]
     BrokenOff {
         /// The node.
         node: String,

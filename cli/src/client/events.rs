@@ -1,7 +1,6 @@
-//! The stream of events, as server-sent events are written on the wire.
+//! Reads the node's event stream (server-sent events).
 //!
-//! Invariant: an event is handed on whole or not at all, and the memory it
-//! takes is bounded.
+//! Invariant: an event is returned complete or not at all, and its memory use is limited.
 
 use std::io::{BufRead as _, BufReader, Read};
 
@@ -141,7 +140,8 @@ mod tests {
     #[test]
     fn events_are_read_among_comments_and_unknown_kinds() {
         let stream = format!(
-            ": hello\n\nid: 3\n\nevent: weather\ndata: rain\n\nid: 7\r\ndata: {EVENT}\r\n\r\ndata: {EVENT}\n"
+            ": hello\n\nid: 3\n\nevent: weather\ndata: rain\n\nid: 7\r\ndata: \
+             {EVENT}\r\n\r\ndata: {EVENT}\n"
         );
         let mut events = Events::new(std::io::Cursor::new(stream));
         let first = events.next().unwrap().unwrap();

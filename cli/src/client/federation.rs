@@ -1,4 +1,4 @@
-//! The federation and its council, as a client asks for them.
+//! Client methods for the federation, its council, and this node's blocklist and hidden entries.
 
 use std::collections::BTreeMap;
 

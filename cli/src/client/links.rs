@@ -1,4 +1,4 @@
-//! The links of the agency's datasets, as a client asks for them. All of it needs the token.
+//! Client methods for link checking. All of them need a token.
 
 use dela_protocol::api::{LinkList, LinksChange};
 use ureq::http::Method;

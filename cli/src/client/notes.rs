@@ -1,4 +1,4 @@
-//! Notes, as a client reads and writes them.
+//! Client methods that read and write notes.
 
 use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView};
 use ureq::http::Method;

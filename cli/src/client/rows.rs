@@ -1,5 +1,4 @@
-//! The rows of the tables in a dataset's files: a page to be shown, or all of them as they
-//! come.
+//! Client methods that query a table in a dataset's file, as one page or as a stream of rows.
 
 use std::collections::BTreeMap;
 use std::io::Read;

@@ -1,4 +1,5 @@
-//! The sources, as a client asks for them. All of it needs the token.
+//! Client methods for harvest sources, and for importing or checking a URL. All of them need a
+//! token.
 
 use dela_protocol::api::{
     CheckReport, ImportReport, NewSource, Source, SourceChange, SourceList, SourceReport,

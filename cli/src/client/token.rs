@@ -1,8 +1,8 @@
-//! Where the token for writing comes from.
+//! Finds the API token: from a flag, the environment or the node's data folder.
 //!
-//! Invariant: a token goes only where the person meant it to. One that was
-//! named (by flag, by environment, by data folder) goes to the node that was
-//! named; one that was found goes only to a node on this machine.
+//! Invariant: a token is sent only where the user intended. A token given explicitly (by flag,
+//! environment variable or data folder) goes to the selected node. A token that was found
+//! automatically goes only to a node on this machine.
 
 use core::fmt;
 use std::env;
@@ -45,7 +45,7 @@ impl fmt::Debug for TokenSource {
 #[derive(Debug, thiserror::Error)]
 pub enum TokenError {
     /// The file that should hold it cannot be read.
-    #[error("the token for writing lies in {path}, which cannot be read: {reason}")]
+    #[error("cannot read the token file {path}: {reason}")]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -54,7 +54,7 @@ pub enum TokenError {
         reason: io::Error,
     },
     /// What should be a token is none.
-    #[error("{origin} does not hold a token: {reason}")]
+    #[error("{origin} does not contain a valid token: {reason}")]
     NotAToken {
         /// Where it was taken from.
         origin: String,
@@ -62,13 +62,13 @@ pub enum TokenError {
         reason: &'static str,
     },
     /// The node is on another machine and no token was given.
-    #[error("writing to {node} needs its token, and none was given")]
+    #[error("this request to {node} needs a token, but none was given")]
     NotGiven {
         /// The node.
         node: String,
     },
     /// The node is on this machine, but its token is nowhere to be found.
-    #[error("writing to {node} needs its token, and none was found")]
+    #[error("this request to {node} needs a token, but none was found")]
     NotFound {
         /// The node.
         node: String,
@@ -103,7 +103,7 @@ impl TokenSource {
     /// folder of this platform.
     pub(super) fn find(&self, client: &Client) -> Result<Token, ClientError> {
         if let Some(token) = &self.token {
-            let origin = "what was given as token".to_owned();
+            let origin = "--token or DELA_TOKEN".to_owned();
             return Ok(Token { value: checked(token, &origin)?, origin });
         }
         if let Some(file) = &self.file {
@@ -136,8 +136,8 @@ fn read_as_told(path: &str, node: &super::NodeAddress) -> Result<Token, TokenErr
     let file = Path::new(path);
     if !file.is_absolute() || file.file_name() != Some(FILE_NAME.as_ref()) {
         return Err(TokenError::NotAToken {
-            origin: format!("the file that {node} names ({path})"),
-            reason: "the file of a node is named `token` and its path is absolute",
+            origin: format!("the token file reported by {node} ({path})"),
+            reason: "a node's token file must be named `token` and have an absolute path",
         });
     }
     read(file)
@@ -169,7 +169,7 @@ fn checked(text: &str, origin: &str) -> Result<String, TokenError> {
         return refuse("it is empty");
     }
     if text.len() > TOKEN_BYTES_MAX {
-        return refuse("it is far longer than a token");
+        return refuse("it is too long");
     }
     if !token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte)) {
         return refuse("a token is one word of letters, digits and -._~+/=");

@@ -1,4 +1,4 @@
-//! Tokens with a name, and what was done with them, as a client asks for them.
+//! Client methods for named API tokens and the audit log.
 
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, TokenList, Trace};
 use ureq::http::Method;

@@ -1,4 +1,4 @@
-//! The trash, as a client uses it. All of it needs the token.
+//! Client methods for the trash. All of them need a token.
 
 use std::io::Read;
 

@@ -1,4 +1,4 @@
-//! Sending a file so that it goes on where it broke off, as tus 1.0 has it.
+//! Client methods for resumable uploads (tus 1.0).
 
 use std::io::Read;
 

@@ -1,4 +1,4 @@
-//! `dela agencies`.
+//! `dela agencies`: lists the agencies in the federation, or shows one.
 
 use std::io;
 
@@ -11,10 +11,10 @@ use crate::error::Error;
 use crate::lookup;
 use crate::output::{Column, Output, Table, count, moment, number, pages};
 
-/// List who takes part, or tell about one agency
+/// List the agencies in the federation, or show one in detail
 #[derive(Debug, Args)]
 pub(crate) struct AgenciesArgs {
-    /// The agency to tell about: its name, its id or the beginning of it
+    /// The agency to show: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: Option<String>,
 }
@@ -75,7 +75,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
     for agency in &list.agencies {
         if let Some(throttled) = &agency.throttled {
             let (name, reason) = (&agency.name, &throttled.reason);
-            output.warning(&format!("{name} has to wait: {reason}"));
+            output.warning(&format!("{name} is rate-limited: {reason}"));
         }
     }
     let total = u64::try_from(list.agencies.len()).unwrap_or(u64::MAX);
@@ -99,10 +99,12 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("homepage", agency.homepage.as_deref().unwrap_or_default())?;
     output.field("publishes at", if agency.own { "this node" } else { "" })?;
     let state = match agency.state {
-        AgencyState::Complete => "complete here, by its own signed digest",
-        AgencyState::CatchingUp => "catching up: more is announced than is here yet",
-        AgencyState::Stale => "stale: not confirmed when it was promised",
-        AgencyState::Withheld => "withheld: more is announced than anybody delivers",
+        AgencyState::Complete => "complete: this node's records match the agency's signed digest",
+        AgencyState::CatchingUp => "catching up: some announced records have not arrived yet",
+        AgencyState::Stale => {
+            "stale: the agency did not confirm its catalogue by the promised time"
+        }
+        AgencyState::Withheld => "withheld: some announced records are not available from any peer",
         AgencyState::Conflicting => {
             "conflicting: it has signed two heads that contradict each other, and all nodes \
                  chose the same one"
@@ -118,7 +120,7 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
     output.field("confirms by", &agency.confirm_by.map(moment).unwrap_or_default())?;
     output.field("digest", &agency.digest.to_string())?;
     output.field("head", &agency.head.map(|head| head.to_string()).unwrap_or_default())?;
-    output.suggest(&format!("`dela search --agency {}` lists what it offers", agency.id.short()));
+    output.suggest(&format!("`dela search --agency {}` lists its datasets", agency.id.short()));
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! `dela check`.
+//! `dela check`: validates a catalogue, or runs the privacy check on a data file.
 
 use std::io;
 
@@ -15,33 +15,32 @@ mod table;
 
 use table::DataFile;
 
-/// Tell what should be mended in a file before it is published
+/// Validate a catalogue or data file before you publish it
 ///
-/// Checks DCAT against what DCAT-AP-SE demands and recommends, the law on
-/// high-value datasets and the rules of the national portal, here and without a
-/// node. Each finding says where it is, in which line where that is known,
-/// why it matters and what to do, in Swedish or English. Exits with 1 when there
-/// are errors; warnings alone are success. An address is read by the node, which
-/// then wants the token.
+/// Checks DCAT against the requirements and recommendations of DCAT-AP-SE, the regulation on
+/// high-value datasets and the rules of the national portal. Each finding gives its location (with
+/// the line, if known), why it matters and how to fix it, in Swedish or English. Exits with 1 if
+/// there are errors, and with 0 if there are only warnings. A file is checked locally, without a
+/// node. A URL is fetched by the node, which requires a token.
 ///
-/// Any other file gets the privacy check that `dela put` runs, and its tables and
-/// columns are listed. Exits with 1 if the file has personal identity numbers or hidden
-/// sheets, or could only be partly checked.
+/// Any other file gets the privacy check that `dela put` runs, and its tables and columns are
+/// listed. Exits with 1 if the file has personal identity numbers or hidden sheets, or could only
+/// be partly checked.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
     /// A file, an http or https URL, or - for stdin
     #[arg(value_name = "FILE|URL|-")]
     file: String,
-    /// Read it as this, instead of by its name or its bytes
+    /// Parse the input in this format instead of detecting it from the name or content
     #[arg(long)]
     format: Option<InputFormat>,
-    /// Resolve relative IRIs against this one
+    /// Resolve relative IRIs against this base IRI
     #[arg(long, value_name = "IRI", value_parser = super::import::parse_base)]
     base: Option<String>,
-    /// Judge by the rules of this profile
+    /// Validate against this DCAT profile
     #[arg(long, default_value = "dcat-ap-se")]
     profile: Profile,
-    /// Tell what is found in this language, instead of the locale's
+    /// Print the findings in this language instead of the locale's
     #[arg(long, value_parser = ["sv", "en"])]
     language: Option<String>,
     #[command(flatten)]
@@ -60,7 +59,7 @@ impl CheckArgs {
         let (name, report, json) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
-            let spinner = output.spinner(&format!("The node reads {address}"));
+            let spinner = output.spinner(&format!("The node is fetching {address}"));
             let answer = client.check_at(address, options);
             spinner.finish_and_clear();
             let answer = answer?;
@@ -103,11 +102,11 @@ impl CheckArgs {
         if report.errors > 0 {
             let errors = count(report.errors, "error", "errors");
             return Err(Error::refused(format!("{name} has {errors}"))
-                .hint("mend what is listed and check again"));
+                .hint("fix the listed errors and check again"));
         }
         let next = if name == "stdin" { "FILE" } else { &name };
         output.suggest(&format!(
-            "`dela import {next} --dry-run` tells what publishing it would change"
+            "`dela import {next} --dry-run` shows what publishing it would change"
         ));
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! `dela completions`.
+//! `dela completions`: generates shell completion scripts.
 
 use clap::{Args, CommandFactory as _};
 use clap_complete::Shell;
@@ -7,12 +7,12 @@ use crate::args::Cli;
 use crate::error::Error;
 use crate::output::Output;
 
-/// Write completions for a shell
+/// Print a shell completion script
 #[derive(Debug, Args)]
 #[command(after_help = "For bash: dela completions bash > \
                         ~/.local/share/bash-completion/completions/dela")]
 pub(crate) struct CompletionsArgs {
-    /// The shell
+    /// The shell to generate the script for
     shell: Shell,
 }
 

@@ -1,4 +1,4 @@
-//! `dela doctor`.
+//! `dela doctor`: prints the node's health checks.
 
 use clap::Args;
 use dela_protocol::api::{Extended, HealthChecks, HealthState};
@@ -7,10 +7,10 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::Output;
 
-/// Check the node's health, and say what to do about problems
+/// Check the node's health and suggest fixes
 ///
-/// Checks the clock, disk, peers, replication of the agency's catalogue, sources, keys, backup,
-/// version, votes, the agency's own files and the trash. Exits with 1 if something is urgent.
+/// Checks the clock, disk, peers, replication of your agency's catalogue, sources, keys, backup,
+/// version, votes, uploaded files and the trash. Exits with 1 if a problem is urgent.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
@@ -42,7 +42,7 @@ impl DoctorArgs {
             }
         }
         if report.all().any(|part| part.state == HealthState::Bad) {
-            return Err(Error::refused("something at the node cannot wait"));
+            return Err(Error::refused("the node has an urgent problem"));
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! `dela export`.
+//! `dela export`: exports a dataset or a catalogue as RDF, or a signed record with its proof.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -12,32 +12,31 @@ use crate::format::{OutputFormat, Profile};
 use crate::lookup::{self, DatasetName};
 use crate::output::{Output, count, write_file};
 
-/// Write a dataset or a whole catalogue as RDF
+/// Export a dataset or a whole catalogue as RDF
 ///
-/// Without a dataset or an agency it writes the catalogue of the node's own
-/// agency. --signed and --proof write what others can check without this
-/// software.
+/// Without DATASET or --agency, exports your agency's catalogue. The output of --signed and --proof
+/// can be verified without Dela.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(value_name = "DATASET", conflicts_with = "agency")]
     dataset: Option<DatasetName>,
-    /// The catalogue of this agency: its name, its id or the beginning of it
+    /// Export the catalogue of this agency: its name, id or id prefix
     #[arg(long)]
     agency: Option<String>,
-    /// Write it as this
+    /// Use this RDF format
     #[arg(long, default_value_t, value_enum)]
     format: OutputFormat,
-    /// Write it in these words
+    /// Use the vocabulary of this DCAT profile
     #[arg(long, default_value_t, value_enum)]
     profile: Profile,
-    /// Write the exact signed bytes of the dataset's record, as COSE (RFC 9052)
+    /// Export the exact signed bytes of the dataset's record, as COSE (RFC 9052)
     #[arg(long, requires = "dataset", conflicts_with_all = ["format", "profile", "proof"])]
     signed: bool,
-    /// Write all that proves who signed the record, as JSON
+    /// Export the proof of who signed the record, as JSON
     #[arg(long, requires = "dataset", conflicts_with_all = ["format", "profile"])]
     proof: bool,
-    /// Write to this file instead of stdout; whole, or not at all
+    /// Write to this file instead of stdout; a failed export leaves no partial file
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -46,14 +45,18 @@ impl ExportArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
         if output.is_json() && !self.proof {
-            return Err(Error::usage("an export is RDF or a signed record, not the node's JSON")
-                .hint(
-                    "`--format json-ld` writes RDF as JSON, `dela show --json` the node's JSON",
-                ));
+            return Err(Error::usage(
+                "--json does not apply to an export of RDF or of a signed record",
+            )
+            .hint(
+                "use `--format json-ld` for RDF as JSON, or `dela show --json` for the API's JSON",
+            ));
         }
         if self.signed && self.output.is_none() && output.is_terminal() {
-            return Err(Error::usage("a signed record is not text for a terminal")
-                .hint("write it to a file with `-o record.cose`"));
+            return Err(Error::usage(
+                "a signed record is binary and cannot be printed to a terminal",
+            )
+            .hint("write it to a file with `-o record.cose`"));
         }
         let body = self.body(&client)?;
         let Some(path) = &self.output else {
@@ -111,6 +114,6 @@ fn write(path: &Path, body: impl Read) -> Result<u64, Error> {
     write_file(path, body).map_err(|error| match error.downcast::<ClientError>() {
         Ok(of_node) => of_node.into(),
         Err(error) => Error::refused(format!("{} cannot be written: {error}", path.display()))
-            .hint("name a file in a folder that exists and where you may write"),
+            .hint("choose a path in an existing folder that you can write to"),
     })
 }

@@ -1,4 +1,4 @@
-//! `dela federation`.
+//! `dela federation`: membership, council motions and votes, and key rotation.
 
 mod domain;
 mod place;
@@ -21,11 +21,11 @@ use crate::lookup;
 use crate::output::{Output, clean};
 use sure::SureArgs;
 
-/// See who belongs to the federation, and decide about it
+/// Show and manage the federation's membership
 ///
-/// A federation has a charter, which names a council. Its seats move and vote,
-/// and every node counts the votes by itself. Without a further word, shows the
-/// charter and the members.
+/// A federation has a charter, which names a council. Agencies with a seat on the council propose
+/// motions and vote on them, and every node counts the votes independently. Without a subcommand,
+/// shows the charter and the members.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct FederationArgs {
@@ -58,128 +58,127 @@ enum What {
     Rotate(RotateArgs),
 }
 
-/// Show the charter, the members and who applies
+/// Show the charter, the members and the applicants
 #[derive(Debug, Args)]
 struct ShowArgs {}
 
-/// List the motions that wait for votes
+/// List the open motions, or show one motion
 #[derive(Debug, Args)]
 struct MotionsArgs {
-    /// One alone, with all that is known of it: its id, or the beginning of it
+    /// Show this motion in detail: its id or an id prefix
     #[arg(value_name = "MOTION", conflicts_with = "all")]
     motion: Option<String>,
-    /// Those that passed or were refused as well
+    /// Also list motions that have passed or were refused
     #[arg(long)]
     all: bool,
 }
 
-/// Tell all that was decided, and who signed what
+/// Show every charter and motion, and who signed each
 ///
-/// As the node has verified it: each vote is signed by the seat's key.
+/// The node has verified each vote against the key of the seat that cast it.
 #[derive(Debug, Args)]
 struct AuditArgs {
-    /// The signed bytes themselves, as JSON, for others to verify
+    /// Print the signed bytes as JSON, for independent verification
     #[arg(long)]
     signed: bool,
 }
 
-/// Print the card by which the node's agency applies
+/// Print your agency's card, which it uses to apply for membership
 ///
-/// The node applies by itself at every node it meets. With the card somebody
-/// with a seat can admit the agency that no node has met.
+/// The node applies automatically to every node it connects to. If it has not reached any, send the
+/// card to a council member, who can pass it to `dela federation admit --card`.
 #[derive(Debug, Args)]
 struct CardArgs {
-    /// The one for founding a federation: send it to who founds it
-    #[arg(long)]
-    to_found: bool,
+    /// Print a founder's card instead, to send to the agency that runs `dela federation found`
+    #[arg(long, alias = "to-found")]
+    founder: bool,
 }
 
 /// Vote on a motion, or sign the first charter
 #[derive(Debug, Args)]
 struct VoteArgs {
-    /// The motion: its id, or the beginning of it; `charter` to sign the first
-    /// charter as a founder
+    /// The motion's id or an id prefix, or `charter` to sign the first charter as a founder
     #[arg(value_name = "MOTION")]
     motion: String,
-    /// Vote against it
+    /// Vote against the motion instead of for it
     #[arg(long)]
     against: bool,
-    /// Vote for an amendment also where it ends decisions that hold, or where the
-    /// seat has voted for another one that can pass yet
-    #[arg(long, conflicts_with = "against")]
-    anyway: bool,
+    /// Vote for an amendment even if it would cancel decisions that are in force, or your agency
+    /// has voted for another amendment that can still pass
+    #[arg(long, alias = "anyway", conflicts_with = "against")]
+    force: bool,
     #[command(flatten)]
     sure: SureArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Move to admit an agency
+/// Propose admitting an agency as a member
 ///
-/// One that applies, one whose card is given, or one that was a member before.
-/// Check first that it is who it says it is.
+/// The agency can be an applicant, a former member, or one whose card you pass with --card. Verify
+/// its identity first.
 #[derive(Debug, Args)]
 struct AdmitArgs {
-    /// The agency: its id, the beginning of it, or its name
+    /// The agency: its name, id or id prefix
     #[arg(value_name = "AGENCY", required_unless_present = "card", conflicts_with = "card")]
     agency: Option<String>,
-    /// A file with its card
+    /// Read the agency's card from this file (see `dela federation card`)
     #[arg(long, value_name = "FILE")]
     card: Option<PathBuf>,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Move to refuse an agency that applies
+/// Propose refusing an agency's application
 ///
-/// It reads the reason, and can be admitted later all the same.
+/// The applicant can read the reason. It can still be admitted later.
 #[derive(Debug, Args)]
 struct RefuseArgs {
-    /// The agency: its id, the beginning of it, or its name
+    /// The agency: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Move to take nothing new from a member for now
+/// Propose suspending a member, so that nodes accept no new records from it
 #[derive(Debug, Args)]
 struct MemberArgs {
-    /// The member: its id, the beginning of it, or its name
+    /// The member: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Move to end a membership
+/// Propose revoking an agency's membership
 #[derive(Debug, Args)]
 struct RevokeArgs {
-    /// The member: its id, the beginning of it, or its name
+    /// The member: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
-    /// What becomes of its records
-    #[arg(long, value_name = "WHAT")]
+    /// Choose what happens to the member's records
+    #[arg(long, value_name = "ACTION")]
     records: Records,
-    /// The member that goes on with its work
+    /// Name the member that takes over its work
     #[arg(long, value_name = "AGENCY")]
     successor: Option<String>,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Leave the federation, by the agency's own signature
+/// Resign your agency's membership of the federation
 ///
-/// Nobody has to agree, and it holds at once: all other nodes delete what they hold of the
-/// agency. This one keeps it, and can move elsewhere with it (`dela federation join`). The
-/// council can admit the agency again by a new card. To withdraw everything as well, run
-/// `dela leave`.
+/// This needs no vote and takes effect immediately: all other nodes delete your agency's records.
+/// This node keeps them, and can take them to another federation with `dela federation join`. The
+/// council can readmit the agency with a new card. To withdraw all records as well, run `dela
+/// leave`.
 #[derive(Debug, Args)]
 struct ResignArgs {
-    /// Also where nobody is left who can decide, or where the seat has voted for another
-    /// amendment that can pass yet
-    #[arg(long)]
-    anyway: bool,
+    /// Resign even if the council could no longer make decisions, or your agency has voted for
+    /// another amendment that can still pass
+    #[arg(long, alias = "anyway")]
+    force: bool,
     #[command(flatten)]
     sure: SureArgs,
     #[command(flatten)]
@@ -189,79 +188,81 @@ struct ResignArgs {
 /// What becomes of the records of a member that is revoked.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Records {
-    /// They stay as they are now
+    /// Keep the records as they are now
     Keep,
-    /// Nobody is shown them, and nodes keep them
+    /// Hide the records; nodes still store them
     Hide,
-    /// All nodes delete them
+    /// Delete the records from all nodes
     Purge,
 }
 
-/// Move to let a member publish so many records
+/// Propose a limit on the number of records that a member may publish
 #[derive(Debug, Args)]
 struct QuotaArgs {
-    /// The member: its id, the beginning of it, or its name
+    /// The member: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
-    /// The most records
+    /// The maximum number of records
     #[arg(value_name = "RECORDS")]
     records_max: u64,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Move to change the charter
+/// Propose an amendment to the charter
 ///
-/// What is not given stays as it is. It takes the votes of the council there is,
-/// and of the one there is to be.
+/// Terms that you do not specify stay unchanged. An amendment needs the votes of both the current
+/// council and the proposed one.
 #[derive(Debug, Args)]
 struct AmendArgs {
-    /// Who is to sit on the council (repeat for each seat)
+    /// Replace the council with these agencies (repeat for each seat)
     #[arg(long = "seat", value_name = "AGENCY")]
     seats: Vec<String>,
-    /// The name of the federation
+    /// Rename the federation
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// What it is for
+    /// Set the federation's statement of purpose
     #[arg(long, value_name = "TEXT")]
     purpose: Option<String>,
-    /// Seats it takes to admit a member
+    /// Set the number of votes needed to admit a member
     #[arg(long, value_name = "N")]
     admit: Option<u16>,
-    /// Seats it takes to suspend or revoke one
+    /// Set the number of votes needed to suspend or revoke a member
     #[arg(long, value_name = "N")]
     revoke: Option<u16>,
-    /// Seats it takes to change the charter
+    /// Set the number of votes needed to amend the charter
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
-    /// Whether nodes of non-members may fetch records and files; either way, each member's HTTP
-    /// side (page and API) serves them to anybody who can connect to it
+    /// Allow or forbid non-members' nodes to fetch records and files; either way, each member's web
+    /// UI and HTTP API serve them to anyone who can connect
     #[arg(long, value_name = "BOOL")]
     guests_read: Option<bool>,
-    /// Also where the seat has voted for another amendment that can pass yet
-    #[arg(long)]
-    anyway: bool,
+    /// Propose the amendment even if your agency has voted for another one that can still pass
+    #[arg(long, alias = "anyway")]
+    force: bool,
     #[command(flatten)]
     why: WhyArgs,
 }
 
-/// Replace the key that the node's agency signs with
+/// Rotate your agency's signing key
 ///
-/// By the one it committed to, which a thief of the present one does not have.
-/// Nobody has to agree: the agency stays who it is, what it published stays valid,
-/// and what the old key signs from now on is worth nothing. Back up the data
-/// folder afterwards. It is also how recovery keys are named: who can give the agency
-/// new keys when its own are lost or stolen.
+/// Switches to the next key, which the agency committed to in advance and which someone who has
+/// stolen only the current key does not have. No vote is needed. The agency keeps its identity and
+/// its published records stay valid, but new signatures by the old key are rejected. Back up the
+/// data folder afterwards.
+///
+/// This command also sets the recovery keys, whose holders can give the agency new keys if its own
+/// are lost or stolen.
 #[derive(Debug, Args)]
 struct RotateArgs {
-    /// A key that can recover the agency from now on, as `delad recovery key` printed
-    /// it (repeat for each; they replace those there were)
+    /// Set a public recovery key, as printed by `delad recovery key` (repeat for each key; replaces
+    /// the previous set)
     #[arg(long = "recovery-key", value_name = "PUBLIC", conflicts_with = "no_recovery_keys")]
     recovery_keys: Vec<String>,
-    /// How many of the recovery keys must agree; more than half if not said
+    /// Require this many recovery keys for a recovery [default: more than half]
     #[arg(long, value_name = "K", requires = "recovery_keys")]
     recovery_threshold: Option<u8>,
-    /// Let nobody be able to recover the agency
+    /// Remove all recovery keys, so that the agency cannot be recovered
     #[arg(long)]
     no_recovery_keys: bool,
     #[command(flatten)]
@@ -272,7 +273,7 @@ struct RotateArgs {
 
 #[derive(Debug, Args)]
 struct WhyArgs {
-    /// Why, for the others on the council
+    /// Give a reason, which the other council members see
     #[arg(long, value_name = "TEXT", default_value = "")]
     reason: String,
     #[command(flatten)]
@@ -350,7 +351,7 @@ impl FederationArgs {
 
 impl AmendArgs {
     fn motion(self, client: &Client) -> Result<(NewMotion, WhyArgs), Error> {
-        let Self { seats, name, purpose, admit, revoke, amend, guests_read, anyway, why } = self;
+        let Self { seats, name, purpose, admit, revoke, amend, guests_read, force, why } = self;
         let seats: Vec<String> =
             seats.iter().map(|text| whom(client, text)).collect::<Result<_, _>>()?;
         let motion = NewMotion::Amend {
@@ -361,7 +362,7 @@ impl AmendArgs {
             revoke,
             amend,
             guests_read,
-            anyway,
+            anyway: force,
             reason: why.reason.clone(),
         };
         Ok((motion, why))
@@ -381,7 +382,7 @@ fn shown(
 }
 
 fn card(args: &CardArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
-    let answer = global.client().card(args.to_found)?;
+    let answer = global.client().card(args.founder)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
@@ -396,26 +397,27 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
     };
     let client = global.writing_client(&args.token, output);
     let name = client.status()?.value.agency_name;
-    let told =
-        "replace the key of this node's agency: what the old one signs is worth nothing then";
+    let told = "replace your agency's signing key; new signatures by the old key will be rejected";
     args.sure.ask(&[told], Some(&name), output)?;
     let answer = client.change_key(&new)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
     let change = &answer.value;
-    output.done(&format!("the agency signs with its key number {} now", change.key_index))?;
+    output.done(&format!("the agency now signs with key number {}", change.key_index))?;
     match (change.recovery_threshold, change.recovery_keys.len()) {
-        (0, _) => output.say("no recovery keys: if the keys are lost, so is the agency"),
-        (needed, keys) => output.say(&format!("{needed} of {keys} recovery keys can recover it")),
+        (0, _) => output
+            .say("no recovery keys are set: if the agency's keys are lost, it cannot be recovered"),
+        (needed, keys) => output
+            .say(&format!("{needed} of {keys} recovery keys are needed to recover the agency")),
     }
-    output.suggest("back up the data folder: the keys in older copies are worth nothing any more");
+    output.suggest("back up the data folder: the keys in older backups are no longer valid");
     Ok(())
 }
 
 fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     let client = global.writing_client(&args.token, output);
-    let new = NewResignation { anyway: args.anyway };
+    let new = NewResignation { anyway: args.force };
     let foreseen = client.foresee_resignation(new)?.value;
     let told = show::leaving(&foreseen);
     let told: Vec<&str> = told.iter().map(String::as_str).collect();
@@ -424,19 +426,19 @@ fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(),
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
-    output.done(&format!("{} is no member any more", clean(&answer.value.name)))?;
+    output.done(&format!("{} is no longer a member", clean(&answer.value.name)))?;
     show::amendment_left(&answer.value, output);
     Ok(())
 }
 
 fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
-    let vote = NewVote { motion: args.motion, is_for: !args.against, anyway: args.anyway };
+    let vote = NewVote { motion: args.motion, is_for: !args.against, anyway: args.force };
     let client = global.writing_client(&args.token, output);
     args.sure.before_vote(&client, &vote, output)?;
     let voted = client.vote(&vote)?;
     if voted.value.motion.is_none() && !output.is_json() {
-        let all = "signed: all founders have, and the federation is founded";
-        let some = "signed: the federation is founded when all founders have";
+        let all = "signed: all founders have now signed, and the federation is founded";
+        let some = "signed: the federation will be founded once all founders have signed";
         return Ok(output.done(if voted.value.is_founded { all } else { some })?);
     }
     told(&voted, output)
@@ -461,7 +463,7 @@ fn read(path: &Path) -> Result<String, Error> {
 fn whom(client: &Client, text: &str) -> Result<String, Error> {
     match fitting(client, text)?.as_slice() {
         [(id, _)] => Ok(id.to_string()),
-        [] => Err(Error::refused(format!("no member and no applicant is called \"{text}\""))
+        [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
             .hint("`dela federation` lists them with their ids")),
         several => Err(lookup::ambiguous_agency(text, several)),
     }

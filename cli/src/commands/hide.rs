@@ -1,4 +1,4 @@
-//! `dela hide`.
+//! `dela hide`: local moderation, which hides a dataset on this node only.
 
 use clap::Args;
 use dela_protocol::api::HiddenEntry;
@@ -8,21 +8,22 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Column, Output, Table, clean, moment};
 
-/// Hide a single dataset at this node, or list those that are hidden
+/// Hide a dataset on this node, or list the hidden datasets
 ///
-/// It is in no search, no page and no export of this node, and whoever asks for it is told
-/// the reason. The node passes it on as before, and other nodes show what they like.
+/// A hidden dataset is left out of this node's search results, web UI and exports, and a request
+/// for it returns the reason. The node still replicates it to peers, and other nodes are not
+/// affected.
 #[derive(Debug, Args)]
 pub(crate) struct HideArgs {
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI; without it,
-    /// what is hidden is listed
-    #[arg(value_name = "DATASET", requires = "what")]
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI; omit it to list the
+    /// hidden datasets
+    #[arg(value_name = "DATASET", requires = "action")]
     dataset: Option<DatasetName>,
-    /// Why, in a sentence that everybody reads who asks for it
-    #[arg(long, value_name = "TEXT", group = "what", requires = "dataset")]
+    /// Hide the dataset with this reason, which anyone who requests it can read
+    #[arg(long, value_name = "TEXT", group = "action", requires = "dataset")]
     reason: Option<String>,
-    /// Show it again
-    #[arg(long, group = "what", requires = "dataset")]
+    /// Unhide the dataset
+    #[arg(long, group = "action", requires = "dataset")]
     undo: bool,
     #[command(flatten)]
     token: TokenArgs,
@@ -45,7 +46,7 @@ impl HideArgs {
         Ok(output.done(&if self.undo {
             format!("this node shows \"{title}\" again")
         } else {
-            format!("this node does not show \"{title}\" any more")
+            format!("this node no longer shows \"{title}\"")
         })?)
     }
 }
@@ -56,14 +57,14 @@ fn list(global: &Global, output: &mut Output) -> Result<(), Error> {
         return Ok(output.json(&answer.json)?);
     }
     if answer.value.hidden.is_empty() {
-        output.say("this node hides nothing");
+        output.say("no datasets are hidden on this node");
         return Ok(());
     }
     let mut table = Table::new([
         Column::Left("ID"),
         Column::Cut("TITLE"),
         Column::Left("HIDDEN"),
-        Column::Cut("WHY"),
+        Column::Cut("REASON"),
     ]);
     for entry in &answer.value.hidden {
         let why = clean(&entry.reason).into_owned();

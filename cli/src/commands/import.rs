@@ -1,4 +1,4 @@
-//! `dela import`.
+//! `dela import`: replaces the agency's catalogue with the contents of a file or URL.
 
 use clap::Args;
 use dela_protocol::api::{ChangeKind, DatasetFiles, Extended, ImportFiles, ImportReport};
@@ -18,27 +18,25 @@ const CHANGES_SHOWN_MAX: usize = 50;
 /// How many warnings and subjects are shown: the first tell the pattern.
 const WARNINGS_SHOWN_MAX: usize = 5;
 
-/// Make the agency's catalogue equal to a file
+/// Replace your agency's catalogue with the contents of a file or URL
 ///
-/// Publishes what is new in the file, changes what differs, and withdraws what
-/// the file no longer has. The same file twice changes nothing. A file that
-/// would withdraw much of the catalogue is refused unless --allow-shrink says
-/// that it is meant; with --strict, so is one in which `dela check` finds
-/// errors. What a source keeps is left as it is. An address is read by
-/// the node, once; `dela sources add` has it read again and again.
+/// Publishes new entries, updates changed ones, and withdraws those that the file no longer has.
+/// Importing the same file twice changes nothing. An import that would withdraw a large part of the
+/// catalogue is refused unless you pass --allow-shrink. Entries that come from a harvest source are
+/// not changed. The node fetches a URL only once; use `dela sources add` to harvest it regularly.
 ///
-/// A dataset that has uploaded files stays published even if the file lacks it,
-/// unless you give --withdraw-files.
+/// A dataset that has uploaded files stays published even if the file lacks it, unless you pass
+/// --withdraw-files.
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
     /// A file, an http or https URL, or - for stdin
     #[arg(value_name = "FILE|URL|-")]
     file: String,
-    /// Only tell what would change
+    /// Show the changes without applying them
     #[arg(long)]
     dry_run: bool,
-    /// Also when much of the catalogue would be withdrawn
+    /// Import even if a large part of the catalogue would be withdrawn
     #[arg(long)]
     allow_shrink: bool,
     /// Only add and change entries; withdraw nothing
@@ -47,13 +45,13 @@ pub(crate) struct ImportArgs {
     /// Also withdraw missing datasets that have uploaded files; the files move to the trash
     #[arg(long)]
     withdraw_files: bool,
-    /// Not when `dela check` finds errors in it
+    /// Refuse the import if `dela check` reports errors
     #[arg(long)]
     strict: bool,
-    /// Read it as this, instead of by its name or its bytes
+    /// Parse the input in this format instead of detecting it from the name or content
     #[arg(long)]
     format: Option<InputFormat>,
-    /// Resolve relative IRIs against this one
+    /// Resolve relative IRIs against this base IRI
     #[arg(long, value_name = "IRI", value_parser = parse_base)]
     base: Option<String>,
     #[command(flatten)]
@@ -65,7 +63,7 @@ pub(super) fn parse_base(text: &str) -> Result<String, String> {
     if lookup::is_iri(text) {
         return Ok(text.to_owned());
     }
-    Err("a base is an absolute IRI such as https://data.example.org/".to_owned())
+    Err("expected an absolute IRI such as https://data.example.org/".to_owned())
 }
 
 impl ImportArgs {
@@ -85,7 +83,7 @@ impl ImportArgs {
         let (name, answer) = if let Some(address) = source::address(&self.file) {
             source::refuse_for_address(self.format, base)?;
             let client = global.writing_client(&self.token, output);
-            let spinner = output.spinner(&format!("The node reads {address}"));
+            let spinner = output.spinner(&format!("The node is fetching {address}"));
             let answer = client.import_from_with(address, options, withdrawing);
             spinner.finish_and_clear();
             let answer = answer.map_err(|error| Error::from(error).in_file(address));
@@ -130,7 +128,9 @@ fn show(
     let changes = report.created + report.changed + report.withdrawn;
     match (report.dry_run, changes) {
         (true, 0) => output.done(&format!("{name} has {datasets}, and nothing would change"))?,
-        (true, _) => output.heading(&format!("{name} has {datasets}; nothing is changed yet"))?,
+        (true, _) => {
+            output.heading(&format!("{name} has {datasets}; dry run, so nothing was changed"))?
+        }
         (false, 0) => output.done(&format!("{name} has {datasets}, and nothing has changed"))?,
         (false, _) => output.done(&format!("Imported {datasets} from {name}"))?,
     }
@@ -149,9 +149,9 @@ fn show(
         count(report.dataset_series, "series", "series"),
         count(report.catalogues, "catalogue", "catalogues"),
     ];
-    output.field("with", &read.join(", "))?;
+    output.field("including", &read.join(", "))?;
     let triples = count(report.triples, "triple", "triples");
-    output.field("read", &format!("{triples} as {}", report.format))?;
+    output.field("parsed", &format!("{triples} as {}", report.format))?;
     if report.dry_run {
         show_changes(report, output)?;
     }
@@ -161,7 +161,7 @@ fn show(
     if !report.warnings.is_empty() {
         output.line("")?;
         let warnings = u64::try_from(report.warnings.len()).unwrap_or(u64::MAX);
-        output.heading(&format!("{} to mend", count(warnings, "finding", "findings")))?;
+        output.heading(&format!("{} to fix", count(warnings, "finding", "findings")))?;
         source::findings(output, name, &report.warnings, WARNINGS_SHOWN_MAX)?;
         if report.warnings.len() > WARNINGS_SHOWN_MAX {
             output.suggest(&format!("`dela check {name}` lists all findings"));
@@ -169,22 +169,27 @@ fn show(
     }
     let is_refused = report.dry_run && report.warnings.iter().any(|found| found.rule == "shrink");
     output.suggest(match (report.dry_run, changes) {
-        _ if is_refused => "nothing is published without `--allow-shrink`: is the file complete?",
-        (true, 1..) => "the same without `--dry-run` publishes it",
+        _ if is_refused => {
+            "this import would be refused without `--allow-shrink`; check that the \
+                            file is complete"
+        }
+        (true, 1..) => "repeat the command without `--dry-run` to publish",
         (false, 1..) if !is_taken => {
-            "other nodes take nothing of this agency now: `dela federation` tells why"
+            "other nodes do not accept records from your agency at present; `dela federation` \
+             shows why"
         }
         (false, 1..) => {
-            "`dela search` finds it, here within a second, on other nodes within seconds"
+            "`dela search` will find the datasets on this node within a second, and on other \
+             nodes within seconds"
         }
         (_, 0) if !is_equal => "everything in the file is published",
-        (_, 0) => "the catalogue of the agency is equal to the file",
+        (_, 0) => "your agency's catalogue already matches the file",
     });
     if report.unread_links > 0 && !report.dry_run {
         let links = count(report.unread_links, "link leads", "links lead");
         output.suggest(&format!(
-            "{links} to files or tables: `dela links on` has the node read them, and show what is \
-             in them"
+            "{links} to files or tables: `dela links on` makes the node fetch them and show their \
+             contents"
         ));
     }
     Ok(())
@@ -195,7 +200,7 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
         return Ok(());
     }
     output.line("")?;
-    output.heading("What would change")?;
+    output.heading("Planned changes")?;
     for change in report.changes.iter().take(CHANGES_SHOWN_MAX) {
         let what = match change.change {
             ChangeKind::Created => "create",
@@ -269,7 +274,7 @@ fn show_not_carried(report: &ImportReport, output: &mut Output) -> Result<(), Er
     }
     output.line("")?;
     output.heading(&format!(
-        "{} not carried",
+        "{} not imported",
         count(not_carried.triples, "triple is", "triples are")
     ))?;
     for subject in not_carried.subjects.iter().take(WARNINGS_SHOWN_MAX) {

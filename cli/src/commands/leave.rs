@@ -1,4 +1,4 @@
-//! `dela leave`.
+//! `dela leave`: withdraws all of the agency's entries and resigns from the federation.
 
 use std::path::Path;
 
@@ -12,19 +12,21 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Output, clean, count};
 
-/// Withdraw everything that the agency publishes, and leave the federation
+/// Withdraw everything your agency has published, and leave the federation
 ///
-/// Removes the sources, withdraws all entries in one publication, resigns, and says what
-/// stays where. Uploaded files move to the node's trash. If there is a terminal, nothing is done
-/// before it is confirmed there; a script without one is not asked. If it breaks off, run it again: it goes
-/// on where it was. To take along to another federation what is published, run `dela
-/// federation resign` instead, and move the node.
+/// Removes all sources, withdraws all entries in one publication, resigns, and reports which data
+/// remains where. Uploaded files move to the node's trash. At a terminal, asks for confirmation
+/// before changing anything; a script without a terminal is not asked. If the command is
+/// interrupted, run it again to resume.
+///
+/// To take your published records to another federation, run `dela federation resign` and `dela
+/// federation join` instead.
 #[derive(Debug, Args)]
 pub(crate) struct LeaveArgs {
-    /// Also where nobody is left who can decide, or where the seat has voted for another
-    /// amendment that can pass yet
-    #[arg(long)]
-    anyway: bool,
+    /// Leave even if the council could no longer make decisions, or your agency has voted for
+    /// another amendment that can still pass
+    #[arg(long, alias = "anyway")]
+    force: bool,
     #[command(flatten)]
     sure: SureArgs,
     #[command(flatten)]
@@ -58,7 +60,7 @@ impl Parting {
         let entries = count(self.entries, "entry", "entries");
         let sources = u64::try_from(self.sources.len()).unwrap_or(u64::MAX);
         let mut told =
-            vec![format!("{entries} of {}: withdrawn, at all nodes", clean(&self.agency))];
+            vec![format!("{entries} of {} will be withdrawn from all nodes", clean(&self.agency))];
         if self.entries > 0 {
             told.push(
                 "their uploaded files are no longer served, and move to the trash".to_owned(),
@@ -69,7 +71,7 @@ impl Parting {
         }
         match &self.resignation {
             Some(resignation) => told.extend(show::leaving(resignation)),
-            None => told.push(format!("there is no membership of {federation} to end")),
+            None => told.push(format!("there is no membership of {federation} to resign")),
         }
         told
     }
@@ -89,7 +91,7 @@ fn is_bound(council: &CouncilReport) -> bool {
 impl LeaveArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let new = NewResignation { anyway: self.anyway };
+        let new = NewResignation { anyway: self.force };
         let council = client.council()?.value;
         let parting = Parting::of(&client, &council, new)?;
         let told = parting.told(&clean(&council.federation.name));
@@ -109,7 +111,7 @@ impl LeaveArgs {
         let entries = count(withdrawn.value.withdrawn, "entry", "entries");
         output.done(&format!("{entries} withdrawn"))?;
         if let Some(resigned) = &resigned {
-            output.done(&format!("{} is no member any more", clean(&resigned.value.name)))?;
+            output.done(&format!("{} is no longer a member", clean(&resigned.value.name)))?;
             show::amendment_left(&resigned.value, output);
         }
         what_stays(&client, &council, output)
@@ -119,9 +121,10 @@ impl LeaveArgs {
 /// Says what is still where, and what to do with the data folder.
 fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> Result<(), Error> {
     let others = if council.is_open {
-        "that there were entries, when, and why they were withdrawn; how many there were each day"
+        "the fact that the entries existed, when and why they were withdrawn, and daily entry \
+         counts"
     } else {
-        "nothing of what was published; how many entries there were each day"
+        "daily entry counts, but none of the published records"
     };
     let file = client.token_file().ok().map(|answer| answer.value.path);
     let folder = file.as_deref().and_then(|file| Path::new(file).parent());
@@ -129,21 +132,22 @@ fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> 
         || "its data folder".to_owned(),
         |folder| clean(&folder.display().to_string()).into_owned(),
     );
-    output.heading("What stays")?;
+    output.heading("Remaining data")?;
     output.field("other nodes", others)?;
     output.field(
         "elsewhere",
-        "what portals, harvesters and people have fetched: tell those you know",
+        "copies fetched by portals, harvesters and people; notify those you know of",
     )?;
     let here = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
     output.field("this node", &here)?;
     let peers = u64::try_from(client.peers()?.value.peers.len()).unwrap_or(u64::MAX);
     if peers == 0 {
-        output.warning("no other node is connected, so none has heard of it yet");
+        output.warning("no other node is connected, so none has received the change yet");
     }
     output.suggest(
-        "let the node run for a day, so that all hear of it. Then stop it, and delete the folder; \
-         keep its keys where the agency may come back: whoever has them is the agency",
+        "keep the node running for a day so that all nodes receive the change, then stop it and \
+         delete the data folder; if the agency may return, store its keys safely, since anyone \
+         who has them can act as the agency",
     );
     Ok(())
 }

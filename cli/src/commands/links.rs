@@ -1,4 +1,4 @@
-//! `dela links`.
+//! `dela links`: link checking, and sharing of the files that the agency's datasets link to.
 
 use clap::{Args, Subcommand};
 use dela_protocol::api::{Link, LinkList, LinkState};
@@ -7,19 +7,19 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::{Column, Output, Table, bytes, clean, count, moment};
 
-/// Read what the agency's datasets link to, and tell which links are gone
+/// Check the links in your agency's datasets and report broken ones
 ///
-/// Once it is turned on, the agency's node asks the addresses in its own distributions once a
-/// day, and shares the files and the tables of PxWeb that it finds there: every node shows their
-/// first rows. Without a further word, lists the links and what was found.
+/// When link checking is on, the node fetches the URLs in your agency's distributions once a day.
+/// It shares the files and PxWeb tables that it finds, so that every node can show their first
+/// rows. Without a subcommand, lists the links and their status.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct LinksArgs {
     #[command(subcommand)]
     what: Option<What>,
-    /// Only those that have not answered for days
-    #[arg(long)]
-    gone: bool,
+    /// List only broken links: those that have failed for at least two days
+    #[arg(long, alias = "gone")]
+    broken: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -30,14 +30,14 @@ enum What {
     Off(OffArgs),
 }
 
-/// Have the links read, all of them at once, and then once a day
+/// Turn on link checking: fetch all links now, and then once a day
 #[derive(Debug, Args)]
 struct TurnArgs {
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Stop reading the links, and take back what was read
+/// Turn off link checking, and remove the files that it shared
 #[derive(Debug, Args)]
 struct OffArgs {
     #[command(flatten)]
@@ -47,7 +47,7 @@ struct OffArgs {
 impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = match &self.what {
-            None => global.writing_client(&self.token, output).links(self.gone)?,
+            None => global.writing_client(&self.token, output).links(self.broken)?,
             Some(What::On(args)) => global.writing_client(&args.token, output).turn_links(true)?,
             Some(What::Off(args)) => {
                 global.writing_client(&args.token, output).turn_links(false)?
@@ -57,35 +57,35 @@ impl LinksArgs {
             return Ok(output.json(&answer.json)?);
         }
         match &self.what {
-            None => show(&answer.value, self.gone, output)?,
+            None => show(&answer.value, self.broken, output)?,
             Some(What::On(_)) => {
-                output.done("The links are read from now on")?;
-                output.suggest("`dela links` tells what is found; the first within minutes");
+                output.done("Link checking is on")?;
+                output.suggest("`dela links` shows the results; the first arrive within minutes");
             }
             Some(What::Off(_)) => {
-                output.done("The links are not read any more")?;
-                output.suggest("the files that were read are taken back within a minute");
+                output.done("Link checking is off")?;
+                output.suggest("the files that it shared will be removed within a minute");
             }
         }
         Ok(())
     }
 }
 
-fn show(list: &LinkList, gone: bool, output: &mut Output) -> Result<(), Error> {
+fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error> {
     if !list.is_on {
-        output.say("the links are not read");
-        output.suggest("`dela links on` has the node read them, and share what is there");
+        output.say("link checking is off");
+        output.suggest("`dela links on` makes the node check the links and share the linked files");
         return Ok(());
     }
     if list.links.is_empty() {
-        output.say(if gone { "no link is gone" } else { "no links are known yet" });
+        output.say(if broken { "there are no broken links" } else { "no links are known yet" });
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("FOUND"),
+        Column::Left("STATUS"),
         Column::Left("SINCE"),
         Column::Left("DATASET"),
-        Column::Cut("ADDRESS"),
+        Column::Cut("URL"),
     ]);
     for link in &list.links {
         let since = link.failing_since.or(link.shared_at);
@@ -97,11 +97,11 @@ fn show(list: &LinkList, gone: bool, output: &mut Output) -> Result<(), Error> {
         ]);
     }
     output.table(&table)?;
-    if !gone {
+    if !broken {
         let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
         let shared = count(u64::try_from(shared).unwrap_or(u64::MAX), "file is", "files are");
         let (used, room) = (bytes(list.bytes), bytes(list.bytes_max));
-        output.say(&format!("{shared} shared, in {used} of {room}"));
+        output.say(&format!("{shared} shared, using {used} of {room}"));
     }
     warn(&list.links, output);
     Ok(())
@@ -118,7 +118,7 @@ fn warn(links: &[Link], output: &mut Output) {
         }
     }
     if links.iter().any(|link| link.state == LinkState::NoRoom) {
-        output.suggest("more files are shared once `link_bytes` in delad.toml is larger");
+        output.suggest("increase `link_bytes` in delad.toml to share more files");
     }
 }
 
@@ -127,16 +127,16 @@ const WARNINGS_MAX: usize = 10;
 
 const fn state(state: LinkState) -> &'static str {
     match state {
-        LinkState::Gone => "gone",
+        LinkState::Gone => "broken",
         LinkState::Sensitive => "held back",
-        LinkState::Failing => "no answer",
+        LinkState::Failing => "no response",
         LinkState::Refused => "not readable",
-        LinkState::NoRoom => "no room",
+        LinkState::NoRoom => "no space",
         LinkState::TooLarge => "too large",
-        LinkState::ByHand => "by hand",
+        LinkState::ByHand => "manual",
         LinkState::Shared => "shared",
         LinkState::Page => "web page",
         LinkState::Service => "service",
-        LinkState::New => "not read yet",
+        LinkState::New => "not checked yet",
     }
 }

@@ -1,4 +1,4 @@
-//! `dela man`.
+//! `dela man`: generates the man pages.
 
 use std::path::PathBuf;
 
@@ -8,10 +8,10 @@ use crate::args::Cli;
 use crate::error::Error;
 use crate::output::Output;
 
-/// Write the manual page, or the pages of all verbs into a folder
+/// Print the man page, or write the man pages of all commands to a folder
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
-    /// Write a page for each verb into this folder
+    /// Write one man page per command to this folder
     #[arg(long, short, value_name = "DIR")]
     output: Option<PathBuf>,
 }
@@ -25,9 +25,9 @@ impl ManArgs {
         };
         clap_mangen::generate_to(Cli::command(), folder).map_err(|error| {
             Error::refused(format!("{} cannot be written to: {error}", folder.display()))
-                .hint("name a folder that exists and where you may write")
+                .hint("choose an existing folder that you can write to")
         })?;
-        output.say(&format!("The manual pages are in {}", folder.display()));
+        output.say(&format!("Wrote the man pages to {}", folder.display()));
         Ok(())
     }
 }

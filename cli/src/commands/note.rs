@@ -1,4 +1,4 @@
-//! `dela note`.
+//! `dela note`: reads, writes and answers notes, such as data requests, questions and use cases.
 
 use clap::{Args, Subcommand, ValueEnum};
 use dela_protocol::api::{
@@ -13,13 +13,15 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::{Column, Output, Table, clean, moment, number, title};
 
-/// What people know about data: read it, write it, answer
+/// Read, write and answer notes: data requests, questions, use cases, lessons and tools
 ///
-/// Without a further word, lists what waits for an answer.
+/// A note is signed by an agency and is visible on every node. Without a subcommand, lists the
+/// unanswered requests and questions.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:
-  dela note write lesson 'Så valde vi CC0' --text 'Juristen frågade, och vi svarade.' --cost 'två dagar'
+  dela note write lesson 'Så valde vi CC0' \\
+    --text 'Juristen frågade, och vi svarade.' --cost 'två dagar'
   dela note answer 3fa4b21c --state published --dataset 44444444")]
 pub(crate) struct NoteArgs {
     #[command(subcommand)]
@@ -38,15 +40,15 @@ enum What {
 /// What a note that is written can be; answers have a command of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Kind {
-    /// What data were used for
+    /// A use case: how data was used
     Use,
-    /// Data that are missing
+    /// A request for data that is not published
     Request,
-    /// Something you want to know
+    /// A question to other agencies
     Question,
-    /// What you tried, and what came of it
+    /// A lesson learnt: something you tried, and its result
     Lesson,
-    /// Code that others can use
+    /// Software that others can reuse
     Tool,
 }
 
@@ -65,13 +67,13 @@ impl Kind {
 /// What becomes of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum State {
-    /// You look into it
+    /// The request is being looked into
     Seen,
-    /// You will publish the data
+    /// The data will be published
     Planned,
-    /// The data are published
+    /// The data has been published
     Published,
-    /// You will not; --text says why
+    /// The data will not be published; the answer's text gives the reason
     Declined,
 }
 
@@ -86,69 +88,69 @@ impl State {
     }
 }
 
-/// List notes, the last signed first
+/// List or search notes, most recently signed first
 #[derive(Debug, Args)]
 struct ListArgs {
-    /// Words to search for
+    /// The words to search for
     words: Vec<String>,
-    /// Only notes of a kind (can be repeated)
+    /// Filter by kind of note (can be repeated)
     #[arg(long)]
     kind: Vec<Kind>,
-    /// Only about this: an IRI, the id of a dataset, a note or an agency, or a theme such as ENVI
+    /// Filter by subject: an IRI, the id of a dataset, note or agency, or a theme such as ENVI
     #[arg(long, value_name = "ID|IRI|THEME")]
     about: Vec<String>,
-    /// Only those that an agency signed, by its id or the beginning of it
+    /// Filter by the agency that signed the note: its id or id prefix
     #[arg(long, value_name = "AGENCY")]
     agency: Vec<String>,
-    /// Only requests that have come so far
+    /// Show only requests in this state
     #[arg(long)]
     state: Option<State>,
-    /// Only requests and questions that wait for a first word
+    /// Show only requests and questions that have no answer yet
     #[arg(long)]
     unanswered: bool,
 }
 
-/// Show one note, with the answers to it
+/// Show a note and its answers
 #[derive(Debug, Args)]
 struct ShowArgs {
-    /// Its id, or the beginning of it
+    /// The note: its id or id prefix
     #[arg(value_name = "NOTE")]
     note: String,
 }
 
-/// Sign something that the agency knows, or wants to know
+/// Publish a note, signed by your agency
 #[derive(Debug, Args)]
 struct WriteArgs {
-    /// What it is
+    /// The kind of note
     kind: Kind,
-    /// Its title; @sv at the end says the language
+    /// The title; a suffix such as @sv gives the language
     #[arg(value_name = "TITLE[@LANG]", value_parser = parse_text)]
     title: Text,
-    /// What it says (can be repeated in another language)
+    /// Set the text of the note (can be repeated, once per language)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     text: Vec<Text>,
-    /// What it is about: an IRI, an id, or a theme such as ENVI (can be repeated)
+    /// Add a subject: an IRI, an id, or a theme such as ENVI (can be repeated)
     #[arg(long, value_name = "ID|IRI|THEME")]
     about: Vec<String>,
-    /// Who it comes from, where that is not the agency
+    /// Name the author, if that is not your agency
     #[arg(long, value_name = "NAME")]
     from: Option<String>,
-    /// Where more can be read (can be repeated)
+    /// Add a link to further information (can be repeated)
     #[arg(long, value_name = "URL")]
     page: Vec<String>,
-    /// What it cost, in money or time
+    /// State the cost of the work, in money or time
     #[arg(long, value_name = "TEXT")]
     cost: Option<String>,
-    /// What a use has brought: a number and its unit
+    /// State the benefit of a use case as a number and a unit, such as '1200 timmar'
     #[arg(long, value_name = "NUMBER UNIT", value_parser = parse_benefit)]
     benefit: Option<Benefit>,
-    /// Where the code of a tool is
+    /// Link to the source code of a tool
     #[arg(long, value_name = "URL")]
     code: Option<String>,
-    /// The licence of a tool
+    /// Set the licence of a tool
     #[arg(long)]
     licence: Option<String>,
-    /// Only tell what there is already
+    /// List similar existing notes and datasets, without publishing the note
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -158,29 +160,29 @@ struct WriteArgs {
 /// Answer a request or a question
 #[derive(Debug, Args)]
 struct AnswerArgs {
-    /// Its id, or the beginning of it
+    /// The note: its id or id prefix
     #[arg(value_name = "NOTE")]
     note: String,
-    /// What you say (can be repeated in another language)
+    /// Set the text of the answer (can be repeated, once per language)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     text: Vec<Text>,
-    /// What becomes of the request
+    /// Set the state of the request
     #[arg(long)]
     state: Option<State>,
-    /// The dataset that has what was asked for (can be repeated)
+    /// Link a dataset that has the requested data (can be repeated)
     #[arg(long, value_name = "ID|IRI")]
     dataset: Vec<String>,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Withdraw a note of the agency
+/// Withdraw one of your agency's notes
 #[derive(Debug, Args)]
 struct WithdrawArgs {
-    /// Its id, or the beginning of it
+    /// The note: its id or id prefix
     #[arg(value_name = "NOTE")]
     note: String,
-    /// Why, in a sentence that all nodes show
+    /// Give the reason for the withdrawal, which all nodes show
     #[arg(long, value_name = "TEXT", value_parser = parse_reason)]
     reason: String,
     #[command(flatten)]
@@ -193,7 +195,7 @@ fn parse_benefit(text: &str) -> Result<Benefit, String> {
         .trim()
         .split_once(' ')
         .filter(|(value, _)| value.starts_with(|c: char| c.is_ascii_digit()));
-    let (value, unit) = parts.ok_or("write a number and its unit, like '1200 timmar'")?;
+    let (value, unit) = parts.ok_or("expected a number and a unit, such as '1200 timmar'")?;
     let (value, unit) = (value.to_owned(), unit.trim().to_owned());
     Ok(Benefit { value, unit, period: None, measured: None })
 }
@@ -253,9 +255,9 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
     let NoteList { notes, next, .. } = answer.value;
     if notes.is_empty() {
         output.say(if query == [("unanswered", "true")] {
-            "nobody waits for an answer"
+            "there are no unanswered requests or questions"
         } else {
-            "no notes"
+            "no notes found"
         });
         output.suggest("`dela note list --kind lesson` shows what others have learnt");
         return Ok(());
@@ -280,7 +282,7 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
     }
     output.table(&table)?;
     if next.is_some() {
-        output.suggest("there are more: add words, --kind or --about");
+        output.suggest("there are more notes; narrow the list with words, --kind or --about");
     }
     Ok(())
 }
@@ -300,7 +302,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     output.field("code", note.code_repository.as_deref().unwrap_or_default())?;
     let state = summary.state.map_or("", RequestState::name);
     output.field("state", &output.label(summary, "state", state))?;
-    for (heading, notes) in [("Answers", answers), ("Waiting for the same", joined)] {
+    for (heading, notes) in [("Answers", answers), ("Also requested by", joined)] {
         if !notes.is_empty() {
             output.line("")?;
             output.heading(heading)?;
@@ -386,15 +388,15 @@ fn send(
         let name = title(&note.title, output.languages(), &kind);
         let unknown = unknown_change.map(|change| format!("\"{}\": {change}", clean(&name)));
         output.done(&unknown.unwrap_or_else(|| match change {
-            Some(ChangeKind::Changed) => format!("Changed \"{}\"", clean(&name)),
+            Some(ChangeKind::Changed) => format!("Updated \"{}\"", clean(&name)),
             Some(_) => format!("Signed \"{}\"", clean(&name)),
-            None => format!("\"{}\" was signed already", clean(&name)),
+            None => format!("\"{}\" was already signed", clean(&name)),
         }))?;
         output.field("id", &id.to_string())?;
     }
     if !similar.is_empty() || !datasets.is_empty() {
         output.line("")?;
-        output.heading("There already")?;
+        output.heading("Similar notes and datasets")?;
     }
     for one in &similar {
         output

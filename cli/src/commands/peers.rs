@@ -1,4 +1,4 @@
-//! `dela peers`.
+//! `dela peers`: lists connected, banned and known nodes.
 
 use std::io;
 
@@ -9,10 +9,10 @@ use crate::args::Global;
 use crate::error::Error;
 use crate::output::{Column, Output, Table, bytes, moment, number};
 
-/// List the nodes this node is connected to, and those it has cut off
+/// List the connected peers, and the peers banned for protocol violations
 #[derive(Debug, Args)]
 pub(crate) struct PeersArgs {
-    /// List all nodes it knows of, connected or not
+    /// List all known nodes, whether connected or not
     #[arg(long)]
     all: bool,
 }
@@ -30,7 +30,8 @@ impl PeersArgs {
         if peers.is_empty() {
             output.say("no peer is connected");
             output.suggest(
-                "give `delad` the address of one with `--peer`; `dela status` there tells it",
+                "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its \
+                 address",
             );
             return Ok(list_cut_off(&cut_off, output)?);
         }
@@ -38,12 +39,12 @@ impl PeersArgs {
             Column::Left("NODE"),
             Column::Cut("ADDRESS"),
             Column::Left("DIALLED BY"),
-            Column::Left("SAME INDEX"),
+            Column::Left("IN SYNC"),
             Column::Left("COMPARED"),
             Column::Right("RECEIVED"),
             Column::Right("SENT"),
             Column::Right("ANNOUNCED"),
-            Column::Right("ASKED"),
+            Column::Right("REQUESTS"),
             Column::Right("THROTTLED"),
             Column::Right("STRIKES"),
             Column::Cut("SOFTWARE"),
@@ -52,7 +53,7 @@ impl PeersArgs {
             let same = match peer.same_root {
                 Some(true) => "yes",
                 Some(false) => "no",
-                None => "not known",
+                None => "unknown",
             };
             table.row([
                 peer.node.short(),
@@ -74,11 +75,11 @@ impl PeersArgs {
             let node = peer.node.short();
             if let Some(since) = peer.throttled.and_then(|throttled| throttled.since) {
                 let since = moment(since);
-                output.warning(&format!("{node} sends more than it may, since {since}"));
+                output.warning(&format!("{node} has been over its rate limit since {since}"));
             }
             if let Some(Strike { at, reason }) = peer.last_strikes.last() {
                 let at = moment(*at);
-                output.warning(&format!("{node} broke the protocol at {at}: {reason}"));
+                output.warning(&format!("{node} violated the protocol at {at}: {reason}"));
             }
         }
         Ok(list_cut_off(&cut_off, output)?)
@@ -90,9 +91,9 @@ fn list_cut_off(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
     if cut_off.is_empty() {
         return Ok(());
     }
-    output.heading("Cut off")?;
+    output.heading("Banned")?;
     let mut table =
-        Table::new([Column::Left("NODE"), Column::Left("CUT OFF"), Column::Cut("LAST STRIKE")]);
+        Table::new([Column::Left("NODE"), Column::Left("BANNED AT"), Column::Cut("LAST STRIKE")]);
     for one in cut_off {
         let reason = one.strikes.last().map(|strike| strike.reason.clone());
         table.row([one.node.short(), moment(one.at), reason.unwrap_or_default()]);
@@ -109,8 +110,10 @@ fn known(global: &Global, output: &mut Output) -> Result<(), Error> {
     let nodes = answer.value.nodes;
     if nodes.is_empty() {
         output.say("no other node is known");
-        output
-            .suggest("give `delad` the address of one with `--peer`; `dela status` there tells it");
+        output.suggest(
+            "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows \
+                      its address",
+        );
         return Ok(());
     }
     let mut table = Table::new([
@@ -119,7 +122,7 @@ fn known(global: &Global, output: &mut Output) -> Result<(), Error> {
         Column::Left("AGENCY"),
         Column::Left("CONNECTED"),
         Column::Left("LAST REACHED"),
-        Column::Left("NEXT TRY"),
+        Column::Left("NEXT RETRY"),
         Column::Right("FAILURES"),
     ]);
     for node in &nodes {

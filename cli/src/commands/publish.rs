@@ -1,4 +1,4 @@
-//! `dela publish`.
+//! `dela publish`: publishes or updates one dataset.
 
 use clap::Args;
 use dela_protocol::api::{ChangeKind, NewDataset, NewDistribution, PublishReport};
@@ -12,69 +12,70 @@ use crate::lookup;
 use crate::output::{Output, clean};
 use crate::source::{self, Source};
 
-/// Publish or change one dataset, from flags or from a file
+/// Publish or update one dataset, from flags or from a file
 ///
-/// From flags: at least --title and --description. From a file: RDF that
-/// describes one dataset, or JSON as `POST /api/v1/datasets` takes it. The rest
-/// of the catalogue stays as it is.
+/// With flags, --title and --description are required. A file must contain either RDF that
+/// describes one dataset, or the JSON body of `POST /api/v1/datasets`. The rest of the catalogue is
+/// not changed.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A dataset that has the same IRI is changed; without --iri one is made from the agency and the title.
+An existing dataset with the same IRI is updated.
 
 Example:
   dela publish --title 'Badvatten@sv' --title 'Bathing water@en' \\
     --description 'Prover från sommarens badplatser@sv' --licence CC0-1.0 --theme ENVI \\
     --download https://data.example.org/badvatten.csv,CSV")]
 pub(crate) struct PublishArgs {
-    /// A file, an http or https URL, or - for stdin; instead of the flags
+    /// A file that describes the dataset, or - for stdin; use this instead of the metadata flags
     #[arg(
-        value_name = "FILE|URL|-",
+        value_name = "FILE|-",
         conflicts_with_all = [
             "iri", "title", "description", "keyword", "theme", "licence", "contact_name",
             "contact_email", "landing_page", "distribution", "download",
         ]
     )]
     file: Option<String>,
-    /// Its title; @sv at the end says the language (can be repeated)
+    /// Set the title; a suffix such as @sv gives the language (can be repeated)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     title: Vec<Text>,
-    /// What it is, in a few sentences (can be repeated)
+    /// Describe the dataset in a few sentences (can be repeated, once per language)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     description: Vec<Text>,
-    /// A keyword (can be repeated)
+    /// Add a keyword (can be repeated)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     keyword: Vec<Text>,
-    /// A theme: an EU code such as ENVI, or an IRI (can be repeated)
+    /// Add a theme: an EU code such as ENVI, or an IRI (can be repeated)
     #[arg(long)]
     theme: Vec<String>,
-    /// The licence of all its files: CC0-1.0, CC-BY-4.0, or an IRI
+    /// Set the licence of all distributions: CC0-1.0, CC-BY-4.0, or an IRI
     #[arg(long)]
     licence: Option<String>,
-    /// Whom to ask
+    /// Set the name of the contact point
     #[arg(long, value_name = "NAME")]
     contact_name: Option<String>,
-    /// The e-mail address of whom to ask
+    /// Set the e-mail address of the contact point
     #[arg(long, value_name = "EMAIL", value_parser = parse_email)]
     contact_email: Option<String>,
-    /// A page about it
+    /// Set the URL of a web page about the dataset
     #[arg(long, value_name = "URL", value_parser = parse_url)]
     landing_page: Option<String>,
-    /// Where it can be had, and in which format (can be repeated)
+    /// Add a distribution by its access URL, such as a web page or an API, with an optional format
+    /// (can be repeated)
     #[arg(long, value_name = "URL[,FORMAT]", value_parser = parse_distribution)]
     distribution: Vec<NewDistribution>,
-    /// The same, where the address is the file itself (can be repeated)
+    /// Add a distribution by its direct download URL, with an optional format (can be repeated)
     #[arg(long, value_name = "URL[,FORMAT]", value_parser = parse_download)]
     download: Vec<NewDistribution>,
-    /// Its IRI
+    /// Set the dataset's IRI [default: derived from the agency and the title]
     #[arg(long, value_parser = parse_iri)]
     iri: Option<String>,
-    /// Not when `dela check` finds errors in it
+    /// Refuse to publish if `dela check` reports errors
     #[arg(long)]
     strict: bool,
-    /// Read the file as this, instead of by its name or its bytes
+    /// Parse the file in this format instead of detecting it from the name or content
     #[arg(long, requires = "file")]
     format: Option<InputFormat>,
-    /// Resolve relative IRIs in the file against this one
+    /// Resolve relative IRIs in the file against this base IRI
     #[arg(long, value_name = "IRI", requires = "file", value_parser = super::import::parse_base)]
     base: Option<String>,
     #[command(flatten)]
@@ -97,7 +98,7 @@ impl PublishArgs {
             if self.title.is_empty() || self.description.is_empty() {
                 return Err(Error::usage("a dataset needs at least a title and a description")
                     .hint("`dela publish --title 'Badvatten@sv' --description 'Prover@sv'`")
-                    .hint("or name a file that describes it: `dela publish FILE`"));
+                    .hint("or pass a file that describes it: `dela publish FILE`"));
             }
             let client = global.writing_client(&self.token, output);
             client.publish(&self.dataset(), options)?
@@ -136,7 +137,10 @@ fn new_dataset(name: &str, bytes: &[u8]) -> Option<Result<NewDataset, Error>> {
     }
     Some(serde_json::from_value(value).map_err(|error| {
         Error::refused(format!("{name} is JSON, but does not describe a dataset: {error}"))
-            .hint("its members are named like the flags of `dela publish`: title, description, ...")
+            .hint(
+                "its fields must be named like the flags of `dela publish`: title, description, \
+                   ...",
+            )
             .hint("if it is JSON-LD, it needs an @context")
     }))
 }
@@ -151,18 +155,18 @@ pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Er
     let unknown = output.unknown(report, "change").map(|change| format!("\"{title}\": {change}"));
     output.done(&unknown.unwrap_or_else(|| match report.change {
         Some(ChangeKind::Created) => format!("Published \"{title}\""),
-        Some(ChangeKind::Changed) => format!("Changed \"{title}\""),
+        Some(ChangeKind::Changed) => format!("Updated \"{title}\""),
         Some(ChangeKind::Withdrawn) => format!("Withdrew \"{title}\""),
-        None => format!("\"{title}\" was so already; nothing has changed"),
+        None => format!("\"{title}\" is already up to date; nothing has changed"),
     }))?;
     output.field("id", &report.id.to_string())?;
     output.field("iri", &report.iri)?;
     if !report.warnings.is_empty() {
         output.line("")?;
-        output.heading("To mend")?;
+        output.heading("To fix")?;
         source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?;
         if report.warnings.len() > FINDINGS_SHOWN_MAX {
-            output.suggest("`--json` lists everything that should be mended");
+            output.suggest("`--json` lists all findings");
         }
     }
     if matches!(report.change, Some(ChangeKind::Created | ChangeKind::Changed)) {
@@ -181,7 +185,7 @@ pub(super) fn parse_text(argument: &str) -> Result<Text, String> {
     };
     let text = text.trim();
     if text.is_empty() {
-        return Err("the text is empty; write it like 'Badvatten@sv'".to_owned());
+        return Err("the text is empty; expected a value such as 'Badvatten@sv'".to_owned());
     }
     Ok(Text { text: text.to_owned(), language })
 }

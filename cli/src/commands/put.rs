@@ -1,4 +1,4 @@
-//! `dela put`.
+//! `dela put`: uploads or removes a dataset's file. An interrupted upload is retried with backoff.
 
 use std::fs::File;
 use std::io::{Seek as _, SeekFrom};
@@ -32,54 +32,56 @@ const COLUMNS_SHOWN: usize = 8;
 /// minutes.
 const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 
-/// Share a file of a dataset, or take one back
+/// Upload a file to a dataset and share it, or remove a shared file
 ///
 /// The node stores the file and signs an edition. Every node shows the columns and first rows of
-/// its tables, and fetches it on request. A file of the same name becomes a new edition, and
-/// earlier editions stay available. Sending a file again repairs it if the node has lost it.
+/// its tables, and fetches the file on request. A file with the same name becomes a new edition,
+/// and earlier editions stay available. Uploading a file again repairs it if the node has lost it.
 ///
 /// A file with personal identity numbers or hidden content, or one that could be checked only in
-/// part, is refused until you give --anyway. A restricted or non-public dataset takes no files.
+/// part, is refused unless you pass --force. Files cannot be added to a restricted or non-public
+/// dataset.
 ///
-/// An interrupted upload resumes by itself, or when you repeat the command.
+/// An interrupted upload resumes automatically, or when you repeat the command.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   dela put badvatten.csv --dataset 5d2f9a1c --dry-run
   dela put badvatten_2024.csv --new --description 'Prover från sommarens badplatser@sv'")]
 pub(crate) struct PutArgs {
-    /// The file
-    #[arg(value_name = "FILE", required_unless_present = "take_back")]
+    /// The file to upload
+    #[arg(value_name = "FILE", required_unless_present = "remove")]
     file: Option<String>,
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
     dataset: Option<DatasetName>,
-    /// Publish a new dataset with it
-    #[arg(long, conflicts_with_all = ["dataset", "take_back", "dry_run"], requires = "description")]
+    /// Create a new dataset for the file (requires --description)
+    #[arg(long, conflicts_with_all = ["dataset", "remove", "dry_run"], requires = "description")]
     new: bool,
-    /// The title of the new dataset; what the file says of itself, if none is given
+    /// Set the new dataset's title [default: derived from the file]
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text, requires = "new")]
     title: Vec<Text>,
-    /// What the new dataset is, in a few sentences
+    /// Describe the new dataset in a few sentences
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text, requires = "new")]
     description: Vec<Text>,
-    /// The licence of the new dataset: CC0-1.0, CC-BY-4.0, or an IRI
+    /// Set the new dataset's licence: CC0-1.0, CC-BY-4.0, or an IRI
     #[arg(long, requires = "new")]
     licence: Option<String>,
-    /// Share it under this name; that of the file, if none is given
+    /// Share the file under this name [default: its file name]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Share the file even if it has privacy findings
-    #[arg(long)]
-    anyway: bool,
-    /// Send it and tell what everybody would see, and share nothing
+    /// Share the file even if the privacy check finds personal identity numbers or hidden content,
+    /// or can check only part of it
+    #[arg(long, alias = "anyway")]
+    force: bool,
+    /// Upload the file and show a preview of it, without sharing it
     #[arg(long)]
     dry_run: bool,
-    /// Withdraw the file of this name, and delete all its editions at once
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["file", "name", "anyway", "dry_run"])]
-    take_back: Option<String>,
-    /// Take back only the edition with this BLAKE3 hash
-    #[arg(long, value_name = "HASH", requires = "take_back")]
+    /// Remove the shared file with this name, and permanently delete all its editions
+    #[arg(long, alias = "take-back", value_name = "NAME", conflicts_with_all = ["file", "name", "force", "dry_run"])]
+    remove: Option<String>,
+    /// With --remove, delete only the edition with this BLAKE3 hash
+    #[arg(long, value_name = "HASH", requires = "remove")]
     edition: Option<FileId>,
     #[command(flatten)]
     sure: SureArgs,
@@ -91,14 +93,14 @@ impl PutArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
-        if let (Some(dataset), Some(name)) = (&dataset, &self.take_back) {
-            return self.take_back(&client, dataset, name, output);
+        if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
+            return self.remove_file(&client, dataset, name, output);
         }
         let path = self.file.as_deref().unwrap_or_default();
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
         let name = self.name.clone().or(own_name).unwrap_or_default();
         let new = if self.new { Some(self.new_dataset(path, &name)?) } else { None };
-        let (anyway, dry_run) = (self.anyway, self.dry_run);
+        let (anyway, dry_run) = (self.force, self.dry_run);
         let options = PutOptions { anyway, dry_run, language: output.asked_language() };
         let upload = send(&client, path, &name, output)?;
         let in_file = |error: ClientError| Error::from(error).in_file(path);
@@ -119,7 +121,7 @@ impl PutArgs {
         self.offer_removal(&client, &report, output)
     }
 
-    fn take_back(
+    fn remove_file(
         &self,
         client: &Client,
         dataset: &str,
@@ -128,17 +130,21 @@ impl PutArgs {
     ) -> Result<(), Error> {
         let shown = clean(name);
         if let Some(edition) = &self.edition {
-            self.sure.ask(&[&format!("delete one edition of {shown} for good")], None, output)?;
+            self.sure.ask(
+                &[&format!("permanently delete one edition of {shown}")],
+                None,
+                output,
+            )?;
             client.take_back_edition(dataset, name, edition)?;
-            return Ok(output.done(&format!("One edition of {shown} is taken back"))?);
+            return Ok(output.done(&format!("Removed one edition of {shown}"))?);
         }
         self.sure.ask(
-            &[&format!("delete {shown} for good, with all its editions")],
+            &[&format!("permanently delete {shown} and all its editions")],
             None,
             output,
         )?;
         client.take_back(dataset, name)?;
-        Ok(output.done(&format!("{shown} is taken back"))?)
+        Ok(output.done(&format!("Removed {shown}"))?)
     }
 
     /// Offers to delete the earlier editions that had privacy findings: with a question at a
@@ -154,16 +160,16 @@ impl PutArgs {
             let fact =
                 format!("an earlier edition of {name} had privacy findings and is still public");
             if !self.dry_run
-                && self.sure.offer(&[&fact], "delete that edition for good?", output)?
+                && self.sure.offer(&[&fact], "permanently delete that edition?", output)?
             {
                 client.take_back_edition(&dataset, &report.name, edition)?;
-                output.done("The earlier edition is taken back")?;
+                output.done("Removed the earlier edition")?;
                 continue;
             }
             output.line(&fact)?;
             let name = name.replace('\'', r"'\''");
             output.line(&format!(
-                "  to delete it: dela put --take-back='{name}' --edition {edition} --dataset {dataset}"
+                "  to delete it: dela put --remove='{name}' --edition {edition} --dataset {dataset}"
             ))?;
         }
         Ok(())
@@ -196,7 +202,8 @@ fn open(path: &str) -> Result<(File, u64), Error> {
     let opened = File::open(path).and_then(|file| Ok((file.metadata()?, file)));
     match opened {
         Ok((is, file)) if is.is_file() => Ok((file, is.len())),
-        Ok(_) => Err(Error::refused(format!("{path} is no file")).hint("name one file at a time")),
+        Ok(_) => Err(Error::refused(format!("{path} is not a regular file"))
+            .hint("upload one file at a time")),
         Err(error) => Err(unreadable(path, &error)),
     }
 }
@@ -211,9 +218,9 @@ fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<
     let mut begun =
         client.begin_upload(&hash, length).map_err(|error| Error::from(error).in_file(path))?;
     if begun.offset > 0 {
-        output.say(&format!("{} of it are there already", bytes(begun.offset)));
+        output.say(&format!("resuming: {} already uploaded", bytes(begun.offset)));
     }
-    let bar = output.progress(length, &format!("Sending {name}"), true);
+    let bar = output.progress(length, &format!("Uploading {name}"), true);
     let mut pauses = PAUSES.iter();
     while begun.offset < length {
         bar.set_position(begun.offset);
@@ -258,9 +265,9 @@ fn show(
     if report.more.repaired {
         output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))?;
     } else if !report.is_new {
-        output.done(&format!("{name} is shared already, and has not changed"))?;
+        output.done(&format!("{name} is already shared and has not changed"))?;
     } else if dry_run {
-        output.line(&format!("Everybody would see this of {name}:"))?;
+        output.line(&format!("Public preview of {name}:"))?;
     } else {
         output.done(&format!("Shared {name}"))?;
     }
@@ -277,9 +284,10 @@ fn show(
         output.warning(&clean(&warning.message));
     }
     output.suggest(if dry_run {
-        "nothing is shared; the same command without --dry-run does it, and does not send it again"
+        "nothing was shared; repeat the command without --dry-run to share the file without \
+         uploading it again"
     } else {
-        "the page of the dataset shows it, here at once and on other nodes within seconds"
+        "the file is on the dataset's page now, and will be on other nodes within seconds"
     });
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `dela quality`.
+//! `dela quality`: prints metadata quality (MQA) scores.
 
 use clap::Args;
 use dela_protocol::api::{
@@ -13,23 +13,23 @@ use crate::output::{Column, Output, Table, count, number};
 /// How many indicators are named as the best to mend first.
 const BEST_SHOWN: usize = 5;
 
-/// Tell how good the descriptions are, and what would gain the most
+/// Show metadata quality scores and the improvements that would gain the most points
 ///
-/// Counts as the EU's portal does (MQA, 405 points): for all agencies, for one,
-/// or for one dataset. Whether addresses answer is not checked, and told apart.
+/// Scores all agencies, one agency or one dataset with the Metadata Quality Assessment (MQA) of the
+/// EU's data portal, out of 405 points. This command does not test whether URLs respond; points
+/// that could not be checked are reported separately.
 #[derive(Debug, Args)]
 pub(crate) struct QualityArgs {
-    /// Only this dataset: its id, the beginning of it (8 digits or more), or its
-    /// IRI
+    /// Score only this dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(value_name = "DATASET", conflicts_with = "agency")]
     dataset: Option<DatasetName>,
-    /// Only this agency: its name, its id or the beginning of it
+    /// Score only this agency: its name, id or id prefix
     #[arg(long, value_name = "AGENCY")]
     agency: Option<String>,
-    /// Tell every indicator
+    /// Show every indicator, not only the five with the most points to gain
     #[arg(long)]
     all: bool,
-    /// Tell it in this language, instead of the locale's
+    /// Print the report in this language instead of the locale's
     #[arg(long, value_parser = ["sv", "en"])]
     language: Option<String>,
 }
@@ -75,7 +75,7 @@ fn of_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Resul
     high_value(&report.high_value, output)?;
     let mut table = Table::new([
         Column::Cut("INDICATOR"),
-        Column::Right("MEET IT"),
+        Column::Right("MET BY"),
         Column::Right("POINTS"),
         Column::Right("GAIN"),
     ]);
@@ -84,7 +84,7 @@ fn of_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Resul
         shown.retain(|one| one.checked && one.gain() >= 0.1);
         shown.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
         shown.truncate(BEST_SHOWN);
-        output.heading("What gains the most")?;
+        output.heading("Largest possible gains")?;
     }
     for one in &shown {
         let met = if one.checked && one.untested > 0 {
@@ -112,7 +112,7 @@ fn high_value(report: &HighValueReport, output: &mut Output) -> Result<(), Error
     let datasets = count(report.datasets, "dataset", "datasets");
     let text = format!(
         "{datasets}: {} with a category, {} with a covered distribution, {} under an open licence, \
-         {} to download",
+         {} with a download",
         report.with_category,
         report.with_distribution,
         report.with_open_licence,

@@ -1,4 +1,4 @@
-//! `dela rows`.
+//! `dela rows`: queries a table in a dataset's file.
 
 use core::str::FromStr;
 use std::io::{BufRead as _, BufReader};
@@ -23,44 +23,44 @@ const CELL_COLUMNS_MAX: usize = 60;
 /// The widest that the name of a column of short numbers is shown.
 const HEADING_COLUMNS_MAX: usize = 16;
 
-/// Show the rows of a dataset's table: filtered, sorted, as CSV
+/// Query a dataset's table: filter and sort its rows, or export them as CSV
 ///
-/// Any node answers for the files of all agencies. What is asked for is compared as the
-/// column holds it: numbers by value, days by date, and texts to the letter but for capitals
-/// in `~`. Exits with 1 when no row is found.
+/// Any node can query the files of any agency. Values are compared by the column's type: numbers by
+/// value, dates by date, and text exactly, except that `~` ignores case. Exits with 1 if no row
+/// matches.
 #[derive(Debug, Args)]
 pub(crate) struct RowsArgs {
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// Only rows with these words, in whatever column
+    /// Show only rows that contain these words, in any column
     words: Vec<String>,
-    /// Only rows where this holds: 'kommun=Umeå' (can be repeated). Also != > < >= <=, ~ for a
-    /// part of the value and !~; without a value = finds rows that have none
+    /// Filter by a condition such as 'kommun=Umeå' (can be repeated). The operators are = != > < >=
+    /// <=, ~ (contains) and !~ (does not contain); 'kommun=' matches empty cells
     #[arg(long = "where", short = 'w', value_name = "CONDITION")]
     conditions: Vec<Condition>,
-    /// Sort by this column; with - in front, the greatest first
+    /// Sort by this column; prefix it with - for descending order
     #[arg(long, short, value_name = "COLUMN", allow_hyphen_values = true)]
     sort: Option<String>,
-    /// Only these columns, with commas between
+    /// Show only these columns (comma-separated)
     #[arg(long, short, value_name = "COLUMNS")]
     columns: Option<String>,
-    /// At most so many rows; 20 unless said otherwise, and all with --csv and --jsonl
+    /// Show at most this many rows [default: 20, or all with --csv and --jsonl]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     limit: Option<u64>,
-    /// Pass over so many rows first
-    #[arg(long, value_name = "N")]
-    after: Option<u64>,
-    /// The file, if the dataset has several
+    /// Skip this many rows
+    #[arg(long, alias = "after", value_name = "N")]
+    offset: Option<u64>,
+    /// Query this file, if the dataset has several
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
-    /// The number of the table in the file, from 0: the sheet of a workbook
+    /// Query this table of the file, such as a sheet of a workbook, counting from 0
     #[arg(long, value_name = "N")]
     table: Option<u64>,
-    /// Write CSV
+    /// Print the rows as CSV
     #[arg(long, conflicts_with_all = ["json", "jsonl"])]
     csv: bool,
-    /// Write each row as JSON on a line of its own
+    /// Print the rows as JSON Lines, one object per line
     #[arg(long, conflicts_with = "json")]
     jsonl: bool,
 }
@@ -108,7 +108,10 @@ impl FromStr for Condition {
                 };
                 Ok(Self { parameter: format!("{column}__{word}"), value: value.to_owned() })
             }
-            _ => Err("a condition names a column and a value: 'kommun=Umeå' or 'antal>=5'".into()),
+            _ => Err(
+                "expected a column, an operator and a value, such as 'kommun=Umeå' or 'antal>=5'"
+                    .into(),
+            ),
         }
     }
 }
@@ -122,7 +125,7 @@ impl RowsArgs {
         }
         let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
         let answer =
-            ask(&self.question(limit, self.after), |question| client.rows(&dataset, question))?;
+            ask(&self.question(limit, self.offset), |question| client.rows(&dataset, question))?;
         if output.is_json() {
             output.json(&answer.json)?;
         } else if !answer.value.rows.is_empty() {
@@ -154,7 +157,7 @@ impl RowsArgs {
     /// Copies all rows, or as many as are wanted.
     fn copy(&self, client: &Client, dataset: &str, output: &mut Output) -> Result<(), Error> {
         let format = if self.csv { RowFormat::Csv } else { RowFormat::JsonLines };
-        let mut after = self.after.unwrap_or_default();
+        let mut after = self.offset.unwrap_or_default();
         let end = self.limit.map_or(u64::MAX, |limit| after.saturating_add(limit));
         loop {
             // CSV comes in one piece, but where it is longer than a spreadsheet.
@@ -167,7 +170,7 @@ impl RowsArgs {
                 client.row_stream(dataset, question, format)
             })?;
             let mut body = BufReader::new(stream.body);
-            if self.csv && after > self.after.unwrap_or_default() {
+            if self.csv && after > self.offset.unwrap_or_default() {
                 // The names of the columns stand above the first piece.
                 body.skip_until(b'\n')?;
             }
@@ -183,11 +186,11 @@ impl RowsArgs {
         if total > 0 {
             return Ok(());
         }
-        let error = Error::refused("no row is found");
+        let error = Error::refused("no rows found");
         Err(if self.words.is_empty() && self.conditions.is_empty() {
-            error.hint("the table has none; `--file` and `--table` name another")
+            error.hint("the table is empty; select another with `--file` or `--table`")
         } else {
-            error.hint("leave out a condition or a word; without any, all rows are shown")
+            error.hint("remove a condition or a word; without any, all rows match")
         })
     }
 
@@ -222,15 +225,17 @@ impl RowsArgs {
             let more = count(left_out.try_into().unwrap_or(u64::MAX), "column", "columns");
             let names = page.columns.iter().rev().take(left_out).rev();
             let names: Vec<_> = names.map(|column| clean(&column.name)).collect();
-            output
-                .say(&format!("{more} more: {}", shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)));
+            output.say(&format!(
+                "{more} not shown: {}",
+                shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)
+            ));
         }
         self.say_what_is_shown(page, output);
         Ok(())
     }
 
     fn say_what_is_shown(&self, page: &RowPage, output: &mut Output) {
-        let before = self.after.unwrap_or_default();
+        let before = self.offset.unwrap_or_default();
         let last = before + u64::try_from(page.rows.len()).unwrap_or_default();
         if before == 0 && last == page.total {
             return output.say(&count(page.total, "row", "rows"));
@@ -238,7 +243,9 @@ impl RowsArgs {
         let total = number(page.total);
         output.say(&format!("rows {} to {} of {total}", number(before + 1), number(last)));
         if last < page.total {
-            output.suggest(&format!("`--after {last}` goes on, `--csv` gives all of them"));
+            output.suggest(&format!(
+                "`--offset {last}` shows the next rows, and `--csv` prints all of them"
+            ));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `dela search`.
+//! `dela search`: full-text search with filters and facets.
 
 use clap::{Args, ValueEnum};
 use dela_protocol::api::{Facet, SearchPage};
@@ -14,70 +14,71 @@ const PAGE_HITS_MAX: usize = 100;
 
 /// Search the datasets of all agencies
 ///
-/// Asks as people ask: "hur många bor i Umeå". What has all the words comes first, also
-/// where catalogues call them otherwise, and where that is little, what has most of them
-/// follows. Without words it lists everything, the last changed first. Exits with 1 when
-/// nothing is found.
+/// Accepts keywords or a natural question such as "hur många bor i Umeå". Datasets that match all
+/// the words or their synonyms come first. If there are few, datasets that match most of the words
+/// follow. Without words, lists all datasets, most recently changed first. Exits with 1 if nothing
+/// is found.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct SearchArgs {
-    /// Words to look for
+    /// The words to search for
     words: Vec<String>,
-    /// Only of this agency: its name, its id or the beginning of it (can be repeated)
+    /// Filter by agency: its name, id or id prefix (can be repeated)
     #[arg(long, value_name = "AGENCY")]
     agency: Vec<String>,
-    /// Only what has every word, as it is written
-    #[arg(long)]
-    every_word: bool,
-    /// Only by this publisher, by name, also where an agency passes it on (can be repeated)
+    /// Show only datasets that match every word; do not fall back to most of the words or to
+    /// synonyms
+    #[arg(long, alias = "every-word")]
+    match_all: bool,
+    /// Filter by publisher name, even if another agency lists the dataset (can be repeated)
     #[arg(long, value_name = "NAME")]
     publisher: Vec<String>,
-    /// Only what follows this specification, by its IRI (can be repeated)
+    /// Filter by the IRI of a specification that the dataset conforms to (can be repeated)
     #[arg(long, value_name = "IRI")]
     conforms_to: Vec<String>,
-    /// Only with this word in one of its addresses: pxweb, wfs (can be repeated)
-    #[arg(long, value_name = "WORD")]
-    address: Vec<String>,
-    /// Only with this theme, by its EU code: ENVI (can be repeated)
+    /// Filter by a word in one of the dataset's URLs, such as pxweb or wfs (can be repeated)
+    #[arg(long, alias = "address", value_name = "WORD")]
+    url_word: Vec<String>,
+    /// Filter by EU theme code, such as ENVI (can be repeated)
     #[arg(long)]
     theme: Vec<String>,
-    /// Only under this licence: CC0-1.0 (can be repeated)
+    /// Filter by licence, such as CC0-1.0 (can be repeated)
     #[arg(long)]
     licence: Vec<String>,
-    /// Only with a file in this format: CSV (can be repeated)
+    /// Filter by file format, such as CSV (can be repeated)
     #[arg(long)]
     format: Vec<String>,
-    /// Only what can be asked over an API
+    /// Show only datasets that are available through an API
     #[arg(long)]
     api: bool,
-    /// Only for those who may have it, by the EU's code: PUBLIC (can be repeated)
+    /// Filter by EU access rights code, such as PUBLIC (can be repeated)
     #[arg(long, value_name = "CODE")]
     access_rights: Vec<String>,
-    /// Only what is updated so often, by the EU's code: MONTHLY (can be repeated)
+    /// Filter by EU update frequency code, such as MONTHLY (can be repeated)
     #[arg(long, value_name = "CODE")]
     frequency: Vec<String>,
-    /// Only high-value data of this category, by its code (can be repeated)
+    /// Filter by the code of a high-value dataset category (can be repeated)
     #[arg(long, value_name = "CODE")]
     high_value: Vec<String>,
-    /// Only data in this language, by the EU's code: SWE (can be repeated)
+    /// Filter by the EU code of the data's language, such as SWE (can be repeated)
     #[arg(long, value_name = "CODE")]
     language: Vec<String>,
-    /// Only what is described so well (can be repeated)
+    /// Filter by metadata quality rating (can be repeated)
     #[arg(long)]
     quality: Vec<Rating>,
-    /// Only entries of this kind (can be repeated)
+    /// Filter by kind of entry (can be repeated)
     #[arg(long)]
     kind: Vec<Kind>,
-    /// Order the hits
+    /// Sort the results in this order
     #[arg(long, value_name = "ORDER")]
     sort: Option<Order>,
-    /// Show at most so many
+    /// Show at most this many results
     #[arg(long, value_name = "N", default_value = "20", value_parser = parse_limit)]
     limit: usize,
-    /// Show all of them
+    /// Show all results
     #[arg(long, conflicts_with = "limit")]
     all: bool,
-    /// Show how the hits divide by agency, theme, format and the like, instead of the hits
+    /// Show the number of results per agency, theme, format and so on, instead of the results
     #[arg(long)]
     facets: bool,
 }
@@ -85,7 +86,7 @@ pub(crate) struct SearchArgs {
 fn parse_limit(text: &str) -> Result<usize, String> {
     match text.parse() {
         Ok(limit) if limit > 0 => Ok(limit),
-        _ => Err("how many to show is a number from 1; `--all` shows all of them".to_owned()),
+        _ => Err("expected a number of at least 1; use `--all` to show all results".to_owned()),
     }
 }
 
@@ -145,7 +146,7 @@ impl Rating {
 enum Order {
     /// Best match first
     Relevance,
-    /// Last changed first
+    /// Most recently changed first
     Modified,
     /// By title
     Title,
@@ -196,7 +197,7 @@ impl SearchArgs {
         for (name, values) in self.named() {
             filters.extend(values.iter().map(|value| (name, value.clone())));
         }
-        filters.extend(self.every_word.then(|| ("match", "all".to_owned())));
+        filters.extend(self.match_all.then(|| ("match", "all".to_owned())));
         filters.extend(self.api.then(|| ("api", "true".to_owned())));
         filters.extend(self.quality.iter().map(|rating| ("quality", rating.name().to_owned())));
         filters.extend(self.kind.iter().map(|kind| ("kind", kind.name().to_owned())));
@@ -213,7 +214,7 @@ impl SearchArgs {
         [
             ("publisher", &self.publisher),
             ("conforms_to", &self.conforms_to),
-            ("address", &self.address),
+            ("address", &self.url_word),
             ("theme", &self.theme),
             ("licence", &self.licence),
             ("format", &self.format),
@@ -232,39 +233,48 @@ impl SearchArgs {
             || !self.kind.is_empty()
             || self.api;
         let error = match (words.is_empty(), is_narrowed) {
-            (false, false) => Error::refused(format!("nothing is found for \"{words}\"")),
+            (false, false) => Error::refused(format!("no results for \"{words}\"")),
             (false, true) => {
-                Error::refused(format!("nothing is found for \"{words}\" within these filters"))
+                Error::refused(format!("no results for \"{words}\" with these filters"))
             }
-            (true, true) => Error::refused("nothing is found within these filters"),
-            (true, false) => Error::refused("the index of this node is empty"),
+            (true, true) => Error::refused("no results with these filters"),
+            (true, false) => Error::refused("this node has no datasets"),
         };
         match (words.is_empty(), is_narrowed) {
-            (true, false) => error
-                .hint("publish with `dela import FILE`, or see with `dela status` whether it is connected"),
-            (_, true) => error.hint("leave out a filter; `dela search --facets` lists their values"),
-            (false, false) => error.hint("try fewer or shorter words; `dela search` alone lists everything"),
+            (true, false) => error.hint(
+                "publish with `dela import FILE`, or check the node's connections with \
+                       `dela status`",
+            ),
+            (_, true) => error.hint("remove a filter; `dela search --facets` lists their values"),
+            (false, false) => error.hint(
+                "try fewer or shorter words; `dela search` alone lists \
+                 everything",
+            ),
         }
     }
 
     fn say_what_is_shown(page: &SearchPage, output: &mut Output) {
         if let Some(meant) = &page.corrected {
-            output.say(&format!("nothing is found for that; searched for \"{meant}\" instead"));
+            output.say(&format!("no results for that spelling; searched for \"{meant}\" instead"));
         }
         match page.with_all_words {
-            Some(0) => output.say("nothing has all the words; these have most of them"),
-            Some(all) => output.say(&format!("{} with all the words come first", number(all))),
+            Some(0) => output.say("no result matches all the words; these match most of them"),
+            Some(all) => output
+                .say(&format!("results that match all the words ({}) come first", number(all))),
             None => {}
         }
         let shown = u64::try_from(page.datasets.len()).unwrap_or(u64::MAX);
         if shown < page.total {
             output.say(&format!("{} of {} shown", number(shown), number(page.total)));
-            output.suggest("`--all` shows all of them, `--facets` how they divide");
+            output.suggest("`--all` shows all results, and `--facets` counts them by filter value");
         } else {
             output.say(&format!("{} found", number(page.total)));
         }
         if let Some(first) = page.datasets.first() {
-            output.suggest(&format!("`dela show {}` tells all about the first", first.id.short()));
+            output.suggest(&format!(
+                "`dela show {}` shows the details of the first result",
+                first.id.short()
+            ));
         }
     }
 }
@@ -333,9 +343,9 @@ fn show_hits(page: &SearchPage, output: &mut Output) -> Result<(), Error> {
 fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([
         Column::Left("FILTER"),
-        Column::Right("HITS"),
+        Column::Right("RESULTS"),
         Column::Cut("VALUE"),
-        Column::Cut("MEANING"),
+        Column::Cut("LABEL"),
     ]);
     for facet in facets {
         for value in &facet.values {
@@ -354,7 +364,7 @@ fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
     });
     if let Some((facet, value)) = first.and_then(|f| f.values.first().map(|value| (f, value))) {
         let (flag, value) = (flag(&facet.name), &value.value);
-        output.suggest(&format!("`{flag} '{value}'` narrows the search to these hits"));
+        output.suggest(&format!("`{flag} '{value}'` narrows the search to those results"));
     }
     Ok(())
 }

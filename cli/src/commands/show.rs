@@ -1,4 +1,4 @@
-//! `dela show`.
+//! `dela show`: prints one dataset with its distributions and provenance.
 
 use std::collections::BTreeSet;
 
@@ -15,13 +15,13 @@ use crate::format::{OutputFormat, Profile};
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, moment, number, title};
 
-/// Show a dataset, where it can be had, and who vouches for it
+/// Show a dataset, its download links and the agency that signed it
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// Show its RDF instead
+    /// Print the dataset as RDF instead, in Turtle unless you give a format
     #[arg(
         long,
         value_name = "FORMAT",
@@ -30,7 +30,7 @@ pub(crate) struct ShowArgs {
         conflicts_with = "json"
     )]
     rdf: Option<OutputFormat>,
-    /// Show what proves who published it, to be checked without this software
+    /// Show the proof of who published the dataset, which can be verified without Dela
     #[arg(long, conflicts_with = "rdf")]
     proof: bool,
 }
@@ -96,17 +96,17 @@ fn show(view: &DatasetView, output: &mut Output) -> Result<(), Error> {
     }
     show_related(related, &languages, output)?;
     output.line("")?;
-    output.heading("Who vouches for it")?;
+    output.heading("Provenance")?;
     output.field("agency", &summary.agency_name)?;
     output.field("agency id", &summary.agency.to_string())?;
     show_provenance(&summary.provenance, output)?;
     for version in earlier {
         let EarlierVersion { issued_at, record, .. } = version;
-        output.field("before", &format!("{issued_at}  {}", record.short()))?;
+        output.field("earlier", &format!("{issued_at}  {}", record.short()))?;
     }
     let short = summary.id.short();
     output.suggest(&format!(
-        "`dela export {short}` gives it as RDF, `dela show {short} --proof` the proof"
+        "`dela export {short}` prints it as RDF, and `dela show {short} --proof` shows the proof"
     ));
     Ok(())
 }
@@ -117,7 +117,7 @@ fn show_related(related: &[Related], languages: &[&str], output: &mut Output) ->
         let Related { relation, id, title: titles, .. } = one;
         let name = match relation {
             Relation::Series => "in series",
-            Relation::Member => "has in it",
+            Relation::Member => "contains",
             Relation::Service => "served by",
             Relation::Served => "serves",
         };
@@ -217,13 +217,13 @@ fn show_provenance(provenance: &Provenance, output: &mut Output) -> Result<(), E
     };
     output.field("confirmed", &confirmed)?;
     if !provenance.signature_valid {
-        output.warning("the signature of this record does not hold; do not rely on it");
+        output.warning("the signature of this record is invalid; do not rely on it");
     }
     Ok(())
 }
 
 fn show_proof(id: &str, proof: &Proof, output: &mut Output) -> Result<(), Error> {
-    output.heading("What proves who published it")?;
+    output.heading("Proof of publication")?;
     output.field("record", &proof.record.to_string())?;
     output.field("agency id", &proof.agency.to_string())?;
     output.field("key", &proof.key)?;
@@ -233,6 +233,6 @@ fn show_proof(id: &str, proof: &Proof, output: &mut Output) -> Result<(), Error>
     let statements = u64::try_from(proof.statements.len()).unwrap_or(u64::MAX);
     output.field("statements", &number(statements))?;
     output.field("head", &bytes(&proof.head))?;
-    output.suggest(&format!("`dela export {id} --proof -o proof.json` gives all of it"));
+    output.suggest(&format!("`dela export {id} --proof -o proof.json` saves the complete proof"));
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `dela sources`.
+//! `dela sources`: manages harvest sources, the remote catalogues that the node polls.
 
 mod show;
 
@@ -16,12 +16,12 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::output::Output;
 
-/// Keep the agency's catalogue in step with other addresses
+/// Harvest remote catalogues into your agency's catalogue
 ///
-/// A source is an address that the node asks on a schedule. What it has that is
-/// new or different is published at once; what it no longer has is withdrawn
-/// after a time of grace, and what may be half an answer when somebody agrees.
-/// Without a further word, lists the sources.
+/// A source is a URL that the node harvests on a schedule. New and changed entries are published
+/// immediately. Entries that vanish from the source are withdrawn after a grace period. If so many
+/// vanish that the response may be incomplete, the node waits longer, or until you run `dela
+/// sources accept`. Without a subcommand, lists the sources.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct SourcesArgs {
@@ -43,29 +43,29 @@ enum What {
     Remove(RemoveArgs),
 }
 
-/// List the sources and how they are
+/// List the sources and their status
 #[derive(Debug, Args)]
 struct ListArgs {
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Add a source, which is asked at once
+/// Add a source and harvest it immediately
 #[derive(Debug, Args)]
 struct AddArgs {
-    /// Its address: a catalogue in any form that can be imported
+    /// The URL of a catalogue in any format that `dela import` accepts
     #[arg(value_name = "URL")]
     address: String,
-    /// What is there, if what it answers does not tell
+    /// Set the type of source, if it cannot be detected from the response
     #[arg(long, value_parser = kinds())]
     kind: Option<SourceKind>,
-    /// Ask it this often: 30m, 6h or 7d; every 6h if not said
+    /// Harvest at this interval, such as 30m, 6h or 7d [default: 6h]
     #[arg(long, value_name = "TIME", value_parser = parse_minutes)]
     every: Option<u32>,
-    /// Let what vanished stay published for this long: 0h, 72h or 14d; 72h if not said
+    /// Keep vanished entries published for this long, such as 0h, 72h or 14d [default: 72h]
     #[arg(long, value_name = "TIME", value_parser = parse_hours)]
     grace: Option<u32>,
-    /// Refuse an answer in which `dela check` finds errors
+    /// Reject a harvest if `dela check` reports errors in it
     #[arg(long)]
     strict: bool,
     /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
@@ -75,23 +75,23 @@ struct AddArgs {
     token: TokenArgs,
 }
 
-/// Show one source, what waits, and its last runs
+/// Show a source, its pending withdrawals and its recent harvests
 #[derive(Debug, Args)]
 struct OneArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Ask a source now, and show what changed
+/// Harvest a source now and show the changes
 #[derive(Debug, Args)]
 struct RunArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
-    /// Only tell what would change
+    /// Show the changes without applying them
     #[arg(long)]
     dry_run: bool,
     /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
@@ -101,10 +101,10 @@ struct RunArgs {
     token: TokenArgs,
 }
 
-/// Agree that what vanished from a source is gone, and withdraw it
+/// Confirm that the entries missing from a source were removed on purpose, and withdraw them
 #[derive(Debug, Args)]
 struct AcceptArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
     /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
@@ -114,58 +114,58 @@ struct AcceptArgs {
     token: TokenArgs,
 }
 
-/// Change how a source is asked
+/// Change the settings of a source
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 #[derive(Debug, Args)]
 struct SetArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
-    /// What is there
+    /// Set the type of source
     #[arg(long, value_parser = kinds())]
     kind: Option<SourceKind>,
-    /// Ask it this often: 30m, 6h or 7d
+    /// Harvest at this interval, such as 30m, 6h or 7d
     #[arg(long, value_name = "TIME", value_parser = parse_minutes)]
     every: Option<u32>,
-    /// Let what vanished stay published for this long: 0h, 72h or 14d
+    /// Keep vanished entries published for this long, such as 0h, 72h or 14d
     #[arg(long, value_name = "TIME", value_parser = parse_hours)]
     grace: Option<u32>,
-    /// Refuse an answer in which `dela check` finds errors
+    /// Reject a harvest if `dela check` reports errors in it
     #[arg(long, conflicts_with = "lenient")]
     strict: bool,
-    /// Take in an answer with its errors again
+    /// Accept a harvest even if it has errors (undoes --strict)
     #[arg(long)]
     lenient: bool,
-    /// Ask it only by hand
+    /// Pause scheduled harvests; `dela sources run` still works
     #[arg(long, conflicts_with = "resume")]
     pause: bool,
-    /// Ask it on its schedule again
+    /// Resume scheduled harvests
     #[arg(long)]
     resume: bool,
     /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
     #[arg(long)]
     withdraw_files: bool,
-    /// Keep vanished datasets that have uploaded files, which is the default
+    /// Keep vanished datasets that have uploaded files (the default; undoes --withdraw-files)
     #[arg(long, conflicts_with = "withdraw_files")]
     keep_files: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// End the run of a source that is going on
+/// Cancel a harvest that is in progress
 #[derive(Debug, Args)]
 struct CancelArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Remove a source; what it brought stays published
+/// Remove a source; the entries harvested from it stay published
 #[derive(Debug, Args)]
 struct RemoveArgs {
-    /// The source: its id or its address
+    /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
     #[command(flatten)]
@@ -191,7 +191,7 @@ fn kinds() -> impl TypedValueParser<Value = SourceKind> {
 
 /// Reads a time into minutes.
 fn parse_minutes(text: &str) -> Result<u32, String> {
-    let wrong = || "write a time like 30m, 6h or 7d".to_owned();
+    let wrong = || "expected a duration such as 30m, 6h or 7d".to_owned();
     let unit_at = text.len().checked_sub(1).ok_or_else(wrong)?;
     let (number, unit) = text.split_at_checked(unit_at).ok_or_else(wrong)?;
     let minutes = match unit {
@@ -208,7 +208,7 @@ fn parse_minutes(text: &str) -> Result<u32, String> {
 fn parse_hours(text: &str) -> Result<u32, String> {
     match parse_minutes(text) {
         Ok(minutes) if minutes % 60 == 0 => Ok(minutes / 60),
-        _ => Err("write a time like 0h, 72h or 14d".to_owned()),
+        _ => Err("expected a duration such as 0h, 72h or 14d".to_owned()),
     }
 }
 
@@ -228,7 +228,7 @@ impl SourcesArgs {
             }
             Some(What::Run(args)) => {
                 let client = global.writing_client(&args.token, output);
-                let spinner = output.spinner("The node asks the source");
+                let spinner = output.spinner("Harvesting the source");
                 let answer = if args.withdraw_files {
                     client.run_source_withdrawing_files(&args.source, args.dry_run)
                 } else {
@@ -239,7 +239,7 @@ impl SourcesArgs {
             }
             Some(What::Accept(args)) => {
                 let client = global.writing_client(&args.token, output);
-                let spinner = output.spinner("The node asks the source");
+                let spinner = output.spinner("Harvesting the source");
                 let answer = if args.withdraw_files {
                     client.accept_source_withdrawing_files(&args.source)
                 } else {
@@ -255,7 +255,7 @@ impl SourcesArgs {
                 if output.is_json() {
                     return Ok(output.json(&answer.json)?);
                 }
-                Ok(output.done(&format!("No run of {} goes on", answer.value.id))?)
+                Ok(output.done(&format!("No harvest of {} is running now", answer.value.id))?)
             }
             Some(What::Remove(args)) => {
                 let client = global.writing_client(&args.token, output);
@@ -265,8 +265,7 @@ impl SourcesArgs {
                 }
                 output.done(&format!("Removed {}", answer.value.address))?;
                 output.suggest(
-                    "what it brought stays published; `dela withdraw` or an import of a file \
-                     changes it",
+                    "its entries stay published; change them with `dela withdraw` or `dela import`",
                 );
                 Ok(())
             }
@@ -316,13 +315,15 @@ impl AddArgs {
         }
         let source = answer.value;
         output.done(&format!("Added {} as {}", source.address, source.id))?;
-        output
-            .field("asked", &format!("now, then every {}", show::minutes(source.every_minutes)))?;
-        output.field("grace", &show::hours(source.grace_hours))?;
+        output.field(
+            "harvested",
+            &format!("now, then every {}", show::minutes(source.every_minutes)),
+        )?;
+        output.field("grace period", &show::hours(source.grace_hours))?;
         if let Some(read) = first_reading(client, &source.id)? {
             return Ok(show::first_reading(&read, output)?);
         }
-        output.suggest(&format!("`dela sources show {}` tells how it went", source.id));
+        output.suggest(&format!("`dela sources show {}` shows the result", source.id));
         Ok(())
     }
 }
@@ -364,8 +365,9 @@ impl SetArgs {
         let withdraws =
             if self.withdraw_files { Some(true) } else { self.keep_files.then_some(false) };
         if change == SourceChange::default() && withdraws.is_none() {
-            return Err(Error::usage("nothing is to be changed").hint(
-                "say what: --kind, --every, --grace, --strict, --lenient, --pause, --resume, \
+            return Err(Error::usage("no setting to change was given").hint(
+                "pass at least one of --kind, --every, --grace, --strict, --lenient, --pause, \
+                 --resume, \
                  --withdraw-files or --keep-files",
             ));
         }
@@ -391,7 +393,10 @@ fn report(
     if output.is_json() {
         output.json(&answer.json)?;
     } else if let Some(outcome) = output.unknown(&report.run, "outcome") {
-        output.line(&format!("the run of {} ended as {outcome}", report.source.id))?;
+        output.line(&format!(
+            "the harvest of {} ended with the outcome {outcome}",
+            report.source.id
+        ))?;
     } else if report.run.outcome != Outcome::Failed {
         show::run(report, dry_run, output)?;
         let files: ImportFiles = answer.extension();
@@ -403,7 +408,7 @@ fn report(
         .findings(failed.findings.clone())
         .in_file(&report.source.address);
     if let Some(line) = failed.line {
-        error = error.hint(format!("it is in line {line}"));
+        error = error.hint(format!("the error is on line {line}"));
     }
     if let Some(hint) = &failed.hint {
         error = error.hint(hint.clone());

@@ -1,4 +1,4 @@
-//! `dela status`.
+//! `dela status`: prints the node's state and alerts.
 
 use clap::Args;
 use dela_protocol::api::{NodeState, RecoveryStatus, SourcesStatus, Status, Trouble, TroubleKind};
@@ -8,11 +8,10 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Output, clean, count, moment, number};
 
-/// Show how the node is
+/// Show the status of the node
 ///
-/// Shows what the node is doing, for which agency it publishes, how much its
-/// index holds, and the root: two nodes with the same root hold the same, but for
-/// agencies that one of them blocks.
+/// Shows the node's state, its agency, the size of its index, and its root hash. Two nodes with the
+/// same root hash hold the same records, except for agencies that one of them blocks.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     /// Exit with 1 if the node is impaired or recovering, for health checks
@@ -48,7 +47,7 @@ impl StatusArgs {
         output.field("reason", status.reason.as_deref().unwrap_or_default())?;
         let is_told = |trouble: &&Trouble| Some(&trouble.message) == status.reason.as_ref();
         for trouble in status.troubles.iter().filter(|trouble| !is_told(trouble)) {
-            output.field("trouble", &trouble.message)?;
+            output.field("alert", &trouble.message)?;
         }
         if let Some(recovery) = status.recovery {
             output.field("own catalogue", &progress(&recovery))?;
@@ -66,14 +65,14 @@ impl StatusArgs {
         output.field("root", &status.root.to_string())?;
         output.field("agency", &status.agency.to_string())?;
         let position = status.position.map(|at| format!("epoch {}, number {}", at.epoch, at.seq));
-        output.field("published to", position.as_deref().unwrap_or("nothing yet"))?;
+        output.field("position", position.as_deref().unwrap_or("nothing published yet"))?;
         output.field("peers", &number(status.peers))?;
         if status.behind > 0 {
             output.field("behind on", &count(status.behind, "agency", "agencies"))?;
         }
         if status.search_behind > 0 {
             let changes = count(status.search_behind, "change", "changes");
-            output.field("search", &format!("has {changes} to take in"))?;
+            output.field("search", &format!("{changes} not indexed yet"))?;
         }
         if status.sources.total > 0 {
             output.field("sources", &sources(status.sources))?;
@@ -91,7 +90,7 @@ impl StatusArgs {
         if let Some(advice) = advice {
             output.suggest(advice);
         } else if status.peers == 0 {
-            output.suggest("no peer is connected; give `delad` the address of one with `--peer`");
+            output.suggest("no peer is connected; start `delad` with `--peer ADDRESS`");
         }
         Ok(())
     }
@@ -114,15 +113,21 @@ fn described(state: NodeState) -> (&'static str, Option<&'static str>) {
         NodeState::Ready => ("ready", None),
         NodeState::CatchingUp => (
             "catching up",
-            Some("it answers searches already; what others announced is on its way"),
+            Some("search already works; the node is still fetching records that peers announced"),
         ),
         NodeState::Confirming => (
             "confirming",
-            Some("it answers; it publishes once a peer has confirmed its own catalogue"),
+            Some(
+                "the node serves requests, and will publish once a peer has confirmed your \
+                 agency's catalogue",
+            ),
         ),
         NodeState::Recovering => (
             "recovering",
-            Some("it answers searches and publishes again once its own catalogue is here"),
+            Some(
+                "search works; the node will publish again once it has recovered your agency's \
+                 catalogue",
+            ),
         ),
         NodeState::Impaired => ("impaired", None),
     }
@@ -135,10 +140,10 @@ fn sources(sources: SourcesStatus) -> String {
         parts.push(format!("{} failing", number(sources.failing)));
     }
     if sources.refused > 0 {
-        parts.push(format!("{} refused for errors", number(sources.refused)));
+        parts.push(format!("{} rejected for errors", number(sources.refused)));
     }
     if sources.suspicious > 0 {
-        parts.push(format!("{} lacking much of what it had", number(sources.suspicious)));
+        parts.push(format!("{} missing many datasets", number(sources.suspicious)));
     }
     let advice = if parts.len() > 1 { ": see `dela sources`" } else { "" };
     format!("{}{advice}", parts.join(", "))
@@ -153,6 +158,6 @@ fn progress(recovery: &RecoveryStatus) -> String {
         recovery.newest.epoch,
         recovery.held.seq,
         recovery.newest.seq,
-        count(recovery.answers, "peer has answered", "peers have answered"),
+        count(recovery.answers, "peer has responded", "peers have responded"),
     )
 }

@@ -1,4 +1,4 @@
-//! `dela token`.
+//! `dela token`: creates, lists and revokes named API tokens.
 
 use clap::{Args, Subcommand};
 use dela_protocol::api::{NewToken, Role};
@@ -7,11 +7,11 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::{Column, Output, Table, clean, moment};
 
-/// Give people and programs tokens of their own
+/// Manage API tokens for people and programs
 ///
-/// Each with a name, a role and an end, so that `dela trace` tells who did what and one can be
-/// revoked without the others. The operator's own token, in the node's data folder, is none of
-/// them. It takes the role govern.
+/// Each token has a name, a role and an optional expiry date. `dela audit-log` shows which token
+/// made each change, and one token can be revoked without affecting the others. The operator's
+/// token in the node's data folder is not managed here. Requires a token with the govern role.
 #[derive(Debug, Args)]
 pub(crate) struct TokenCommand {
     #[command(subcommand)]
@@ -25,17 +25,17 @@ enum What {
     Revoke(RevokeArgs),
 }
 
-/// Make a token, and write it on stdout: it is never told again
+/// Create a token and print it; it cannot be shown again
 #[derive(Debug, Args)]
 struct AddArgs {
-    /// Who or what it is for: one name for each person and each program
+    /// The token's name; use a separate token for each person and program
     #[arg(value_name = "NAME")]
     name: String,
-    /// What it lets do: read (see sources, links and how the node is), publish (also change
-    /// what the agency publishes) or govern (everything)
+    /// Grant this role: read (view sources, links and the node's health), publish (also change the
+    /// agency's catalogue) or govern (everything)
     #[arg(long, value_name = "ROLE", value_parser = role)]
     role: Role,
-    /// The last day on which it opens anything, in UTC: 2027-03-31
+    /// Make the token expire at the end of this day (UTC), such as 2027-03-31
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     #[command(flatten)]
@@ -53,10 +53,10 @@ struct ListArgs {
     token: TokenArgs,
 }
 
-/// End a token at once; who is signed in with it on the page is signed out
+/// Revoke a token immediately, and sign out the web UI sessions that use it
 #[derive(Debug, Args)]
 struct RevokeArgs {
-    /// Its name
+    /// The token's name
     #[arg(value_name = "NAME")]
     name: String,
     #[command(flatten)]
@@ -83,8 +83,10 @@ impl AddArgs {
         }
         output.line(&clean(&answer.value.token))?;
         let name = answer.value.named.name;
-        output.say(&format!("this is the token of {name}, which is never told again"));
-        output.suggest("keep it in a file that nobody else can read: `--token-file FILE`");
+        output.say(&format!("created the token for {name}; it cannot be shown again"));
+        output.suggest(
+            "store it in a file that only you can read, and pass that with `--token-file FILE`",
+        );
         Ok(())
     }
 }
@@ -96,18 +98,18 @@ impl ListArgs {
             return Ok(output.json(&answer.json)?);
         }
         if answer.value.tokens.is_empty() {
-            output.say("there is no token but the operator's own");
+            output.say("there are no tokens other than the operator's");
             return Ok(());
         }
         let mut table = Table::new([
             Column::Left("NAME"),
             Column::Left("ROLE"),
-            Column::Left("MADE"),
-            Column::Left("UNTIL"),
+            Column::Left("CREATED"),
+            Column::Left("EXPIRES"),
         ]);
         for one in &answer.value.tokens {
-            let until = one.until.as_deref().unwrap_or("no end");
-            let until = if one.has_ended { format!("{until} (ended)") } else { until.to_owned() };
+            let until = one.until.as_deref().unwrap_or("never");
+            let until = if one.has_ended { format!("{until} (expired)") } else { until.to_owned() };
             table.row([
                 clean(&one.name).into_owned(),
                 output.label(one, "role", &one.role.to_string()),
@@ -126,6 +128,6 @@ impl RevokeArgs {
             return Ok(output.json(&answer.json)?);
         }
         let name = clean(&answer.value.name).into_owned();
-        Ok(output.done(&format!("the token of {name} opens nothing any more"))?)
+        Ok(output.done(&format!("Revoked the token for {name}"))?)
     }
 }

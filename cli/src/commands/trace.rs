@@ -1,4 +1,4 @@
-//! `dela trace`.
+//! `dela audit-log`: prints the node's audit log.
 
 use clap::Args;
 use dela_protocol::api::Deed;
@@ -7,23 +7,23 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::{Column, Output, Table, clean, moment, pages};
 
-/// Tell who did what at the node, the last first
+/// Show the audit log, newest first
 ///
-/// All that was changed, or refused, by the API or on the page, with the name of the token.
-/// It takes the role govern.
+/// Lists every change that was made or refused through the API or the web UI, with the name of the
+/// token that was used. Requires a token with the govern role.
 #[derive(Debug, Args)]
-pub(crate) struct TraceArgs {
-    /// At most so many
+pub(crate) struct AuditLogArgs {
+    /// Show at most this many entries
     #[arg(long, value_name = "NUMBER", default_value_t = 50)]
     limit: usize,
-    /// Only what was done with the token of this name; `operator` is the one in the data folder
+    /// Show only entries for the token with this name; `operator` is the token in the data folder
     #[arg(long, value_name = "NAME")]
     by: Option<String>,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-impl TraceArgs {
+impl AuditLogArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let mut deeds = Vec::new();
@@ -47,18 +47,18 @@ impl TraceArgs {
             return Ok(());
         }
         if deeds.is_empty() {
-            output.say("nobody has done anything yet");
+            output.say("no audit entries found");
             return Ok(());
         }
         let mut table = Table::new([
-            Column::Left("WHEN"),
-            Column::Left("WHO"),
-            Column::Left("WHAT"),
-            Column::Cut("TO WHAT"),
-            Column::Right("ANSWER"),
+            Column::Left("TIME"),
+            Column::Left("TOKEN"),
+            Column::Left("REQUEST"),
+            Column::Cut("TARGET"),
+            Column::Right("STATUS"),
         ]);
         for (deed, _) in &deeds {
-            let trial = if deed.dry_run { " (trial)" } else { "" };
+            let trial = if deed.dry_run { " (dry run)" } else { "" };
             table.row([
                 moment(deed.at),
                 clean(&deed.who).into_owned(),

@@ -1,9 +1,9 @@
-//! `dela trash`.
+//! `dela trash`: lists, restores, saves and deletes uploaded files that are no longer shared.
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{TrashList, TrashedFile, UploadNotices};
+use dela_protocol::api::{TrashedFile, UploadNotices};
 
 use super::federation::sure::SureArgs;
 use crate::args::{Global, TokenArgs};
@@ -48,17 +48,18 @@ struct RestoreArgs {
     #[arg(value_name = "FILE", required_unless_present = "all")]
     file: Option<String>,
     /// Restore every file in the trash; asks first if that would republish withdrawn datasets
-    #[arg(long, conflicts_with_all = ["file", "dataset", "name", "anyway"])]
+    #[arg(long, conflicts_with_all = ["file", "dataset", "name", "force"])]
     all: bool,
-    /// Restore it to this dataset instead of its own
+    /// Restore the file to this dataset instead of its original one
     #[arg(long, value_name = "DATASET")]
     dataset: Option<DatasetName>,
-    /// Share it under this name instead of its own
+    /// Share the file under this name instead of its original one
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Share it even if it has privacy findings
-    #[arg(long)]
-    anyway: bool,
+    /// Share the file even if the privacy check finds personal identity numbers or hidden content,
+    /// or can check only part of it
+    #[arg(long, alias = "anyway")]
+    force: bool,
     #[command(flatten)]
     sure: SureArgs,
     #[command(flatten)]
@@ -71,14 +72,17 @@ struct SaveArgs {
     /// The file: its id in the trash, its name, or the hash of an edition
     #[arg(value_name = "FILE")]
     file: String,
-    /// Where to save it; the path must not exist
+    /// The path to save the file to; it must not exist yet
     #[arg(value_name = "PATH")]
     path: PathBuf,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Delete one file in the trash, or all of them, for good
+/// Permanently delete one file in the trash, or all of them
+///
+/// Without FILE, deletes the files that are in the trash when the command starts. At a terminal,
+/// lists them and asks for confirmation first.
 #[derive(Debug, Args)]
 struct EmptyArgs {
     /// Delete only this file: its id in the trash, its name, or the hash of an edition
@@ -136,7 +140,9 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         table.row(cells.map(|cell| clean(cell).into_owned()));
     }
     output.table(&table)?;
-    output.suggest("`dela trash restore ID` shares a file again; `dela trash empty` deletes all");
+    output.suggest(
+        "`dela trash restore ID` shares a file again; `dela trash empty` deletes all files",
+    );
     Ok(())
 }
 
@@ -191,7 +197,7 @@ impl RestoreArgs {
         let options = RestoreOptions {
             dataset: self.dataset.as_ref().map(|name| name.resolve(client)).transpose()?,
             name: self.name.clone(),
-            anyway: self.anyway,
+            anyway: self.force,
             language: output.asked_language(),
         };
         let answer = client.restore_trashed(file, &options)?;
@@ -211,7 +217,9 @@ impl SaveArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let path = self.path.display();
         if self.path.exists() {
-            return Err(Error::refused(format!("{path} exists")).hint("give a new file name"));
+            return Err(
+                Error::refused(format!("{path} already exists")).hint("give a new file name")
+            );
         }
         let written = write_file(&self.path, client.trashed_file(&self.file)?)?;
         output.say(&format!("saved {} as {path}", bytes(written)));
@@ -265,11 +273,7 @@ impl EmptyArgs {
                 }
             }
         }
-        let json = if responses.is_empty() {
-            serde_json::to_string(&TrashList::default())
-        } else {
-            pages::join(&responses, "files", None)
-        };
-        Ok((responses.len(), json.map_err(std::io::Error::from)?))
+        let json = pages::join(&responses, "files", None).map_err(std::io::Error::from)?;
+        Ok((responses.len(), json))
     }
 }

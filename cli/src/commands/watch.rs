@@ -1,4 +1,4 @@
-//! `dela watch`.
+//! `dela watch`: follows the node's event stream, and reconnects with backoff if it ends.
 
 use std::thread;
 use std::time::Duration;
@@ -15,16 +15,16 @@ use crate::output::{Output, clean, moment};
 /// minute, in which a node restarts.
 const PAUSES_S: [u64; 5] = [1, 2, 4, 8, 16];
 
-/// Follow what is published and withdrawn, as it happens
+/// Print publications and withdrawals as they happen
 ///
-/// Writes one line per change until it is stopped. When the node restarts it
-/// goes on where it was.
+/// Prints one line per change until you stop it. If the node restarts, reconnects and resumes where
+/// it left off.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
-    /// First tell all changes after this number; 0 tells all that are known
+    /// First print the changes after this event number; 0 prints all that the node still has
     #[arg(long, value_name = "NUMBER")]
     since: Option<u64>,
-    /// Stop after so many changes
+    /// Exit after this many changes
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     limit: Option<u64>,
 }
@@ -48,7 +48,7 @@ impl WatchArgs {
                 }
             }
             last = events.resume_after().or(last);
-            output.warning(&format!("{} has ended the stream; trying again", client.node()));
+            output.warning(&format!("{} closed the event stream; reconnecting", client.node()));
             events = again(&client, last)?;
         }
     }

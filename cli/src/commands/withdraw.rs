@@ -1,4 +1,4 @@
-//! `dela withdraw`.
+//! `dela withdraw`: withdraws one dataset.
 
 use clap::Args;
 
@@ -7,16 +7,16 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::Output;
 
-/// Withdraw one dataset from the agency's catalogue
+/// Withdraw a dataset from your agency's catalogue
 ///
-/// Every node stops offering it. That it was there, when, and why it was
-/// withdrawn stays known.
+/// Every node stops listing the dataset. The fact that it existed, and the time and reason of the
+/// withdrawal, remain public.
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArgs {
-    /// The dataset: its id, the beginning of it (8 digits or more), or its IRI
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// Why, in a sentence that all nodes show
+    /// Give the reason for the withdrawal, which all nodes show
     #[arg(long, value_name = "TEXT", value_parser = parse_reason)]
     reason: String,
     #[command(flatten)]
@@ -26,7 +26,11 @@ pub(crate) struct WithdrawArgs {
 pub(super) fn parse_reason(text: &str) -> Result<String, String> {
     let text = text.trim();
     if text.is_empty() {
-        return Err("say why in a few words: --reason 'Replaced by the new register'".to_owned());
+        return Err(
+            "the reason is empty; give a short one, such as --reason 'Replaced by the new \
+                    register'"
+                .to_owned(),
+        );
     }
     Ok(text.to_owned())
 }

@@ -1,8 +1,8 @@
-//! JSON for people: the same, laid out.
+//! JSON pretty-printing for terminals.
 //!
-//! Invariant: what is laid out is what the node wrote: every name, number and
-//! text, in its order. Only white space is added, and characters that a
-//! terminal would act on are escaped, which JSON holds for equal.
+//! Invariant: the output has every name, number and string of the node's response, in the original
+//! order. Only white space is added, and terminal control characters are escaped, which does not
+//! change the JSON value.
 
 use core::fmt::Write as _;
 use std::borrow::Cow;
@@ -99,7 +99,8 @@ mod tests {
         let json = r#"{"b":1.50,"a":[{},[ ],"x: {\"y\", \\"],"later":null}"#;
         assert_eq!(
             lay_out(json),
-            "{\n  \"b\": 1.50,\n  \"a\": [\n    {},\n    [],\n    \"x: {\\\"y\\\", \\\\\"\n  ],\n  \"later\": null\n}"
+            "{\n  \"b\": 1.50,\n  \"a\": [\n    {},\n    [],\n    \"x: {\\\"y\\\", \\\\\"\n  ],\n \
+              \"later\": null\n}"
         );
     }
 

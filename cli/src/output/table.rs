@@ -1,4 +1,4 @@
-//! Tables: aligned columns, cut to the terminal's width where there is one.
+//! Table layout: aligned columns, truncated to the terminal's width if there is a terminal.
 
 use anstyle::Style;
 

@@ -1,7 +1,7 @@
-//! Texts of strangers and numbers, made fit for a terminal.
+//! Sanitises untrusted text and formats numbers for the terminal.
 //!
-//! Invariant: nothing that a stranger published can move the cursor, change
-//! colours or turn the direction of the text: all of it goes through [`clean`].
+//! Invariant: published text cannot move the cursor, change colours or reverse the text direction,
+//! because all of it passes through [`clean`].
 
 use std::borrow::Cow;
 

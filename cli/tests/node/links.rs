@@ -1,4 +1,4 @@
-//! What the node answers about links.
+//! The mock node's responses about links.
 
 use dela_protocol::api::{Link, LinkList, LinkState};
 

@@ -1,4 +1,4 @@
-//! What the node answers about notes.
+//! The mock node's responses about notes.
 
 use dela_protocol::api::{ChangeKind, NewNote, NoteList, NoteReport, NoteSummary, NoteView};
 use dela_protocol::id::EntityId;

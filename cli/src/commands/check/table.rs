@@ -1,4 +1,4 @@
-//! `dela check` for a file that is not a catalogue: its tables, and the privacy check.
+//! `dela check` for a data file: lists its tables and runs the privacy check.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -135,8 +135,8 @@ impl<'a> DataFile<'a> {
             return Ok(());
         }
         let findings = count(findings.len() as u64, "finding", "findings");
-        Err(Error::refused(format!("{shown} has {findings} that a person should see"))
-            .hint("share it only where that is meant"))
+        Err(Error::refused(format!("{shown} has {findings} to review"))
+            .hint("share the file only if this content is meant to be public"))
     }
 }
 

@@ -1,4 +1,4 @@
-//! `dela federation domain`: whether the domain of an agency says so too.
+//! `dela federation domain`: verifies that an agency controls the domain it claims.
 
 use clap::Args;
 use dela_protocol::api::{DomainAnswer, DomainOutcome};
@@ -8,15 +8,15 @@ use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::Output;
 
-/// Ask the domain of an agency whether the agency is its own
+/// Verify that an agency controls the domain it claims
 ///
-/// The node asks for `/.well-known/dela.json` by https, and for the text at `_dela.DOMAIN`
-/// in the DNS; either is enough. What it says is shown with its date, and decides nothing by
-/// itself. Without an agency, prints what the domain of the node's own agency has to
-/// say.
+/// The node fetches `/.well-known/dela.json` from the domain over HTTPS and looks up the DNS TXT
+/// record `_dela.DOMAIN`; either proof is enough. The result is shown with its date, and has no
+/// automatic effect on membership. Without AGENCY, prints the proof to publish on your own agency's
+/// domain.
 #[derive(Debug, Args)]
 pub(super) struct DomainArgs {
-    /// The agency: its id, the beginning of it, or its name
+    /// The agency to verify: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: Option<String>,
     #[command(flatten)]
@@ -35,13 +35,16 @@ impl DomainArgs {
         let (web, dns) =
             (output.unknown(&check.web, "outcome"), output.unknown(&check.dns, "outcome"));
         if check.holds() {
-            output.done(&format!("{} says that the agency is its own", check.domain))?;
+            output.done(&format!("{} confirms that it belongs to the agency", check.domain))?;
         } else if web.is_none() && dns.is_none() {
-            output.line(&format!("{} does not say that the agency is its own", check.domain))?;
+            output.line(&format!(
+                "{} does not confirm that it belongs to the agency",
+                check.domain
+            ))?;
         }
         output.field("web", web.as_deref().unwrap_or(said(&check.web)))?;
         output.field("dns", dns.as_deref().unwrap_or(said(&check.dns)))?;
-        Ok(output.field("asked", &check.at.to_string())?)
+        Ok(output.field("checked", &check.at.to_string())?)
     }
 }
 
@@ -59,7 +62,7 @@ fn own(global: &Global, output: &mut Output) -> Result<(), Error> {
         return Ok(output.json(&answer.json)?);
     }
     let agency = answer.value.agencies.first().cloned().unwrap_or_default();
-    output.line("either of these, at the domain that the agency names:")?;
+    output.line("publish either of these on your agency's domain:")?;
     output.field("web", "https://DOMAIN/.well-known/dela.json")?;
     output.line(&format!("{{\"agencies\": [\"{agency}\"]}}"))?;
     output.field("dns", "_dela.DOMAIN, TXT")?;

@@ -1,5 +1,5 @@
-//! `dela federation invite`, `join` and `found`: to which federation the node
-//! belongs.
+//! `dela federation invite`, `join` and `found`: invitations, and switching the node to another
+//! federation.
 
 use std::path::PathBuf;
 use std::thread::sleep;
@@ -18,25 +18,25 @@ use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::output::Output;
 
-/// Print an invitation to the federation of the node
+/// Print an invitation to this node's federation
 ///
-/// One line that can be sent, printed or scanned. It is no secret and admits
-/// nobody: it says which federation is meant, and at which nodes to begin.
+/// The invitation is one line of text that identifies the federation and lists nodes to connect to
+/// first. It is not secret and does not grant membership.
 #[derive(Debug, Args)]
 pub(super) struct InviteArgs {
-    /// Also print it as a QR code
+    /// Also print the invitation as a QR code
     #[arg(long)]
     qr: bool,
 }
 
-/// Move the node to another federation, by an invitation
+/// Switch this node to another federation, using an invitation
 ///
-/// It starts anew at once, and applies there. What its agency has published goes
-/// with it. What it holds of others stays in its data folder, for when it comes
-/// back.
+/// The node restarts immediately and applies for membership there. It takes your agency's published
+/// records with it. Other agencies' records from the old federation stay in the data folder, in
+/// case the node returns.
 #[derive(Debug, Args)]
 pub(super) struct JoinArgs {
-    /// The invitation, as `dela federation invite` prints it
+    /// The invitation, as printed by `dela federation invite`
     #[arg(value_name = "INVITATION")]
     invitation: String,
     #[command(flatten)]
@@ -45,31 +45,33 @@ pub(super) struct JoinArgs {
     token: TokenArgs,
 }
 
-/// Found a federation, and move the node there
+/// Create a federation and switch this node to it
 ///
-/// With the cards of the other founders, who are its first council, or alone to
-/// invite others later. It is founded when all founders have signed.
+/// Pass the cards of the other founders, who form the first council with your agency, or pass none
+/// and invite others later. The federation is founded once all founders have signed the charter.
 #[derive(Debug, Args)]
 pub(super) struct FoundArgs {
-    /// The name of the federation
+    /// Set the name of the federation
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// What it is for, or the address of a page that says so
+    /// Describe the federation's purpose, or give the URL of a page that does
     #[arg(long, value_name = "TEXT", default_value = "")]
     purpose: String,
-    /// Files with the cards of the other founders (`dela federation card --to-found`)
+    /// Files that contain the other founders' cards (from `dela federation card --founder`)
     #[arg(value_name = "FILE")]
     cards: Vec<PathBuf>,
-    /// Let only members' nodes fetch records and files; each node's HTTP side still serves anybody
+    /// Let only members' nodes fetch records and files; each node's web UI and HTTP API still serve
+    /// anyone
     #[arg(long)]
     members_only: bool,
-    /// Seats it takes to admit a member; more than half if not said
+    /// Set the number of votes needed to admit a member [default: more than half of the seats]
     #[arg(long, value_name = "N")]
     admit: Option<u16>,
-    /// Seats it takes to suspend or revoke a member; two thirds if not said
+    /// Set the number of votes needed to suspend or revoke a member [default: two thirds of the
+    /// seats]
     #[arg(long, value_name = "N")]
     revoke: Option<u16>,
-    /// Seats it takes to change the charter; two thirds if not said
+    /// Set the number of votes needed to amend the charter [default: two thirds of the seats]
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
     #[command(flatten)]
@@ -91,16 +93,18 @@ impl InviteArgs {
         }
         if invitation.peers.is_empty() {
             output.suggest(
-                "the invitation names no node: give this one an address with `listen` or \
+                "the invitation lists no node: give this node an address with `listen` or \
                  `external_addresses` in delad.toml",
             );
         } else if invitation.peers.iter().all(|peer| stays_here(peer)) {
             output.suggest(
-                "its addresses are reached from this machine alone: set `external_addresses` in \
-                 delad.toml for others to reach the node",
+                "the invitation has only loopback addresses: set `external_addresses` in \
+                 delad.toml so that other machines can reach the node",
             );
         }
-        output.suggest("who is invited runs: delad join '…', or dela federation join '…'");
+        output.suggest(
+            "to accept it, the recipient runs `delad join '…'` or `dela federation join '…'`",
+        );
         Ok(())
     }
 }
@@ -112,7 +116,7 @@ fn stays_here(peer: &str) -> bool {
 
 fn qr_code(text: &str) -> Result<String, Error> {
     let code = QrCode::new(text)
-        .map_err(|error| Error::refused(format!("cannot make a QR code: {error}")))?;
+        .map_err(|error| Error::refused(format!("cannot generate a QR code: {error}")))?;
     // Light on dark, as terminals mostly are, with the margin that readers need.
     let dark = Dense1x2::Light;
     Ok(code.render::<Dense1x2>().dark_color(dark).light_color(Dense1x2::Dark).build())
@@ -126,8 +130,8 @@ impl JoinArgs {
         moved(&moving, before, global, output)?;
         if !self.invitation.contains("peer=") {
             output.suggest(
-                "the invitation names no node: if this one knows none there, it finds nobody, \
-                 until it is given a whole invitation",
+                "the invitation lists no node: unless this node already knows one in that \
+                 federation, it needs a complete invitation to find peers",
             );
         }
         Ok(())
@@ -145,7 +149,8 @@ impl FoundArgs {
         moved(&moving, before, global, output)?;
         if !new.cards.is_empty() {
             output.suggest(
-                "the other founders join with what `dela federation invite` prints, and sign with \
+                "the other founders join with the invitation from `dela federation invite`, and \
+                 sign with \
                  `dela federation vote charter`",
             );
         }
@@ -154,8 +159,8 @@ impl FoundArgs {
 }
 
 /// What follows from both.
-const MOVES: &str = "the node leaves the federation it belongs to, starts anew in the other, and \
-                     takes along what its agency has published";
+const MOVES: &str = "the node leaves its current federation, restarts in the new one, and takes \
+                     your agency's published records with it";
 
 /// How long the node may take to be there again: it flushes its store, leaves its
 /// peers and starts.
@@ -185,8 +190,8 @@ fn moved(
     };
     while !is_there() {
         if begun.elapsed() > MOVED_WITHIN {
-            let message = format!("the node has not come back in {} s", MOVED_WITHIN.as_secs());
-            return Err(Error::refused(message).hint("its log says what keeps it"));
+            let message = format!("the node did not restart within {} s", MOVED_WITHIN.as_secs());
+            return Err(Error::refused(message).hint("check the node's log for the cause"));
         }
         sleep(POLL);
     }
@@ -194,17 +199,17 @@ fn moved(
         return Ok(output.json(&moving.json)?);
     }
     let report = client.council()?.value;
-    output.done(&format!("the node belongs to {} now", report.federation.name))?;
+    output.done(&format!("the node now belongs to {}", report.federation.name))?;
     if report.charter.is_none() && !report.is_open {
         output.suggest(
-            "`dela federation` tells how it stands there: it applies by itself, and a founder signs \
-             with `dela federation vote charter`",
+            "the node applies automatically, and `dela federation` shows its status; if you are a \
+             founder, sign with `dela federation vote charter`",
         );
     } else if report.own.is_member {
         output.suggest("`dela federation invite` invites others");
     } else if !report.is_open && !report.own.has_seat {
         output.suggest(
-            "it applies to the council by itself; `dela federation` tells when it was admitted",
+            "the node applies automatically; `dela federation` shows whether it has been admitted",
         );
     }
     Ok(())

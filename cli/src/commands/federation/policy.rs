@@ -1,4 +1,5 @@
-//! `dela federation block`, `unblock`, `allow` and `policy`: what one node takes.
+//! `dela federation block`, `unblock`, `allow` and `policy`: this node's blocklist and allowlist of
+//! agencies.
 
 use clap::Args;
 use dela_protocol::api::NodePolicy;
@@ -11,44 +12,43 @@ use crate::error::Error;
 use crate::lookup;
 use crate::output::Output;
 
-/// Show which agencies this node blocks, or alone takes
+/// Show this node's blocklist and allowlist of agencies
 #[derive(Debug, Args)]
 pub(super) struct PolicyArgs {}
 
-/// Keep nothing of an agency at this node
+/// Block an agency on this node and delete its records here
 ///
-/// At once, and at this node alone: nobody has to agree, and other nodes take what
-/// they like. Its records are deleted here, and come back from peers when it is
-/// unblocked.
+/// This needs no vote, takes effect immediately and does not affect other nodes. If you unblock the
+/// agency, the node fetches its records from peers again.
 #[derive(Debug, Args)]
 pub(super) struct BlockArgs {
-    /// The agency: its id, the beginning of it, or its name
+    /// The agency: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// Take an agency again that this node has blocked
+/// Unblock an agency, so that this node accepts its records again
 #[derive(Debug, Args)]
 pub(super) struct UnblockArgs {
-    /// The agency: its id, or the beginning of it
+    /// The agency: its id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
     token: TokenArgs,
 }
 
-/// In an open federation, take these agencies alone
+/// Accept records only from the given agencies (open federations only)
 ///
-/// In place of those that were allowed before. In a federation with a charter the
-/// council decides who belongs.
+/// Replaces the previous allowlist. In a federation with a charter, the council decides on
+/// membership instead.
 #[derive(Debug, Args)]
 pub(super) struct AllowArgs {
-    /// The agencies: ids, or names of those that are held
+    /// The agencies to allow: ids, or names of agencies that this node knows
     #[arg(value_name = "AGENCY", required_unless_present = "all", conflicts_with = "all")]
     agencies: Vec<String>,
-    /// Take everybody again
+    /// Remove the allowlist and accept all agencies again
     #[arg(long)]
     all: bool,
     #[command(flatten)]
@@ -80,9 +80,10 @@ impl UnblockArgs {
         match policy.blocked.iter().filter(|id| is_meant(id)).count() {
             1 => policy.blocked.retain(|id| !is_meant(id)),
             fitting => {
-                let message = format!("{fitting} of the blocked agencies are {}", self.agency);
-                return Err(Error::refused(message)
-                    .hint("`dela federation policy` lists them by their ids"));
+                let message = format!("{fitting} blocked agencies match {}", self.agency);
+                return Err(
+                    Error::refused(message).hint("`dela federation policy` lists their ids")
+                );
             }
         }
         told(&client.set_policy(&policy)?, output)
@@ -121,16 +122,16 @@ fn told(policy: &Answer<NodePolicy>, output: &mut Output) -> Result<(), Error> {
     }
     let NodePolicy { blocked, allowed } = &policy.value;
     if blocked.is_empty() && allowed.is_none() {
-        return Ok(output.line("this node takes every agency of its federation")?);
+        return Ok(output.line("this node accepts every agency in its federation")?);
     }
     if let Some(allowed) = allowed {
-        output.line("this node takes these agencies alone, beside its own:")?;
+        output.line("this node accepts only its own agency and these:")?;
         for agency in allowed {
             output.line(&agency.to_string())?;
         }
     }
     if !blocked.is_empty() {
-        output.line("this node keeps nothing of:")?;
+        output.line("this node blocks:")?;
         for agency in blocked {
             output.line(&agency.to_string())?;
         }

@@ -1,4 +1,4 @@
-//! The council, for people to read.
+//! Terminal output for the charter, the members and the council's motions.
 
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, DomainCheck, EndedView, MemberView, MotionKind,
@@ -14,12 +14,12 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     let name = clean(&report.federation.name);
     if report.is_open {
         output.heading(&format!("{name} is an open federation"))?;
-        output.say("it has no council: every agency belongs to it");
+        output.say("it has no council: any agency can take part");
         return Ok(());
     }
     let Some(charter) = &report.charter else {
         output.heading(&format!("federation {}", report.federation.id))?;
-        output.say("its charter has not come yet: no node that knows it was reached");
+        output.say("the charter has not been received yet: no node that has it could be reached");
         return Ok(());
     };
     output.heading(&name)?;
@@ -32,13 +32,13 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
         output.warning(&format!("the council has refused its application: {reason}"));
     }
     if !report.is_founded {
-        output.say("not founded yet: it is when all founders have signed");
+        output.say("not founded yet: all founders must sign the charter first");
         return founders(charter, output);
     }
     members(&report.members, charter, output)?;
     if !report.rivals.is_empty() {
         output.warning(
-            "seats of the council have voted for two charters at once, and nodes may follow either: \
+            "council members have voted for two competing charters, and nodes may follow either: \
              see \"When nodes follow two charters\" in how-to/found-a-federation.md",
         );
     }
@@ -57,33 +57,36 @@ fn waiting(report: &CouncilReport, output: &mut Output) {
     if open == 0 {
         return;
     }
-    output.say(&format!("{} for votes", count(many(open), "motion waits", "motions wait")));
+    output.say(&format!(
+        "{} for votes",
+        count(many(open), "motion is waiting", "motions are waiting")
+    ));
     let own = known.iter().filter(|one| one.awaits(&report.own.agency)).count();
     if own > 0 {
-        let own = count(many(own), "motion waits", "motions wait");
-        output.say(&format!("{own} for the vote of this node's agency"));
+        let own = count(many(own), "motion is waiting", "motions are waiting");
+        output.say(&format!("{own} for your agency's vote"));
     }
-    output.suggest("`dela federation motions` lists them, with who has still to vote");
+    output.suggest("`dela federation motions` lists them and the seats that have not voted");
 }
 
 fn own(report: &CouncilReport) -> &'static str {
     let standing = report.members.iter().find(|one| one.agency == report.own.agency);
     match standing.map(|one| one.standing) {
         Some(StandingView::Suspended) => {
-            return "its agency is suspended: nothing new of it is taken anywhere";
+            return "its agency is suspended: no node accepts new records from it";
         }
         Some(StandingView::Revoked) => {
-            return "its agency was revoked: nothing new of it is taken anywhere";
+            return "its agency was revoked: no node accepts new records from it";
         }
         Some(StandingView::Resigned) => {
-            return "its agency has left: the council can admit it again by a new card";
+            return "its agency has left: the council can readmit it with a new card";
         }
         Some(StandingView::Member) | None => {}
     }
     match (report.own.is_member, report.own.has_seat) {
         (_, true) => "its agency has a seat on the council",
         (true, false) => "its agency is a member",
-        (false, false) => "its agency is no member; it applies at every node it meets",
+        (false, false) => "its agency is not a member; it applies to every node it connects to",
     }
 }
 
@@ -92,15 +95,17 @@ fn terms(charter: &CharterView, output: &mut Output) -> Result<(), Error> {
         output.field("purpose", &clean(&charter.purpose))?;
     }
     let seats = charter.seats.len();
-    output
-        .field("charter", &format!("number {} of {}", charter.number, moment(charter.issued_at)))?;
+    output.field(
+        "charter",
+        &format!("number {}, issued {}", charter.number, moment(charter.issued_at)),
+    )?;
     let decides = format!(
-        "{} of {seats} seats admit, {} revoke, {} amend",
+        "{} of {seats} votes to admit, {} to revoke, {} to amend",
         charter.admit, charter.revoke, charter.amend
     );
     output.field("council", &decides)?;
     let guests = if charter.guests_read { "anybody" } else { "members only" };
-    output.field("read by", guests)?;
+    output.field("readable by", guests)?;
     Ok(())
 }
 
@@ -122,11 +127,11 @@ fn members(
     let mut table = Table::new([
         Column::Left("AGENCY"),
         Column::Cut("NAME"),
-        Column::Left("IS"),
+        Column::Left("STATUS"),
         Column::Left("COUNCIL"),
-        Column::Left("NUMBER"),
+        Column::Left("ORG NUMBER"),
         Column::Cut("DOMAIN"),
-        Column::Right("RECORDS AT MOST"),
+        Column::Right("RECORD QUOTA"),
     ]);
     for member in members {
         let sits = charter.seats.iter().any(|seat| seat.agency == member.agency);
@@ -148,9 +153,9 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         return Ok(());
     }
     let mut table = Table::new([
-        Column::Left("APPLIES"),
+        Column::Left("APPLICANT"),
         Column::Cut("NAME"),
-        Column::Left("NUMBER"),
+        Column::Left("ORG NUMBER"),
         Column::Cut("DOMAIN"),
         Column::Left("SINCE"),
         Column::Cut("REFUSED"),
@@ -166,7 +171,9 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
         ]);
     }
     output.table(&table)?;
-    output.suggest("`dela federation admit NAME` moves to admit one; ask first who it is");
+    output.suggest(
+        "`dela federation admit NAME` proposes admitting an applicant; verify its identity first",
+    );
     Ok(())
 }
 
@@ -212,7 +219,7 @@ fn standing(member: &MemberView, output: &Output) -> String {
 /// An organisation number, with a mark where it has not the form of one.
 fn sound(text: &str, is_sound: bool) -> String {
     let text = clean(text).into_owned();
-    if text.is_empty() || is_sound { text } else { format!("{text} (not the form of one)") }
+    if text.is_empty() || is_sound { text } else { format!("{text} (invalid format)") }
 }
 
 /// Lists motions: those that wait, or all.
@@ -220,18 +227,18 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
     let is_shown = |one: &&MotionView| all || one.progress == MotionProgress::Open;
     let shown: Vec<&MotionView> = report.motions.iter().filter(is_shown).collect();
     if shown.is_empty() {
-        output.say("no motion waits for votes");
+        output.say("there are no open motions");
         return Ok(());
     }
     let mut table = Table::new([
         Column::Left("MOTION"),
-        Column::Cut("WHAT"),
-        Column::Left("IS"),
+        Column::Cut("PROPOSAL"),
+        Column::Left("STATUS"),
         Column::Left("FOR"),
         Column::Right("AGAINST"),
-        Column::Cut("WAITS FOR"),
-        Column::Left("MOVED"),
-        Column::Cut("WHY"),
+        Column::Cut("WAITING FOR"),
+        Column::Left("PROPOSED"),
+        Column::Cut("REASON"),
     ]);
     for one in shown {
         table.row([
@@ -246,7 +253,7 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
         ]);
     }
     output.table(&table)?;
-    output.suggest("`dela federation motions MOTION` tells all about one");
+    output.suggest("`dela federation motions MOTION` shows the details of a motion");
     Ok(())
 }
 
@@ -257,10 +264,10 @@ pub(super) fn one(report: &CouncilReport, text: &str, output: &mut Output) -> Re
     let found: Vec<&MotionView> = report.motions.iter().filter(begins).collect();
     match found.as_slice() {
         [one] => motion(one, output),
-        [] => Err(Error::refused(format!("no motion begins with {}", clean(text)))
+        [] => Err(Error::refused(format!("no motion id starts with {}", clean(text)))
             .hint("`dela federation motions --all` lists them")),
         several => {
-            Err(Error::refused(format!("{} motions begin with {}", several.len(), clean(text))))
+            Err(Error::refused(format!("{} motion ids start with {}", several.len(), clean(text))))
         }
     }
 }
@@ -283,7 +290,7 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
         motion(one, output)?;
     }
     if report.motions.is_empty() {
-        output.say("nothing was moved yet");
+        output.say("no motions have been proposed yet");
     }
     Ok(())
 }
@@ -293,7 +300,7 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
     output.heading(&format!("{}: {}", what(one, output), progress(one, output)))?;
     output.field("motion", &one.id.to_string())?;
     output.field("votes", &votes(one))?;
-    output.field("waits for", &awaited(one))?;
+    output.field("waiting for", &awaited(one))?;
     if !one.reason.is_empty() {
         output.field("reason", &clean(&one.reason))?;
     }
@@ -301,7 +308,7 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
         output.field("successor", &successor.short())?;
     }
     for decision in &one.ends {
-        output.field("would end", &ended(decision, output))?;
+        output.field("would cancel", &ended(decision, output))?;
     }
     for (label, seats) in [
         ("for", &one.votes_for),
@@ -327,19 +334,19 @@ pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error>
 pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
     let name = clean(&it.name);
     let datasets = it.datasets.map_or_else(
-        || "all other nodes delete what they hold of it".to_owned(),
+        || "all other nodes delete its records".to_owned(),
         |datasets| {
             let datasets = count(datasets, "dataset", "datasets");
-            format!("all other nodes delete what they hold of it: {datasets}")
+            format!("all other nodes delete its records: {datasets}")
         },
     );
     let seat = it.amendment.as_ref().map(|motion| {
         format!("it gives up its seat on the council: {} must vote on that", awaited(motion))
     });
     let told = [
-        format!("{name} leaves the federation; nobody has to agree"),
+        format!("{name} leaves the federation; no vote is needed"),
         datasets,
-        "it can come back only if the council admits it again".to_owned(),
+        "it can return only if the council readmits it".to_owned(),
     ];
     told.into_iter().chain(seat).collect()
 }
@@ -348,7 +355,8 @@ pub(in crate::commands) fn leaving(it: &Resignation) -> Vec<String> {
 pub(in crate::commands) fn amendment_left(it: &Resignation, output: &mut Output) {
     if let Some(motion) = &it.amendment {
         output.suggest(&format!(
-            "its seat is given up when the others vote for it, so tell them: `dela federation vote \
+            "its seat is released once the other council members vote for that; ask them to run \
+             `dela federation vote \
              {}`",
             motion.id.short()
         ));
@@ -395,7 +403,7 @@ pub(super) fn what(one: &MotionView, output: &Output) -> String {
 
 fn progress(one: &MotionView, output: &Output) -> String {
     let known = match one.progress {
-        MotionProgress::Open => "waits for votes",
+        MotionProgress::Open => "waiting for votes",
         MotionProgress::Passed => "passed",
         MotionProgress::Refused => "refused",
     };

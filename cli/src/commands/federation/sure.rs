@@ -1,8 +1,8 @@
-//! Asking before what admits, removes, moves or cannot be taken back.
+//! Confirmation prompts for commands that change membership or cannot be undone.
 //!
 //! Invariant: if there is a terminal, the consequences are shown there and confirmed before
-//! anything is done, even if the standard streams are redirected. Without a terminal, or with
-//! `--yes`, nothing is asked.
+//! anything is changed, even if the standard streams are redirected. Without a terminal, or with
+//! `--yes`, there is no prompt.
 
 use clap::Args;
 use dela_protocol::api::{MotionProgress, NewMotion, NewVote, Voted, is_typed};
@@ -14,7 +14,7 @@ use crate::output::{Output, Terminal, clean, number};
 
 #[derive(Debug, Args)]
 pub(in crate::commands) struct SureArgs {
-    /// Do not ask for confirmation; without a terminal, none is asked for anyway
+    /// Skip the confirmation prompt (there is none without a terminal)
     #[arg(long)]
     yes: bool,
 }
@@ -48,21 +48,26 @@ impl SureArgs {
 
     fn before(&self, foreseen: &Voted, output: &mut Output) -> Result<(), Error> {
         let Some(motion) = &foreseen.motion else {
-            return self.ask(&["sign the first charter; that is not taken back"], None, output);
+            return self.ask(
+                &["sign the first charter; the signature cannot be withdrawn"],
+                None,
+                output,
+            );
         };
         let foresight = foreseen.foresight.as_ref();
         let datasets = foresight.and_then(|known| known.datasets).map(|datasets| {
             format!("datasets of {} at this node: {}", clean(&motion.name), number(datasets))
         });
         let decided = if let Some(progress) = output.unknown(motion, "progress") {
-            format!("it would be {progress}")
+            format!("the motion would be {progress}")
         } else if motion.progress == MotionProgress::Passed {
-            "it passes at once: nobody else has to vote".to_owned()
+            "the motion passes immediately: no other votes are needed".to_owned()
         } else {
-            format!("it waits for more votes: {}", show::awaited(motion))
+            format!("the motion needs more votes; not yet voted: {}", show::awaited(motion))
         };
         let ends = motion.ends.iter();
-        let ends = ends.map(|ended| format!("it would end: {}", show::ended(ended, output)));
+        let ends = ends
+            .map(|ended| format!("it would cancel this decision: {}", show::ended(ended, output)));
         let told: Vec<String> = [show::what(motion, output)]
             .into_iter()
             .chain(datasets)
@@ -84,14 +89,14 @@ impl SureArgs {
         let Some(terminal) = self.terminal() else { return Ok(()) };
         output.finish()?;
         let is_sure = match whose {
-            None => is_yes(&terminal.ask(told, "go on? [y/N]")?),
+            None => is_yes(&terminal.ask(told, "continue? [y/N]")?),
             Some(name) => {
                 let name = clean(name);
-                let question = format!("this cannot be undone; type {name} to go on:");
+                let question = format!("this cannot be undone; type {name} to continue:");
                 is_typed(&name, &terminal.ask(told, &question)?)
             }
         };
-        if is_sure { Ok(()) } else { Err(Error::refused("nothing was done")) }
+        if is_sure { Ok(()) } else { Err(Error::refused("cancelled; nothing was changed")) }
     }
 
     /// Asks for a yes at a terminal. If there is no prompt, prints the consequences as warnings.

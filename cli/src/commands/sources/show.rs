@@ -1,4 +1,4 @@
-//! How sources and their runs are shown.
+//! Terminal output for harvest sources and their runs.
 
 use std::io;
 
@@ -19,9 +19,9 @@ pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
         Column::Left("SOURCE"),
         Column::Left("STATE"),
         Column::Right("RECORDS"),
-        Column::Left("LAST READ"),
+        Column::Left("LAST SUCCESS"),
         Column::Left("NEXT"),
-        Column::Cut("ADDRESS"),
+        Column::Cut("URL"),
     ]);
     for source in sources {
         table.row([
@@ -43,21 +43,23 @@ pub(super) fn list(sources: &[Source], output: &mut Output) -> io::Result<()> {
 /// Shows one source.
 pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     output.heading(&format!("{} is {}", source.id, state(source, output)))?;
-    output.field("address", &source.address)?;
+    output.field("url", &source.address)?;
     let kind = match source.kind {
-        SourceKind::Auto => "whatever it answers",
+        SourceKind::Auto => "detected automatically",
         SourceKind::Rdf => "DCAT as RDF",
-        SourceKind::DcatUs => "data.json of DCAT-US",
+        SourceKind::DcatUs => "DCAT-US data.json",
         SourceKind::Ckan => "CKAN site",
         SourceKind::DcatApFeed => "DCAT-AP Feed",
     };
     output.field("kind", &output.label(source, "kind", kind))?;
-    output.field("keeps", &count(source.records, "record", "records"))?;
-    output.field("asked", &format!("every {}", minutes(source.every_minutes)))?;
-    output.field("grace", &hours(source.grace_hours))?;
-    output.field("strict", if source.strict { "refuses an answer with errors" } else { "" })?;
-    output.field("last asked", &source.attempted_at.map_or_else(|| "never".to_owned(), moment))?;
-    output.field("last read", &source.succeeded_at.map_or_else(|| "never".to_owned(), moment))?;
+    output.field("provides", &count(source.records, "record", "records"))?;
+    output.field("harvested", &format!("every {}", minutes(source.every_minutes)))?;
+    output.field("grace period", &hours(source.grace_hours))?;
+    output.field("strict", if source.strict { "rejects a harvest that has errors" } else { "" })?;
+    output
+        .field("last attempt", &source.attempted_at.map_or_else(|| "never".to_owned(), moment))?;
+    output
+        .field("last success", &source.succeeded_at.map_or_else(|| "never".to_owned(), moment))?;
     output.field("next", &next(source))?;
     if let Some(waiting) = &source.waiting {
         output.field("waiting", &self::waiting(waiting))?;
@@ -66,7 +68,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
         output.line("")?;
         let mut table = Table::new([
             Column::Left("RUN"),
-            Column::Left("ENDED"),
+            Column::Left("OUTCOME"),
             Column::Right("CREATED"),
             Column::Right("CHANGED"),
             Column::Right("WITHDRAWN"),
@@ -86,7 +88,7 @@ pub(super) fn source(source: &Source, output: &mut Output) -> io::Result<()> {
     }
     if let Some(error) = source.error.as_ref().filter(|error| !error.findings.is_empty()) {
         output.line("")?;
-        output.heading("To mend in it")?;
+        output.heading("To fix in the source")?;
         crate::source::findings(output, &source.address, &error.findings, usize::MAX)?;
     }
     warn(source, output);
@@ -116,10 +118,10 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
     let changes = run.created + run.changed + run.withdrawn;
     let id = &report.source.id;
     match (dry_run, changes) {
-        (true, 0) => output.done(&format!("{id} was read, and nothing would change"))?,
-        (true, _) => output.heading(&format!("{id} was read; nothing is changed yet"))?,
-        (false, 0) => output.done(&format!("{id} was read, and nothing has changed"))?,
-        (false, _) => output.done(&format!("{id} was taken in"))?,
+        (true, 0) => output.done(&format!("Fetched {id}; nothing would change"))?,
+        (true, _) => output.heading(&format!("Fetched {id}; dry run, so nothing was changed"))?,
+        (false, 0) => output.done(&format!("Harvested {id}; nothing has changed"))?,
+        (false, _) => output.done(&format!("Harvested {id}"))?,
     }
     let counted = [
         ("created", run.created),
@@ -132,7 +134,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
     }
     if run.left > 0 {
         let records = count(run.left, "record", "records");
-        output.field("left", &format!("{records} to an older source that has them too"))?;
+        output.field("skipped", &format!("{records} that an older source also provides"))?;
     }
     if let Some(waiting) = &report.source.waiting {
         output.field("waiting", &self::waiting(waiting))?;
@@ -151,7 +153,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
 /// Shows how the first reading of a source went.
 pub(super) fn first_reading(source: &Source, output: &mut Output) -> io::Result<()> {
     if source.succeeded_at.is_some() {
-        output.field("keeps", &count(source.records, "record", "records"))?;
+        output.field("provides", &count(source.records, "record", "records"))?;
     }
     warn(source, output);
     Ok(())
@@ -164,7 +166,7 @@ fn warn(source: &Source, output: &mut Output) {
             failures => format!(", {failures} times in a row"),
         };
         let what = match source.state {
-            SourceState::Refused => "was refused",
+            SourceState::Refused => "was rejected",
             _ => "could not be read",
         };
         output.warning(&format!("{} {what}{times}: {}", source.id, error.reason));
@@ -175,15 +177,16 @@ fn warn(source: &Source, output: &mut Output) {
     let suspicion = source.waiting.as_ref().and_then(|waiting| waiting.suspicion);
     if let Some(suspicion) = suspicion {
         let what = match suspicion {
-            Suspicion::Emptied => "has nothing any more",
-            Suspicion::Shrunk => "lacks much of what it had",
-            Suspicion::Replaced => "has other datasets than before",
+            Suspicion::Emptied => "is now empty",
+            Suspicion::Shrunk => "has lost many of its datasets",
+            Suspicion::Replaced => "has replaced many of its datasets",
         };
         let unknown = output.unknown(&source.waiting, "suspicion");
         let what = unknown.map_or_else(|| what.to_owned(), |value| format!("is suspect: {value}"));
-        output.warning(&format!("{} {what}, which may be a mistake there", source.id));
+        output.warning(&format!("{} {what}, which may be a mistake at the source", source.id));
         output.suggest(&format!(
-            "if it is meant, `dela sources accept {}`; if not, mend the source, and nothing is lost",
+            "if this is intended, run `dela sources accept {}`; otherwise fix the source, and \
+             nothing is lost",
             source.id
         ));
     }
@@ -201,7 +204,7 @@ fn waiting(waiting: &Waiting) -> String {
         )
     };
     let until = match waiting.withdrawn_after {
-        Some(at) => format!("withdrawn after {} if still away", moment(at)),
+        Some(at) => format!("withdrawn after {} if still missing", moment(at)),
         None => "withdrawn only by `dela sources accept`".to_owned(),
     };
     let held = match waiting.held_back {
@@ -214,7 +217,7 @@ fn waiting(waiting: &Waiting) -> String {
 fn state(source: &Source, output: &Output) -> String {
     let state = match source.state {
         SourceState::New => "new",
-        SourceState::InStep => "in step",
+        SourceState::InStep => "in sync",
         SourceState::Waiting => "waiting",
         SourceState::Suspicious => "suspicious",
         SourceState::Failing => "failing",
@@ -223,19 +226,19 @@ fn state(source: &Source, output: &Output) -> String {
     };
     let state = output.label(source, "state", state);
     match source.running_since {
-        Some(_) => format!("{state}, being asked"),
+        Some(_) => format!("{state}, harvesting now"),
         None => state,
     }
 }
 
 fn next(source: &Source) -> String {
-    source.next_run_at.map_or_else(|| "by hand".to_owned(), moment)
+    source.next_run_at.map_or_else(|| "manual".to_owned(), moment)
 }
 
 fn outcome(run: &SourceRun) -> &'static str {
     match run.outcome {
         Outcome::NotModified => "not modified",
-        Outcome::TakenIn => "taken in",
+        Outcome::TakenIn => "imported",
         Outcome::Failed => "failed",
     }
 }
