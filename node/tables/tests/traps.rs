@@ -272,3 +272,10 @@ fn damaged_files_never_end_the_reader() {
         }
     }
 }
+
+#[test]
+fn named_entities_are_decoded_in_cells() {
+    let page =
+        "<table><tr><td>Namn<td>Antal</tr><tr><td>R&D &rdquo;Provby&rdquo;<td>1</tr></table>";
+    assert_eq!(shown(&tables(page.as_bytes())[0]), ["-", "Namn|Antal", "R&D ”Provby”|1"]);
+}

@@ -22,6 +22,11 @@ fn read(text: &str) -> String {
 }
 
 #[test]
+fn named_entities_are_decoded_in_descriptions() {
+    assert_eq!(read("<p>R&D &rdquo;Provby&rdquo;&ensp;5&nbsp;&permil;</p>"), "R&D ”Provby” 5 ‰");
+}
+
+#[test]
 fn html_is_read_as_its_text() {
     for (html, text) in [
         (

@@ -3,6 +3,8 @@
 //! Invariant: an ordinary web page that happens to contain a table is rejected. Most of the text
 //! must be inside tables, and the page must have no scripts or forms, as a login page does.
 
+use html_escape::NAMED_ENTITIES;
+
 use super::{Merged, Sheet, Sheets};
 use crate::limits::COLUMNS_MAX;
 use crate::sentence::Refusal;
@@ -75,34 +77,8 @@ fn span(tag: &str, name: &str) -> usize {
     value.get(..end).and_then(|digits| digits.parse().ok()).unwrap_or(1).clamp(1, SPAN_MAX)
 }
 
-/// The names of the characters from U+00A0 to U+00FF.
-const LATIN: &str = "nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg \
-    macr deg plusmn sup2 sup3 acute micro para middot cedil sup1 ordm raquo frac14 frac12 frac34 \
-    iquest Agrave Aacute Acirc Atilde Auml Aring AElig Ccedil Egrave Eacute Ecirc Euml Igrave \
-    Iacute Icirc Iuml ETH Ntilde Ograve Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute Ucirc \
-    Uuml Yacute THORN szlig agrave aacute acirc atilde auml aring aelig ccedil egrave eacute ecirc \
-    euml igrave iacute icirc iuml eth ntilde ograve oacute ocirc otilde ouml divide oslash ugrave \
-    uacute ucirc uuml yacute thorn yuml";
-
 /// Returns the character that is written by this name or number.
 fn character(name: &str) -> Option<char> {
-    const OTHERS: [(&str, char); 15] = [
-        ("amp", '&'),
-        ("lt", '<'),
-        ("gt", '>'),
-        ("quot", '"'),
-        ("apos", '\''),
-        ("ndash", '–'),
-        ("mdash", '—'),
-        ("hyphen", '\u{2010}'),
-        ("dash", '\u{2010}'),
-        ("plus", '+'),
-        ("ensp", '\u{2002}'),
-        ("emsp", '\u{2003}'),
-        ("minus", '\u{2212}'),
-        ("thinsp", '\u{2009}'),
-        ("euro", '€'),
-    ];
     if let Some(number) = name.strip_prefix('#') {
         let number = match number.strip_prefix(['x', 'X']) {
             Some(number) => u32::from_str_radix(number, 16),
@@ -117,11 +93,14 @@ fn character(name: &str) -> Option<char> {
             _ => char::from_u32(number),
         };
     }
-    let latin = || ('\u{a0}'..='\u{ff}').zip(LATIN.split(' ')).map(|(is, name)| (name, is));
-    OTHERS.into_iter().chain(latin()).find(|(known, _)| *known == name).map(|(_, is)| is)
+    let index = NAMED_ENTITIES.binary_search_by_key(&name.as_bytes(), |(name, _)| name).ok()?;
+    NAMED_ENTITIES.get(index)?.1.chars().next()
 }
 
-/// Adds text, with the characters that are written by name.
+/// Appends text with its HTML entities decoded.
+///
+/// The decoder of `html_escape` is not used, because it misses an entity that follows a bare `&`
+/// and does not read the numbers 128 to 159 as Windows-1252.
 pub(crate) fn unescape(text: &str, to: &mut String) {
     let mut parts = text.split('&');
     to.push_str(parts.next().unwrap_or_default());
