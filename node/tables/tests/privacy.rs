@@ -5,6 +5,7 @@
 use std::io::Write as _;
 
 use dela_tables::{Hint, PrivacyReport, check_privacy, has_identity_number, read};
+use oorandom::Rand64;
 
 use crate::workbooks::{packed, workbook};
 use crate::{shown, tables};
@@ -44,12 +45,8 @@ fn persons(count: u64) -> Vec<String> {
 
 /// Returns reproducible random numbers with so many digits.
 fn random(seed: u64, digits: u32, count: usize) -> Vec<String> {
-    let (mut state, least) = (seed, 10_u64.pow(digits - 1));
-    let next = || {
-        state =
-            state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (least + (state >> 16) % (9 * least)).to_string()
-    };
+    let (mut rng, least) = (Rand64::new(seed.into()), 10_u64.pow(digits - 1));
+    let next = || rng.rand_range(least..10 * least).to_string();
     core::iter::repeat_with(next).take(count).collect()
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 use std::time::Instant;
 
 use dela_tables::{Csv, Page, Query, Table, write_csv, write_json, write_json_lines};
+use oorandom::Rand32;
 
 use crate::tables;
 
@@ -141,11 +142,9 @@ fn a_few_long_rows_take_no_memory_for_the_short_ones() {
 #[expect(clippy::disallowed_methods, reason = "the test measures; the library has no clock")]
 fn three_hundred_thousand_rows_are_asked_at_once() {
     let mut file = String::from("Kommun;Kod;Dag;Belopp;Text;Nr\n");
-    let mut number = 1_u64;
+    let mut rng = Rand32::new(1);
     for row in 0..300_000 {
-        number =
-            number.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let any = number >> 33;
+        let any = rng.rand_range(0..1 << 31);
         let (town, day) = (any % 290, any % 28 + 1);
         let (crowns, cents) = (any % 9999, any % 100);
         writeln!(
