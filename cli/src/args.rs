@@ -141,7 +141,7 @@ pub(crate) enum Invocation {
     /// Run this.
     Run(Box<Cli>),
     /// All is said already.
-    Say(ExitCode),
+    Exit(ExitCode),
 }
 
 /// Reads a command line; help and mistakes are told here.
@@ -155,7 +155,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // That nobody reads the help is no failure.
         drop(error.print());
-        return Invocation::Say(ExitCode::from(if is_help { 0 } else { 2 }));
+        return Invocation::Exit(ExitCode::from(if is_help { 0 } else { 2 }));
     }
     let text = error.render().ansi().to_string();
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
@@ -163,7 +163,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
     let hint = format!("{style}hint:{style:#} run `{} --help` for usage", verb(&arguments));
     drop(std::io::Write::write_all(&mut stderr, format!("{text}\n{hint}\n").as_bytes()));
-    Invocation::Say(ExitCode::from(2))
+    Invocation::Exit(ExitCode::from(2))
 }
 
 /// Returns the command that was meant, as far as it is one: `dela search`.

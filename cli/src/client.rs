@@ -136,12 +136,12 @@ impl core::fmt::Debug for Upload<'_> {
 
 /// Reads from the node, and says so when that fails: whoever copies it on must
 /// not take it for a failure to write.
-struct Incoming<R> {
+struct ResponseReader<R> {
     body: R,
     node: String,
 }
 
-impl<R: Read> Read for Incoming<R> {
+impl<R: Read> Read for ResponseReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.body.read(buffer).map_err(|error| {
             let reason = plain(&ureq::Error::from(error));

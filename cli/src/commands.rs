@@ -4,6 +4,7 @@
 //! about the node that the API does not provide.
 
 mod agencies;
+mod audit_log;
 mod check;
 mod completions;
 mod doctor;
@@ -26,7 +27,6 @@ mod show;
 mod sources;
 mod status;
 mod token;
-mod trace;
 mod trash;
 mod watch;
 mod withdraw;
@@ -62,7 +62,7 @@ pub(crate) enum Command {
     Leave(leave::LeaveArgs),
     Token(token::TokenCommand),
     #[command(alias = "trace")]
-    AuditLog(trace::AuditLogArgs),
+    AuditLog(audit_log::AuditLogArgs),
     Quality(quality::QualityArgs),
     Watch(watch::WatchArgs),
     Completions(completions::CompletionsArgs),

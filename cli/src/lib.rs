@@ -45,7 +45,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
             let output = Output::new(&cli.global);
             (cli, output)
         }
-        Invocation::Say(answer) => return answer,
+        Invocation::Exit(answer) => return answer,
     };
     let done = commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
     output.warn_of_unknown_values();

@@ -5,7 +5,7 @@ use std::io::Read;
 use dela_protocol::api::{DatasetView, Proof, SearchPage};
 use ureq::http::{Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, Incoming, media_type};
+use super::{Answer, Client, ClientError, ResponseReader, media_type};
 use crate::format::{OutputFormat, Profile};
 
 /// The longest signed record read: twice what the protocol allows, so that a
@@ -114,7 +114,7 @@ impl Client {
         }
         let body = response.into_body();
         let bytes = body.content_length();
-        let body = Incoming { body: body.into_reader(), node: self.node.to_string() };
+        let body = ResponseReader { body: body.into_reader(), node: self.node.to_string() };
         Ok(Rdf { body: Box::new(body), bytes })
     }
 }

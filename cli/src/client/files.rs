@@ -6,7 +6,7 @@ use dela_protocol::api::EditionReport;
 use dela_protocol::id::FileId;
 use ureq::http::{Request, StatusCode};
 
-use super::{Answer, Client, ClientError, Incoming, Upload};
+use super::{Answer, Client, ClientError, ResponseReader, Upload};
 
 impl Client {
     /// `POST /api/v1/datasets/{id}/files`: shares a file of a dataset.
@@ -32,7 +32,7 @@ impl Client {
             return Err(self.refusal(&mut response, None));
         }
         let body = response.into_body().into_reader();
-        Ok(Box::new(Incoming { body, node: self.node.to_string() }))
+        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
     }
 
     /// `DELETE /api/v1/datasets/{id}/files`: takes a file back.

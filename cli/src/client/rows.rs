@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use ureq::http::{HeaderMap, Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, Incoming};
+use super::{Answer, Client, ClientError, ResponseReader};
 
 /// The form in which rows are copied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,7 +91,7 @@ impl Client {
         let next = text(headers, header::LINK.as_str()).and_then(after);
         let body = response.into_body().into_reader();
         Ok(RowStream {
-            body: Box::new(Incoming { body, node: self.node.to_string() }),
+            body: Box::new(ResponseReader { body, node: self.node.to_string() }),
             total,
             next,
         })

@@ -5,7 +5,7 @@ use std::io::Read;
 use dela_protocol::api::{EditionReport, TrashList};
 use ureq::http::{Method, Request, StatusCode};
 
-use super::{Answer, Client, ClientError, Incoming};
+use super::{Answer, Client, ClientError, ResponseReader};
 
 /// Where and how a file is restored from the trash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -63,6 +63,6 @@ impl Client {
             return Err(self.refusal(&mut response, Some(&token)));
         }
         let body = response.into_body().into_reader();
-        Ok(Box::new(Incoming { body, node: self.node.to_string() }))
+        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
     }
 }

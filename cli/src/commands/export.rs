@@ -61,50 +61,50 @@ impl ExportArgs {
         let body = self.body(&client)?;
         let Some(path) = &self.output else {
             return match body {
-                Body::Rdf(rdf) => Ok(output.stream(rdf.body)?),
-                Body::Record(bytes) => Ok(output.stream(bytes.as_slice())?),
-                Body::Proof(json) => Ok(output.json(&json)?),
+                ExportBody::Rdf(rdf) => Ok(output.stream(rdf.body)?),
+                ExportBody::Record(bytes) => Ok(output.stream(bytes.as_slice())?),
+                ExportBody::Proof(json) => Ok(output.json(&json)?),
             };
         };
         let written = match body {
-            Body::Rdf(rdf) => {
+            ExportBody::Rdf(rdf) => {
                 let bar = match rdf.bytes {
                     Some(bytes) => output.progress(bytes, "Exporting", true),
                     None => output.spinner("Exporting"),
                 };
                 write(path, bar.wrap_read(rdf.body))?
             }
-            Body::Record(bytes) => write(path, bytes.as_slice())?,
-            Body::Proof(json) => write(path, json.as_bytes())?,
+            ExportBody::Record(bytes) => write(path, bytes.as_slice())?,
+            ExportBody::Proof(json) => write(path, json.as_bytes())?,
         };
         output.say(&format!("{} written to {}", count(written, "byte", "bytes"), path.display()));
         Ok(())
     }
 
-    fn body(&self, client: &Client) -> Result<Body, Error> {
+    fn body(&self, client: &Client) -> Result<ExportBody, Error> {
         let Some(dataset) = &self.dataset else {
             let agency = match &self.agency {
                 Some(name) => lookup::agency(client, name)?,
                 None => client.status()?.value.agency,
             };
-            return Ok(Body::Rdf(client.catalogue_rdf(
+            return Ok(ExportBody::Rdf(client.catalogue_rdf(
                 &agency.to_string(),
                 self.format,
                 self.profile,
             )?));
         };
         if self.signed {
-            return Ok(Body::Record(client.record(&dataset.resolve(client)?)?));
+            return Ok(ExportBody::Record(client.record(&dataset.resolve(client)?)?));
         }
         if self.proof {
-            return Ok(Body::Proof(client.proof(&dataset.resolve(client)?)?.json));
+            return Ok(ExportBody::Proof(client.proof(&dataset.resolve(client)?)?.json));
         }
         let id = dataset.resolve_whole(client)?;
-        Ok(Body::Rdf(client.dataset_rdf(&id, self.format, self.profile)?))
+        Ok(ExportBody::Rdf(client.dataset_rdf(&id, self.format, self.profile)?))
     }
 }
 
-enum Body {
+enum ExportBody {
     Rdf(Rdf),
     Record(Vec<u8>),
     Proof(String),

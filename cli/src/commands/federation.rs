@@ -1,10 +1,10 @@
 //! `dela federation`: membership, council motions and votes, and key rotation.
 
+pub(super) mod confirm;
 mod domain;
-mod place;
+mod membership;
 mod policy;
 pub(super) mod show;
-pub(super) mod sure;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::lookup;
 use crate::output::{Output, clean};
-use sure::SureArgs;
+use confirm::ConfirmArgs;
 
 /// Show and manage the federation's membership
 ///
@@ -30,17 +30,17 @@ use sure::SureArgs;
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct FederationArgs {
     #[command(subcommand)]
-    what: Option<What>,
+    subcommand: Option<FederationSubcommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum FederationSubcommand {
     Show(ShowArgs),
     Motions(MotionsArgs),
     Audit(AuditArgs),
-    Invite(place::InviteArgs),
-    Join(place::JoinArgs),
-    Found(place::FoundArgs),
+    Invite(membership::InviteArgs),
+    Join(membership::JoinArgs),
+    Found(membership::FoundArgs),
     Card(CardArgs),
     Domain(domain::DomainArgs),
     Policy(policy::PolicyArgs),
@@ -50,7 +50,7 @@ enum What {
     Vote(VoteArgs),
     Admit(AdmitArgs),
     Refuse(RefuseArgs),
-    Suspend(MemberArgs),
+    Suspend(SuspendArgs),
     Revoke(RevokeArgs),
     Resign(ResignArgs),
     Quota(QuotaArgs),
@@ -108,7 +108,7 @@ struct VoteArgs {
     #[arg(long, alias = "anyway", conflicts_with = "against")]
     force: bool,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -126,7 +126,7 @@ struct AdmitArgs {
     #[arg(long, value_name = "FILE")]
     card: Option<PathBuf>,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Propose refusing an agency's application
@@ -138,17 +138,17 @@ struct RefuseArgs {
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Propose suspending a member, so that nodes accept no new records from it
 #[derive(Debug, Args)]
-struct MemberArgs {
+struct SuspendArgs {
     /// The member: its name, id or id prefix
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Propose revoking an agency's membership
@@ -159,12 +159,12 @@ struct RevokeArgs {
     agency: String,
     /// Choose what happens to the member's records
     #[arg(long, value_name = "ACTION")]
-    records: Records,
+    records: RecordDisposition,
     /// Name the member that takes over its work
     #[arg(long, value_name = "AGENCY")]
     successor: Option<String>,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Resign your agency's membership of the federation
@@ -180,14 +180,14 @@ struct ResignArgs {
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 /// What becomes of the records of a member that is revoked.
 #[derive(Debug, Clone, Copy, ValueEnum)]
-enum Records {
+enum RecordDisposition {
     /// Keep the records as they are now
     Keep,
     /// Hide the records; nodes still store them
@@ -206,7 +206,7 @@ struct QuotaArgs {
     #[arg(value_name = "RECORDS")]
     records_max: u64,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Propose an amendment to the charter
@@ -241,7 +241,7 @@ struct AmendArgs {
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]
-    why: WhyArgs,
+    why: MotionOptions,
 }
 
 /// Rotate your agency's signing key
@@ -266,91 +266,95 @@ struct RotateArgs {
     #[arg(long)]
     no_recovery_keys: bool,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 #[derive(Debug, Args)]
-struct WhyArgs {
+struct MotionOptions {
     /// Give a reason, which the other council members see
     #[arg(long, value_name = "TEXT", default_value = "")]
     reason: String,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 impl FederationArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Some(what) = self.what else { return shown(global, output, show::overview) };
-        let (motion, why) = match what {
-            What::Show(_) => return shown(global, output, show::overview),
-            What::Motions(args) => {
+        let Some(subcommand) = self.subcommand else {
+            return shown(global, output, show::overview);
+        };
+        let (motion, why) = match subcommand {
+            FederationSubcommand::Show(_) => return shown(global, output, show::overview),
+            FederationSubcommand::Motions(args) => {
                 return shown(global, output, |report, output| match &args.motion {
                     Some(text) => show::one(report, text, output),
                     None => show::motions(report, args.all, output),
                 });
             }
-            What::Audit(AuditArgs { signed: false }) => return shown(global, output, show::audit),
-            What::Audit(AuditArgs { signed: true }) => {
+            FederationSubcommand::Audit(AuditArgs { signed: false }) => {
+                return shown(global, output, show::audit);
+            }
+            FederationSubcommand::Audit(AuditArgs { signed: true }) => {
                 return Ok(output.json(&global.client().acts()?.json)?);
             }
-            What::Invite(args) => return args.run(global, output),
-            What::Join(args) => return args.run(global, output),
-            What::Found(args) => return args.run(global, output),
-            What::Domain(args) => return args.run(global, output),
-            What::Policy(_) => return policy::show(global, output),
-            What::Block(args) => return args.run(global, output),
-            What::Unblock(args) => return args.run(global, output),
-            What::Allow(args) => return args.run(global, output),
-            What::Card(args) => return card(&args, global, output),
-            What::Rotate(args) => return rotate(&args, global, output),
-            What::Resign(args) => return resign(&args, global, output),
-            What::Vote(args) => return vote(args, global, output),
-            What::Admit(AdmitArgs { agency, card, why }) => {
+            FederationSubcommand::Invite(args) => return args.run(global, output),
+            FederationSubcommand::Join(args) => return args.run(global, output),
+            FederationSubcommand::Found(args) => return args.run(global, output),
+            FederationSubcommand::Domain(args) => return args.run(global, output),
+            FederationSubcommand::Policy(_) => return policy::show(global, output),
+            FederationSubcommand::Block(args) => return args.run(global, output),
+            FederationSubcommand::Unblock(args) => return args.run(global, output),
+            FederationSubcommand::Allow(args) => return args.run(global, output),
+            FederationSubcommand::Card(args) => return card(&args, global, output),
+            FederationSubcommand::Rotate(args) => return rotate(&args, global, output),
+            FederationSubcommand::Resign(args) => return resign(&args, global, output),
+            FederationSubcommand::Vote(args) => return vote(args, global, output),
+            FederationSubcommand::Admit(AdmitArgs { agency, card, why }) => {
                 let card = card.as_deref().map(read).transpose()?;
                 let agency = agency.map(|text| whom(&global.client(), &text)).transpose()?;
                 (NewMotion::Admit { agency, card, reason: why.reason.clone() }, why)
             }
-            What::Refuse(RefuseArgs { agency, why }) => {
+            FederationSubcommand::Refuse(RefuseArgs { agency, why }) => {
                 let agency = whom(&global.client(), &agency)?;
                 (NewMotion::Refuse { agency, reason: why.reason.clone() }, why)
             }
-            What::Suspend(MemberArgs { agency, why }) => {
+            FederationSubcommand::Suspend(SuspendArgs { agency, why }) => {
                 let agency = whom(&global.client(), &agency)?;
                 (NewMotion::Suspend { agency, reason: why.reason.clone() }, why)
             }
-            What::Revoke(RevokeArgs { agency, records, successor, why }) => {
+            FederationSubcommand::Revoke(RevokeArgs { agency, records, successor, why }) => {
                 let client = global.client();
                 let motion = NewMotion::Revoke {
                     agency: whom(&client, &agency)?,
                     disposition: match records {
-                        Records::Keep => Disposition::Keep,
-                        Records::Hide => Disposition::Hide,
-                        Records::Purge => Disposition::Purge,
+                        RecordDisposition::Keep => Disposition::Keep,
+                        RecordDisposition::Hide => Disposition::Hide,
+                        RecordDisposition::Purge => Disposition::Purge,
                     },
                     successor: successor.map(|text| whom(&client, &text)).transpose()?,
                     reason: why.reason.clone(),
                 };
                 (motion, why)
             }
-            What::Quota(QuotaArgs { agency, records_max, why }) => {
+            FederationSubcommand::Quota(QuotaArgs { agency, records_max, why }) => {
                 let agency = whom(&global.client(), &agency)?;
                 (NewMotion::Quota { agency, records_max, reason: why.reason.clone() }, why)
             }
-            What::Amend(args) => args.motion(&global.client())?,
+            FederationSubcommand::Amend(args) => args.motion(&global.client())?,
         };
         let client = global.writing_client(&why.token, output);
-        why.sure.before_motion(&client, &motion, output)?;
+        why.confirm.before_motion(&client, &motion, output)?;
         let voted = client.move_motion(&motion)?;
         told(&voted, output)
     }
 }
 
 impl AmendArgs {
-    fn motion(self, client: &Client) -> Result<(NewMotion, WhyArgs), Error> {
+    fn motion(self, client: &Client) -> Result<(NewMotion, MotionOptions), Error> {
         let Self { seats, name, purpose, admit, revoke, amend, guests_read, force, why } = self;
         let seats: Vec<String> =
             seats.iter().map(|text| whom(client, text)).collect::<Result<_, _>>()?;
@@ -398,7 +402,7 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
     let client = global.writing_client(&args.token, output);
     let name = client.status()?.value.agency_name;
     let told = "replace your agency's signing key; new signatures by the old key will be rejected";
-    args.sure.ask(&[told], Some(&name), output)?;
+    args.confirm.ask(&[told], Some(&name), output)?;
     let answer = client.change_key(&new)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
@@ -421,7 +425,7 @@ fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(),
     let foreseen = client.foresee_resignation(new)?.value;
     let told = show::leaving(&foreseen);
     let told: Vec<&str> = told.iter().map(String::as_str).collect();
-    args.sure.ask(&told, Some(&foreseen.name), output)?;
+    args.confirm.ask(&told, Some(&foreseen.name), output)?;
     let answer = client.resign(new)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
@@ -434,7 +438,7 @@ fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(),
 fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     let vote = NewVote { motion: args.motion, is_for: !args.against, anyway: args.force };
     let client = global.writing_client(&args.token, output);
-    args.sure.before_vote(&client, &vote, output)?;
+    args.confirm.before_vote(&client, &vote, output)?;
     let voted = client.vote(&vote)?;
     if voted.value.motion.is_none() && !output.is_json() {
         let all = "signed: all founders have now signed, and the federation is founded";

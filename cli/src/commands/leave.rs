@@ -5,8 +5,8 @@ use std::path::Path;
 use clap::Args;
 use dela_protocol::api::{CouncilReport, NewResignation, Resignation, Source, StandingView};
 
+use super::federation::confirm::ConfirmArgs;
 use super::federation::show;
-use super::federation::sure::SureArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
@@ -28,22 +28,22 @@ pub(crate) struct LeaveArgs {
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 /// What is left to be done; nothing where all of it was done before.
-struct Parting {
+struct LeavePlan {
     agency: String,
     sources: Vec<Source>,
     entries: u64,
     resignation: Option<Resignation>,
 }
 
-impl Parting {
+impl LeavePlan {
     /// Asks the node, which changes nothing.
-    fn of(client: &Client, council: &CouncilReport, new: NewResignation) -> Result<Self, Error> {
+    fn fetch(client: &Client, council: &CouncilReport, new: NewResignation) -> Result<Self, Error> {
         // What would be refused is refused before anything is withdrawn.
         let resignation = is_bound(council).then(|| client.foresee_resignation(new)).transpose()?;
         let sources = client.sources()?.value.sources;
@@ -93,17 +93,17 @@ impl LeaveArgs {
         let client = global.writing_client(&self.token, output);
         let new = NewResignation { anyway: self.force };
         let council = client.council()?.value;
-        let parting = Parting::of(&client, &council, new)?;
-        let told = parting.told(&clean(&council.federation.name));
+        let plan = LeavePlan::fetch(&client, &council, new)?;
+        let told = plan.told(&clean(&council.federation.name));
         let told: Vec<&str> = told.iter().map(String::as_str).collect();
-        self.sure.ask(&told, Some(&parting.agency), output)?;
+        self.confirm.ask(&told, Some(&plan.agency), output)?;
 
         // A source would publish again what is withdrawn.
-        for source in &parting.sources {
+        for source in &plan.sources {
             client.remove_source(&source.id)?;
         }
         let withdrawn = client.withdraw_all(false)?;
-        let resigned = parting.resignation.is_some().then(|| client.resign(new)).transpose()?;
+        let resigned = plan.resignation.is_some().then(|| client.resign(new)).transpose()?;
         if output.is_json() {
             output.json_line(&withdrawn.json)?;
             return Ok(resigned.map_or(Ok(()), |resigned| output.json_line(&resigned.json))?);

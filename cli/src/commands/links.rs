@@ -16,7 +16,7 @@ use crate::output::{Column, Output, Table, bytes, clean, count, moment};
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct LinksArgs {
     #[command(subcommand)]
-    what: Option<What>,
+    subcommand: Option<LinksSubcommand>,
     /// List only broken links: those that have failed for at least two days
     #[arg(long, alias = "gone")]
     broken: bool,
@@ -25,14 +25,14 @@ pub(crate) struct LinksArgs {
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
-    On(TurnArgs),
+enum LinksSubcommand {
+    On(OnArgs),
     Off(OffArgs),
 }
 
 /// Turn on link checking: fetch all links now, and then once a day
 #[derive(Debug, Args)]
-struct TurnArgs {
+struct OnArgs {
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -46,23 +46,25 @@ struct OffArgs {
 
 impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let answer = match &self.what {
+        let answer = match &self.subcommand {
             None => global.writing_client(&self.token, output).links(self.broken)?,
-            Some(What::On(args)) => global.writing_client(&args.token, output).turn_links(true)?,
-            Some(What::Off(args)) => {
+            Some(LinksSubcommand::On(args)) => {
+                global.writing_client(&args.token, output).turn_links(true)?
+            }
+            Some(LinksSubcommand::Off(args)) => {
                 global.writing_client(&args.token, output).turn_links(false)?
             }
         };
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        match &self.what {
+        match &self.subcommand {
             None => show(&answer.value, self.broken, output)?,
-            Some(What::On(_)) => {
+            Some(LinksSubcommand::On(_)) => {
                 output.done("Link checking is on")?;
                 output.suggest("`dela links` shows the results; the first arrive within minutes");
             }
-            Some(What::Off(_)) => {
+            Some(LinksSubcommand::Off(_)) => {
                 output.done("Link checking is off")?;
                 output.suggest("the files that it shared will be removed within a minute");
             }

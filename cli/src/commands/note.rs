@@ -25,11 +25,11 @@ Example:
   dela note answer 3fa4b21c --state published --dataset 44444444")]
 pub(crate) struct NoteArgs {
     #[command(subcommand)]
-    what: Option<What>,
+    subcommand: Option<NoteSubcommand>,
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum NoteSubcommand {
     List(ListArgs),
     Show(ShowArgs),
     Write(Box<WriteArgs>),
@@ -39,7 +39,7 @@ enum What {
 
 /// What a note that is written can be; answers have a command of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Kind {
+enum NoteKindArg {
     /// A use case: how data was used
     Use,
     /// A request for data that is not published
@@ -52,7 +52,7 @@ enum Kind {
     Tool,
 }
 
-impl Kind {
+impl NoteKindArg {
     const fn of_note(self) -> NoteKind {
         match self {
             Self::Use => NoteKind::Use,
@@ -66,7 +66,7 @@ impl Kind {
 
 /// What becomes of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum State {
+enum RequestStateArg {
     /// The request is being looked into
     Seen,
     /// The data will be published
@@ -77,7 +77,7 @@ enum State {
     Declined,
 }
 
-impl State {
+impl RequestStateArg {
     const fn of_request(self) -> RequestState {
         match self {
             Self::Seen => RequestState::Seen,
@@ -95,7 +95,7 @@ struct ListArgs {
     words: Vec<String>,
     /// Filter by kind of note (can be repeated)
     #[arg(long)]
-    kind: Vec<Kind>,
+    kind: Vec<NoteKindArg>,
     /// Filter by subject: an IRI, the id of a dataset, note or agency, or a theme such as ENVI
     #[arg(long, value_name = "ID|IRI|THEME")]
     about: Vec<String>,
@@ -104,7 +104,7 @@ struct ListArgs {
     agency: Vec<String>,
     /// Show only requests in this state
     #[arg(long)]
-    state: Option<State>,
+    state: Option<RequestStateArg>,
     /// Show only requests and questions that have no answer yet
     #[arg(long)]
     unanswered: bool,
@@ -122,7 +122,7 @@ struct ShowArgs {
 #[derive(Debug, Args)]
 struct WriteArgs {
     /// The kind of note
-    kind: Kind,
+    kind: NoteKindArg,
     /// The title; a suffix such as @sv gives the language
     #[arg(value_name = "TITLE[@LANG]", value_parser = parse_text)]
     title: Text,
@@ -168,7 +168,7 @@ struct AnswerArgs {
     text: Vec<Text>,
     /// Set the state of the request
     #[arg(long)]
-    state: Option<State>,
+    state: Option<RequestStateArg>,
     /// Link a dataset that has the requested data (can be repeated)
     #[arg(long, value_name = "ID|IRI")]
     dataset: Vec<String>,
@@ -202,19 +202,19 @@ fn parse_benefit(text: &str) -> Result<Benefit, String> {
 
 impl NoteArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        match self.what {
+        match self.subcommand {
             None => list(&[("unanswered", "true")], global, output),
-            Some(What::List(args)) => args.run(global, output),
-            Some(What::Show(args)) => {
+            Some(NoteSubcommand::List(args)) => args.run(global, output),
+            Some(NoteSubcommand::Show(args)) => {
                 let answer = global.client().note(&args.note)?;
                 if output.is_json() {
                     return Ok(output.json(&answer.json)?);
                 }
                 show(&answer.value, output)
             }
-            Some(What::Write(args)) => args.run(global, output),
-            Some(What::Answer(args)) => args.run(global, output),
-            Some(What::Withdraw(args)) => args.run(global, output),
+            Some(NoteSubcommand::Write(args)) => args.run(global, output),
+            Some(NoteSubcommand::Answer(args)) => args.run(global, output),
+            Some(NoteSubcommand::Withdraw(args)) => args.run(global, output),
         }
     }
 }
@@ -356,7 +356,7 @@ impl AnswerArgs {
         let note = NewNote {
             text: self.text,
             about: vec![self.note],
-            state: self.state.map(State::of_request),
+            state: self.state.map(RequestStateArg::of_request),
             dataset: self.dataset,
             ..NewNote::new(NoteKind::Answer)
         };

@@ -13,7 +13,7 @@ use dela_protocol::edition::Edition;
 use dela_protocol::id::FileId;
 use dela_tables::{Hint, about, read};
 
-use super::federation::sure::SureArgs;
+use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
 use crate::args::{Global, TokenArgs};
 use crate::client::{Client, ClientError, PutOptions};
@@ -78,13 +78,18 @@ pub(crate) struct PutArgs {
     #[arg(long)]
     dry_run: bool,
     /// Remove the shared file with this name, and permanently delete all its editions
-    #[arg(long, alias = "take-back", value_name = "NAME", conflicts_with_all = ["file", "name", "force", "dry_run"])]
+    #[arg(
+        long,
+        alias = "take-back",
+        value_name = "NAME",
+        conflicts_with_all = ["file", "name", "force", "dry_run"]
+    )]
     remove: Option<String>,
     /// With --remove, delete only the edition with this BLAKE3 hash
     #[arg(long, value_name = "HASH", requires = "remove")]
     edition: Option<FileId>,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -130,7 +135,7 @@ impl PutArgs {
     ) -> Result<(), Error> {
         let shown = clean(name);
         if let Some(edition) = &self.edition {
-            self.sure.ask(
+            self.confirm.ask(
                 &[&format!("permanently delete one edition of {shown}")],
                 None,
                 output,
@@ -138,7 +143,7 @@ impl PutArgs {
             client.take_back_edition(dataset, name, edition)?;
             return Ok(output.done(&format!("Removed one edition of {shown}"))?);
         }
-        self.sure.ask(
+        self.confirm.ask(
             &[&format!("permanently delete {shown} and all its editions")],
             None,
             output,
@@ -160,7 +165,7 @@ impl PutArgs {
             let fact =
                 format!("an earlier edition of {name} had privacy findings and is still public");
             if !self.dry_run
-                && self.sure.offer(&[&fact], "permanently delete that edition?", output)?
+                && self.confirm.offer(&[&fact], "permanently delete that edition?", output)?
             {
                 client.take_back_edition(&dataset, &report.name, edition)?;
                 output.done("Removed the earlier edition")?;

@@ -68,10 +68,10 @@ pub(crate) struct SearchArgs {
     quality: Vec<Rating>,
     /// Filter by kind of entry (can be repeated)
     #[arg(long)]
-    kind: Vec<Kind>,
+    kind: Vec<EntryKind>,
     /// Sort the results in this order
     #[arg(long, value_name = "ORDER")]
-    sort: Option<Order>,
+    sort: Option<SortOrder>,
     /// Show at most this many results
     #[arg(long, value_name = "N", default_value = "20", value_parser = parse_limit)]
     limit: usize,
@@ -92,7 +92,7 @@ fn parse_limit(text: &str) -> Result<usize, String> {
 
 /// Kinds of entry, as a person writes them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Kind {
+enum EntryKind {
     /// A dataset
     Dataset,
     /// A data service
@@ -106,7 +106,7 @@ enum Kind {
     Catalogue,
 }
 
-impl Kind {
+impl EntryKind {
     const fn name(self) -> &'static str {
         match self {
             Self::Dataset => "dataset",
@@ -143,7 +143,7 @@ impl Rating {
 
 /// In which order hits come, as a person writes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Order {
+enum SortOrder {
     /// Best match first
     Relevance,
     /// Most recently changed first
@@ -152,7 +152,7 @@ enum Order {
     Title,
 }
 
-impl Order {
+impl SortOrder {
     const fn name(self) -> &'static str {
         match self {
             Self::Relevance => "relevance",
@@ -204,7 +204,7 @@ impl SearchArgs {
         Ok(SearchQuery {
             words: self.words.join(" "),
             filters,
-            sort: self.sort.map(Order::name),
+            sort: self.sort.map(SortOrder::name),
             ..SearchQuery::default()
         })
     }

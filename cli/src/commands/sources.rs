@@ -26,16 +26,16 @@ use crate::output::Output;
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct SourcesArgs {
     #[command(subcommand)]
-    what: Option<What>,
+    subcommand: Option<SourcesSubcommand>,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum SourcesSubcommand {
     List(ListArgs),
     Add(AddArgs),
-    Show(OneArgs),
+    Show(ShowArgs),
     Run(RunArgs),
     Accept(AcceptArgs),
     Set(SetArgs),
@@ -77,7 +77,7 @@ struct AddArgs {
 
 /// Show a source, its pending withdrawals and its recent harvests
 #[derive(Debug, Args)]
-struct OneArgs {
+struct ShowArgs {
     /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
@@ -214,11 +214,15 @@ fn parse_hours(text: &str) -> Result<u32, String> {
 
 impl SourcesArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        match &self.what {
+        match &self.subcommand {
             None => list(&global.writing_client(&self.token, output), output),
-            Some(What::List(args)) => list(&global.writing_client(&args.token, output), output),
-            Some(What::Add(args)) => args.run(&global.writing_client(&args.token, output), output),
-            Some(What::Show(args)) => {
+            Some(SourcesSubcommand::List(args)) => {
+                list(&global.writing_client(&args.token, output), output)
+            }
+            Some(SourcesSubcommand::Add(args)) => {
+                args.run(&global.writing_client(&args.token, output), output)
+            }
+            Some(SourcesSubcommand::Show(args)) => {
                 let answer = global.writing_client(&args.token, output).source(&args.source)?;
                 if output.is_json() {
                     return Ok(output.json(&answer.json)?);
@@ -226,7 +230,7 @@ impl SourcesArgs {
                 show::source(&answer.value, output)?;
                 Ok(show::files(&answer.value.id, &answer.extension(), output)?)
             }
-            Some(What::Run(args)) => {
+            Some(SourcesSubcommand::Run(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let spinner = output.spinner("Harvesting the source");
                 let answer = if args.withdraw_files {
@@ -237,7 +241,7 @@ impl SourcesArgs {
                 spinner.finish_and_clear();
                 report(&answer?, args.dry_run, output)
             }
-            Some(What::Accept(args)) => {
+            Some(SourcesSubcommand::Accept(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let spinner = output.spinner("Harvesting the source");
                 let answer = if args.withdraw_files {
@@ -248,8 +252,10 @@ impl SourcesArgs {
                 spinner.finish_and_clear();
                 report(&answer?, false, output)
             }
-            Some(What::Set(args)) => args.run(&global.writing_client(&args.token, output), output),
-            Some(What::Cancel(args)) => {
+            Some(SourcesSubcommand::Set(args)) => {
+                args.run(&global.writing_client(&args.token, output), output)
+            }
+            Some(SourcesSubcommand::Cancel(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let answer = client.cancel_source(&args.source)?;
                 if output.is_json() {
@@ -257,7 +263,7 @@ impl SourcesArgs {
                 }
                 Ok(output.done(&format!("No harvest of {} is running now", answer.value.id))?)
             }
-            Some(What::Remove(args)) => {
+            Some(SourcesSubcommand::Remove(args)) => {
                 let client = global.writing_client(&args.token, output);
                 let answer = client.remove_source(&args.source)?;
                 if output.is_json() {

@@ -15,11 +15,11 @@ use crate::output::{Column, Output, Table, clean, moment};
 #[derive(Debug, Args)]
 pub(crate) struct TokenCommand {
     #[command(subcommand)]
-    what: What,
+    subcommand: TokenSubcommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum TokenSubcommand {
     Add(AddArgs),
     List(ListArgs),
     Revoke(RevokeArgs),
@@ -65,10 +65,10 @@ struct RevokeArgs {
 
 impl TokenCommand {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        match &self.what {
-            What::Add(args) => args.run(global, output),
-            What::List(args) => args.run(global, output),
-            What::Revoke(args) => args.run(global, output),
+        match &self.subcommand {
+            TokenSubcommand::Add(args) => args.run(global, output),
+            TokenSubcommand::List(args) => args.run(global, output),
+            TokenSubcommand::Revoke(args) => args.run(global, output),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use dela_protocol::api::{TrashedFile, UploadNotices};
 
-use super::federation::sure::SureArgs;
+use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::{Client, RestoreOptions};
 use crate::error::Error;
@@ -21,13 +21,13 @@ use crate::output::{Column, Output, Table, bytes, clean, count, moment, pages, w
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct TrashArgs {
     #[command(subcommand)]
-    action: Option<Action>,
+    subcommand: Option<TrashSubcommand>,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum TrashSubcommand {
     /// List the files in the trash
     List {
         #[command(flatten)]
@@ -61,7 +61,7 @@ struct RestoreArgs {
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -89,23 +89,25 @@ struct EmptyArgs {
     #[arg(value_name = "FILE")]
     file: Option<String>,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
 
 impl TrashArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        match &self.action {
+        match &self.subcommand {
             None => list(&global.writing_client(&self.token, output), output),
-            Some(Action::List { token }) => list(&global.writing_client(token, output), output),
-            Some(Action::Restore(args)) => {
+            Some(TrashSubcommand::List { token }) => {
+                list(&global.writing_client(token, output), output)
+            }
+            Some(TrashSubcommand::Restore(args)) => {
                 args.run(&global.writing_client(&args.token, output), output)
             }
-            Some(Action::Save(args)) => {
+            Some(TrashSubcommand::Save(args)) => {
                 args.run(&global.writing_client(&args.token, output), output)
             }
-            Some(Action::Empty(args)) => {
+            Some(TrashSubcommand::Empty(args)) => {
                 args.run(&global.writing_client(&args.token, output), output)
             }
         }
@@ -190,7 +192,7 @@ impl RestoreArgs {
         if lines.is_empty() {
             return Ok(());
         }
-        self.sure.ask_or_warn(&lines.iter().map(String::as_str).collect::<Vec<_>>(), output)
+        self.confirm.ask_or_warn(&lines.iter().map(String::as_str).collect::<Vec<_>>(), output)
     }
 
     fn restore(&self, client: &Client, file: &str, output: &mut Output) -> Result<(), Error> {
@@ -230,7 +232,7 @@ impl SaveArgs {
 impl EmptyArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let (deleted, json) = if let Some(file) = &self.file {
-            self.confirm(&clean(file), output)?;
+            self.confirm_deletion(&clean(file), output)?;
             let answer = client.delete_trashed(file)?;
             (answer.value.files.len(), answer.json)
         } else {
@@ -243,8 +245,12 @@ impl EmptyArgs {
         Ok(output.done(&format!("Deleted {}", count(deleted, "file", "files")))?)
     }
 
-    fn confirm(&self, names: &str, output: &mut Output) -> Result<(), Error> {
-        self.sure.ask(&[&format!("permanently delete, with all editions: {names}")], None, output)
+    fn confirm_deletion(&self, names: &str, output: &mut Output) -> Result<(), Error> {
+        self.confirm.ask(
+            &[&format!("permanently delete, with all editions: {names}")],
+            None,
+            output,
+        )
     }
 
     /// Deletes the files that are in the trash now, by id, so that a file that arrives during the
@@ -256,7 +262,10 @@ impl EmptyArgs {
     ) -> Result<(usize, String), Error> {
         let files = client.trash()?.value.files;
         if !files.is_empty() {
-            self.confirm(&files.iter().map(name_of).collect::<Vec<_>>().join(", "), output)?;
+            self.confirm_deletion(
+                &files.iter().map(name_of).collect::<Vec<_>>().join(", "),
+                output,
+            )?;
         }
         let mut responses = Vec::new();
         for file in &files {

@@ -11,8 +11,8 @@ use dela_protocol::time::Timestamp;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 
+use super::confirm::ConfirmArgs;
 use super::read;
-use super::sure::SureArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client};
 use crate::error::Error;
@@ -40,7 +40,7 @@ pub(super) struct JoinArgs {
     #[arg(value_name = "INVITATION")]
     invitation: String,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -75,7 +75,7 @@ pub(super) struct FoundArgs {
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
     #[command(flatten)]
-    sure: SureArgs,
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -124,7 +124,7 @@ fn qr_code(text: &str) -> Result<String, Error> {
 
 impl JoinArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        self.sure.ask(&[MOVES], None, output)?;
+        self.confirm.ask(&[MOVES], None, output)?;
         let before = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&self.invitation)?;
         moved(&moving, before, global, output)?;
@@ -140,10 +140,11 @@ impl JoinArgs {
 
 impl FoundArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Self { name, purpose, cards, members_only, admit, revoke, amend, sure, token } = self;
+        let Self { name, purpose, cards, members_only, admit, revoke, amend, confirm, token } =
+            self;
         let cards = cards.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
         let new = NewFederation { name, purpose, cards, admit, revoke, amend, members_only };
-        sure.ask(&[MOVES], None, output)?;
+        confirm.ask(&[MOVES], None, output)?;
         let before = started_at(&global.client());
         let moving = global.writing_client(&token, output).found(&new)?;
         moved(&moving, before, global, output)?;

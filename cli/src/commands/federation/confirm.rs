@@ -13,13 +13,13 @@ use crate::error::Error;
 use crate::output::{Output, Terminal, clean, number};
 
 #[derive(Debug, Args)]
-pub(in crate::commands) struct SureArgs {
+pub(in crate::commands) struct ConfirmArgs {
     /// Skip the confirmation prompt (there is none without a terminal)
     #[arg(long)]
     yes: bool,
 }
 
-impl SureArgs {
+impl ConfirmArgs {
     /// Asks before something is moved.
     pub(super) fn before_motion(
         &self,
