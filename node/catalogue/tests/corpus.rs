@@ -6,24 +6,23 @@
 
 use std::path::{Path, PathBuf};
 
-/// Returns the folder of the small catalogues and after it, where there is one, that
-/// of the real ones: the one `DELA_CORPUS` names, else `shared/corpus` beside the
-/// repository.
+/// Returns the folder of the committed catalogues, then the one that `DELA_CORPUS` names, if set.
 pub(crate) fn folders() -> Vec<PathBuf> {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
         .ancestors()
         .find(|folder| folder.join("Cargo.lock").is_file())
         .expect("every crate that takes this file lies in the workspace");
-    let named = std::env::var_os("DELA_CORPUS").map(PathBuf::from);
-    if let Some(named) = &named {
+    let extra = std::env::var_os("DELA_CORPUS").map(PathBuf::from);
+    let folders: Vec<PathBuf> =
+        std::iter::once(repository.join("node/catalogue/tests/corpus")).chain(extra).collect();
+    for folder in &folders {
+        let manifest = std::fs::read_to_string(folder.join("MANIFEST.tsv"));
         assert!(
-            named.is_dir(),
-            "DELA_CORPUS names `{}`, and no folder is there: name that of the real catalogues, \
-             or unset the variable to test with the small ones alone",
-            named.display()
+            manifest.is_ok_and(|text| text.trim().lines().count() > 1),
+            "the folder `{}` is missing or has no MANIFEST.tsv that lists catalogues; if \
+             DELA_CORPUS names it, correct or unset it",
+            folder.display()
         );
     }
-    let beside = repository.join("../shared/corpus");
-    let real = named.or_else(|| beside.is_dir().then_some(beside));
-    std::iter::once(repository.join("node/catalogue/tests/corpus")).chain(real).collect()
+    folders
 }

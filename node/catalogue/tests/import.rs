@@ -44,6 +44,13 @@ struct Row {
 
 /// Returns the catalogues whose paths begin like this, the small ones first.
 fn catalogues(start: &str) -> Vec<Row> {
+    let found = optional_catalogues(start);
+    assert!(!found.is_empty(), "no catalogue in the corpus has a path that begins with `{start}`");
+    found
+}
+
+/// Like [`catalogues`], for paths that only the folder named by `DELA_CORPUS` may have.
+fn optional_catalogues(start: &str) -> Vec<Row> {
     corpus::folders().iter().flat_map(|folder| rows(folder, start)).collect()
 }
 
@@ -352,7 +359,7 @@ fn what_is_exported_is_imported_as_the_same_entries() {
 fn turtle_and_rdf_xml_of_the_same_dataset_are_the_same_bytes() {
     let mut rows = catalogues("swedish/forebild");
     assert_eq!(rows.len(), 2);
-    rows.extend(catalogues("swedish/digg-rekommenderat"));
+    rows.extend(optional_catalogues("swedish/digg-rekommenderat"));
     for pair in rows.chunks_exact(2) {
         let [one, other] = pair else { continue };
         assert_eq!(one.import().unwrap().entries, other.import().unwrap().entries, "{}", one.file);
@@ -363,7 +370,7 @@ fn turtle_and_rdf_xml_of_the_same_dataset_are_the_same_bytes() {
 fn examples_of_how_it_should_be_pass_the_check() {
     let mut rows = catalogues("swedish/forebild");
     assert_eq!(rows.len(), 2);
-    rows.extend(catalogues("swedish/digg-"));
+    rows.extend(optional_catalogues("swedish/digg-"));
     for row in rows {
         let imported = row.import().unwrap();
         let findings = check::check(&imported, &row.bytes, CheckOptions::default());

@@ -1,5 +1,7 @@
-//! Files of real agencies, where somebody has them: in the folder that `DELA_FILES` names,
-//! else in `shared/files` beside the repository.
+//! Tests of whole files on disk: their tables, default charts and map locations.
+//!
+//! The fictional files in `fixtures/` are always tested. If `DELA_FILES` is set, it must name a
+//! folder with the real agency files listed in `FILES`, and those are tested too.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,6 +13,28 @@ use super::summaries::told;
 /// What is right: the file, its last table's rows and columns, and one cell by its row and
 /// the key of its column.
 type Expected = (&'static str, usize, usize, (usize, &'static str, &'static str));
+
+/// The file, its default chart, and the number of rows that have a map location.
+type Picture = (&'static str, &'static str, usize);
+
+const FIXTURES: [Expected; 5] = [
+    ("andelar.txt", 4, 2, (0, "Plats", "Åviken")),
+    ("badplatser.geojson", 3, 2, (1, "namn", "Alsjön")),
+    ("badplatser.xlsx", 3, 6, (0, "Kod", "0164")),
+    ("befolkning.csv", 6, 3, (3, "Kommunkod", "0020")),
+    ("flyttningar.px", 18, 4, (17, "Flyttningar", "2")),
+];
+
+const FIXTURE_PICTURES: [Picture; 4] = [
+    ("andelar.txt", "Count of - along Plats", 0),
+    ("badplatser.geojson", "nothing", 3),
+    ("befolkning.csv", "Sum of Antal along År", 0),
+    (
+        "flyttningar.px",
+        "Each of Flyttningar along period, region is Hela kommunen, typ is Inflyttade",
+        0,
+    ),
+];
 
 const FILES: [Expected; 18] = [
     ("BE0101A1hier.px", 9984, 5, (9983, "Population", "986")),
@@ -34,7 +58,7 @@ const FILES: [Expected; 18] = [
 ];
 
 /// What a chart of all rows shows, and how many rows are on a map.
-const PICTURES: [(&str, &str, usize); 18] = [
+const PICTURES: [Picture; 18] = [
     ("BE0101A1hier.px", "Sum of Population along period, region is 00 Sweden", 0),
     ("COVID-19-Todesfaelle_Bundeslaender.csv", "Sum of Todesfaelle along Datum", 0),
     ("Fotnoter.px", "Sum of Migration along period, region is 00 Sweden, type is Inmigrated", 0),
@@ -60,23 +84,29 @@ const PICTURES: [(&str, &str, usize); 18] = [
     ("viario.csv", "Count of - along DUG", 0),
 ];
 
-/// Finds the folder with the files, if there is one.
-fn folder() -> Option<PathBuf> {
-    let named = std::env::var_os("DELA_FILES").map(PathBuf::from);
-    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/files");
-    let folder = named.unwrap_or(beside);
-    if !folder.is_dir() {
-        println!("no files of real agencies at {}", folder.display());
-        return None;
+/// Pairs each case with its folder: the fixtures, then the extra cases if `DELA_FILES` is set.
+fn cases<T: Copy>(fixtures: &[T], extra: &[T]) -> Vec<(PathBuf, T)> {
+    let within = |folder: &Path, cases: &[T]| -> Vec<(PathBuf, T)> {
+        let has_files = fs::read_dir(folder).is_ok_and(|mut files| files.next().is_some());
+        assert!(
+            has_files,
+            "the folder `{}` is missing or empty; if DELA_FILES names it, correct or unset it",
+            folder.display()
+        );
+        assert!(!cases.is_empty(), "no files are listed for `{}`", folder.display());
+        cases.iter().map(|case| (folder.to_owned(), *case)).collect()
+    };
+    let mut all = within(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures"), fixtures);
+    if let Some(folder) = std::env::var_os("DELA_FILES") {
+        all.extend(within(Path::new(&folder), extra));
     }
-    Some(folder)
+    all
 }
 
 #[test]
-fn tables_of_real_agencies_show_what_can_be_compared_or_nothing() {
-    let Some(folder) = folder() else { return };
+fn files_get_the_expected_chart_and_map() {
     let mut wrong = Vec::new();
-    for (name, chart, places) in PICTURES {
+    for (folder, (name, chart, places)) in cases(&FIXTURE_PICTURES, &PICTURES) {
         let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let tables = read(&bytes, Hint { name: Some(name), media_type: None }).unwrap();
         let table = tables.last().unwrap();
@@ -94,10 +124,9 @@ fn tables_of_real_agencies_show_what_can_be_compared_or_nothing() {
 }
 
 #[test]
-fn files_of_real_agencies_give_their_tables() {
-    let Some(folder) = folder() else { return };
+fn files_give_the_expected_tables() {
     let mut wrong = Vec::new();
-    for (name, rows, columns, (row, key, value)) in FILES {
+    for (folder, (name, rows, columns, (row, key, value))) in cases(&FIXTURES, &FILES) {
         let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let tables = read(&bytes, Hint { name: Some(name), media_type: None });
         let tables = tables.unwrap_or_else(|error| panic!("{name}: {error}"));
