@@ -85,8 +85,8 @@ pub(crate) enum Color {
 )]
 pub(crate) struct TokenArgs {
     #[arg(
-        help = "Use this token; prefer --token-file, since other users can see command lines \
-                [env: DELA_TOKEN]",
+        help = "Use this token; prefer --token-file, since other users can see command lines [env: \
+                DELA_TOKEN]",
         long, conflicts_with_all = ["token_file", "data"])]
     token: Option<String>,
     #[arg(

@@ -142,8 +142,8 @@ impl From<ClientError> for Error {
             ClientError::BrokenOff { .. } => Self::new(ErrorKind::Unreachable, message)
                 .hint("check with `dela status` that the node is still running, then try again"),
             ClientError::Unknown { .. } => Self::refused(message).hint(
-                "use the same version of dela as the node; compare `dela status` with `dela \
-                       --version`",
+                "use the same version of dela as the node; compare `dela status` with \
+                 `dela --version`",
             ),
             ClientError::Refused { problem, token_from } => Self::of_problem(*problem, token_from),
             ClientError::Token(error) => {
@@ -171,8 +171,8 @@ impl From<ClientError> for Error {
     }
 }
 
-const NAME_NODE: &str = "select the node with `--node URL` or DELA_NODE; by default a node \
-                         listens at http://127.0.0.1:4800";
+const NAME_NODE: &str = "select the node with `--node URL` or DELA_NODE; by default a node listens \
+                         at http://127.0.0.1:4800";
 
 impl Error {
     /// Tells why a file is no catalogue that can be read.
@@ -206,8 +206,7 @@ impl Error {
                 .hint("omit `--strict` to publish despite the errors"),
             ("unsupported-media-type", _) => error.hint(
                 "specify the format with `--format`: turtle, rdf-xml, json-ld, n-triples, n-quads \
-                 or \
-                 trig",
+                 or trig",
             ),
             _ => match hint {
                 Some(hint) => error.hint(hint),

@@ -41,8 +41,7 @@ pub(crate) fn refuse_for_address(
     };
     Err(Error::usage(format!("{flag} applies only to files, not to URLs")).hint(
         "the node takes the format from the server and uses the URL as the base IRI; to override \
-         them, download \
-               the file and pass its path",
+         them, download the file and pass its path",
     ))
 }
 
@@ -183,8 +182,8 @@ fn read_bounded(
 fn too_long(name: &str) -> Error {
     let most = FILE_BYTES_MAX / (1024 * 1024);
     Error::refused(format!("{name} is larger than the node's limit of {most} MiB")).hint(
-        "convert it to Turtle, which is about a third of the size of RDF/XML, or remove \
-               data that is not DCAT",
+        "convert it to Turtle, which is about a third of the size of RDF/XML, or remove data that \
+         is not DCAT",
     )
 }
 

@@ -140,8 +140,7 @@ mod tests {
     #[test]
     fn events_are_read_among_comments_and_unknown_kinds() {
         let stream = format!(
-            ": hello\n\nid: 3\n\nevent: weather\ndata: rain\n\nid: 7\r\ndata: \
-             {EVENT}\r\n\r\ndata: {EVENT}\n"
+            ": hello\n\nid: 3\n\nevent: weather\ndata: rain\n\nid: 7\r\ndata: {EVENT}\r\n\r\ndata: {EVENT}\n"
         );
         let mut events = Events::new(std::io::Cursor::new(stream));
         let first = events.next().unwrap().unwrap();

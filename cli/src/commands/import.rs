@@ -170,8 +170,8 @@ fn show(
     let is_refused = report.dry_run && report.warnings.iter().any(|found| found.rule == "shrink");
     output.suggest(match (report.dry_run, changes) {
         _ if is_refused => {
-            "this import would be refused without `--allow-shrink`; check that the \
-                            file is complete"
+            "this import would be refused without `--allow-shrink`; check that the file is \
+             complete"
         }
         (true, 1..) => "repeat the command without `--dry-run` to publish",
         (false, 1..) if !is_taken => {
@@ -179,8 +179,8 @@ fn show(
              shows why"
         }
         (false, 1..) => {
-            "`dela search` will find the datasets on this node within a second, and on other \
-             nodes within seconds"
+            "`dela search` will find the datasets on this node within a second, and on other nodes \
+             within seconds"
         }
         (_, 0) if !is_equal => "everything in the file is published",
         (_, 0) => "your agency's catalogue already matches the file",

@@ -146,8 +146,8 @@ fn what_stays(client: &Client, council: &CouncilReport, output: &mut Output) -> 
     }
     output.suggest(
         "keep the node running for a day so that all nodes receive the change, then stop it and \
-         delete the data folder; if the agency may return, store its keys safely, since anyone \
-         who has them can act as the agency",
+         delete the data folder; if the agency may return, store its keys safely, since anyone who \
+         has them can act as the agency",
     );
     Ok(())
 }

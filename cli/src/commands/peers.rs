@@ -111,8 +111,8 @@ fn known(global: &Global, output: &mut Output) -> Result<(), Error> {
     if nodes.is_empty() {
         output.say("no other node is known");
         output.suggest(
-            "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows \
-                      its address",
+            "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its \
+             address",
         );
         return Ok(());
     }

@@ -139,7 +139,7 @@ fn new_dataset(name: &str, bytes: &[u8]) -> Option<Result<NewDataset, Error>> {
         Error::refused(format!("{name} is JSON, but does not describe a dataset: {error}"))
             .hint(
                 "its fields must be named like the flags of `dela publish`: title, description, \
-                   ...",
+                 ...",
             )
             .hint("if it is JSON-LD, it needs an @context")
     }))

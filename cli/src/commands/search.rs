@@ -243,13 +243,12 @@ impl SearchArgs {
         match (words.is_empty(), is_narrowed) {
             (true, false) => error.hint(
                 "publish with `dela import FILE`, or check the node's connections with \
-                       `dela status`",
+                 `dela status`",
             ),
             (_, true) => error.hint("remove a filter; `dela search --facets` lists their values"),
-            (false, false) => error.hint(
-                "try fewer or shorter words; `dela search` alone lists \
-                 everything",
-            ),
+            (false, false) => {
+                error.hint("try fewer or shorter words; `dela search` alone lists everything")
+            }
         }
     }
 

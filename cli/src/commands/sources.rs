@@ -373,8 +373,7 @@ impl SetArgs {
         if change == SourceChange::default() && withdraws.is_none() {
             return Err(Error::usage("no setting to change was given").hint(
                 "pass at least one of --kind, --every, --grace, --strict, --lenient, --pause, \
-                 --resume, \
-                 --withdraw-files or --keep-files",
+                 --resume, --withdraw-files or --keep-files",
             ));
         }
         let mut answer = client.change_source(&self.source, &change)?;

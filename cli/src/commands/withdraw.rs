@@ -28,7 +28,7 @@ pub(super) fn parse_reason(text: &str) -> Result<String, String> {
     if text.is_empty() {
         return Err(
             "the reason is empty; give a short one, such as --reason 'Replaced by the new \
-                    register'"
+             register'"
                 .to_owned(),
         );
     }

@@ -99,8 +99,7 @@ mod tests {
         let json = r#"{"b":1.50,"a":[{},[ ],"x: {\"y\", \\"],"later":null}"#;
         assert_eq!(
             lay_out(json),
-            "{\n  \"b\": 1.50,\n  \"a\": [\n    {},\n    [],\n    \"x: {\\\"y\\\", \\\\\"\n  ],\n \
-              \"later\": null\n}"
+            "{\n  \"b\": 1.50,\n  \"a\": [\n    {},\n    [],\n    \"x: {\\\"y\\\", \\\\\"\n  ],\n  \"later\": null\n}"
         );
     }
 

@@ -151,8 +151,7 @@ impl FoundArgs {
         if !new.cards.is_empty() {
             output.suggest(
                 "the other founders join with the invitation from `dela federation invite`, and \
-                 sign with \
-                 `dela federation vote charter`",
+                 sign with `dela federation vote charter`",
             );
         }
         Ok(())

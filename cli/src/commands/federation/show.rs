@@ -356,8 +356,7 @@ pub(in crate::commands) fn amendment_left(it: &Resignation, output: &mut Output)
     if let Some(motion) = &it.amendment {
         output.suggest(&format!(
             "its seat is released once the other council members vote for that; ask them to run \
-             `dela federation vote \
-             {}`",
+             `dela federation vote {}`",
             motion.id.short()
         ));
     }
