@@ -1,12 +1,12 @@
-//! The page: what a person sees in a browser.
+//! The web UI: request handlers for the public HTML pages.
 //!
-//! Rendered here, in Swedish or English; works without JavaScript, and is
-//! quicker with the one small script there is. Made to WCAG 2.1 AA: landmarks, labels, a skip link, visible focus,
-//! contrast in light and dark, nothing said by colour alone.
+//! Pages are rendered on the server in Swedish or English. They work without JavaScript, and one
+//! small script makes them faster. They are built to WCAG 2.1 AA, with landmarks, labels, a skip
+//! link, visible focus, sufficient contrast in light and dark mode, and no information conveyed by
+//! colour alone.
 //!
-//! Invariant: what agencies write is text. It is escaped wherever it stands,
-//! and an address of theirs becomes a link only if it leads to a web or FTP
-//! server.
+//! Invariant (XSS): content written by agencies is treated as text and is always escaped. A URL
+//! from an agency becomes a link only if it points to a web or FTP server.
 
 use std::sync::Arc;
 
@@ -356,8 +356,8 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
             Some(format) => Ok((bare, Some(format))),
             None => Err(Refusal::new(
                 Kind::NotFound,
-                "a dataset is not offered with that extension",
-                "expected .ttl, .rdf, .jsonld, .nt, .nq, .trig or none",
+                "datasets are not available with that file extension",
+                "use .ttl, .rdf, .jsonld, .nt, .nq, .trig or no extension",
             )),
         },
     }
@@ -489,9 +489,9 @@ pub(super) async fn year_picture(
     let drawn = blocking(move || {
         let id = app.index.agency_named(&id)?;
         let year = year::Year::of(&app.index, &id, language)?;
-        let nothing = "there is nothing to draw of this agency yet";
+        let nothing = "this agency has no data to chart yet";
         year::picture(&year, language)
-            .ok_or_else(|| Refusal::new(Kind::NotFound, nothing, "ask again when it shares data"))
+            .ok_or_else(|| Refusal::new(Kind::NotFound, nothing, "try again once it shares data"))
     });
     Ok(([(CONTENT_TYPE, "image/svg+xml")], drawn.await?.into_string()).into_response())
 }
@@ -559,7 +559,8 @@ pub(super) async fn sought(State(app): State<App>, visit: PageRequest) -> Respon
 pub(super) async fn side_by_side(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query).and_then(|mut asked| {
         let sort = asked.word("sort", &super::insight::SORTS)?.unwrap_or_default();
-        let after: Option<AgencyId> = asked.parsed("after", "the `next` of the page before")?;
+        let after: Option<AgencyId> =
+            asked.parsed("after", "the `next` value from the previous page")?;
         Ok((sort, after))
     });
     let (sort, after) = match asked {
@@ -653,7 +654,7 @@ fn visible(page: String) -> String {
 pub(super) fn nothing_there(visit: &PageRequest) -> Option<Response> {
     let reads_pages = visit.headers.get(ACCEPT)?.to_str().ok()?.contains("text/html");
     reads_pages.then(|| {
-        let refusal = Refusal::new(Kind::NotFound, "there is no such page here", HINT_PATHS);
+        let refusal = Refusal::new(Kind::NotFound, "page not found", HINT_PATHS);
         respond(Err(refusal), visit)
     })
 }

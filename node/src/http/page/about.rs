@@ -1,8 +1,8 @@
-//! The pages about the site itself: what it is and whom to ask, the accessibility
-//! statement that Swedish law demands (2018:1937), and what is known of its readers.
+//! The About page with contact details, the accessibility statement required by Swedish law
+//! (2018:1937), and the privacy notice.
 //!
-//! Invariant: they claim nothing that is not so of every node. Who changes what is
-//! logged, which cookies are set or how the page is tested changes the words here.
+//! Invariant: these pages only make claims that are true of every node. Update their text whenever
+//! you change logging, cookies or how the web UI is tested.
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;

@@ -1,5 +1,5 @@
-//! The agencies, and one of them: who it is, what it offers, and how far one can
-//! rely on what is shown.
+//! The agency list and the agency page, which shows an agency's profile, its datasets and whether
+//! its catalogue is complete and up to date.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{

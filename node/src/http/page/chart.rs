@@ -1,11 +1,12 @@
-//! Charts, drawn as SVG by the server.
+//! Charts, rendered as SVG on the server.
 //!
-//! A drawing is stretched to the room there is, and its texts stand around it as texts of the
-//! page, so that a telephone shows them as large as a screen. Colours and dashes are those of
-//! the style sheet, by the order of the series.
+//! The drawing stretches to fill the available space. Its labels are HTML text around it, so they
+//! are as large on a phone as on a desktop. Colours and dash patterns come from the style sheet, in
+//! series order.
 //!
-//! Invariants: a chart says in words what it shows, and stands beside a table with the same
-//! numbers; and series differ by more than colour.
+//! Invariants:
+//! - A chart has a text description, and appears next to a table with the same figures.
+//! - Series are distinguished by more than colour.
 
 use crate::http::page::language::Spoken as _;
 use core::fmt::{Display, Write as _};

@@ -1,5 +1,4 @@
-//! The charter and the council, for everybody to see: who belongs, what is decided
-//! and by whom, and how to come in.
+//! The public charter and council page: members, motions, votes and the invitation to join.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{
@@ -68,9 +67,8 @@ pub(super) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
 
 fn charter(frame: &Frame, charter: &CharterView) -> Markup {
     let seats = charter.seats.len();
-    let of_seats = |needed: u16| {
-        format!("{needed} {} {seats} {}", frame.text(say::OF), frame.text(say::OF_SEATS))
-    };
+    let unit = frame.text(if seats == 1 { say::OF_ONE_SEAT } else { say::OF_SEATS });
+    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(say::OF));
     let readers = if charter.guests_read { say::ANYBODY } else { say::MEMBERS_ONLY };
     html! {
         p { strong { (charter.name) } }

@@ -1,4 +1,4 @@
-//! One dataset, and who vouches for it.
+//! The dataset page, including the provenance of the description.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
@@ -360,22 +360,27 @@ fn trust(frame: &Frame, view: &DatasetView) -> Markup {
                     dt { (words.confirmed) }
                     dd { (date(&at.to_string())) }
                 }
-                dt { (words.key) }
-                dd { code.id { (provenance.key) } }
-                dt { (words.position) }
-                dd { (provenance.position.seq) " (" (words.epoch) " " (provenance.position.epoch) ")" }
-                dt { (words.record) }
-                dd { code.id { (provenance.record) } }
             }
-            p {
-                button.small type="button" hidden data-copy=(provenance.record) data-copied=(words.copied) {
-                    (words.copy_record)
+            details.checkers {
+                summary { (words.technical) }
+                dl {
+                    dt { (words.key) }
+                    dd { code.id { (provenance.key) } }
+                    dt { (words.position) }
+                    dd { (provenance.position.seq) " (" (words.epoch) " " (provenance.position.epoch) ")" }
+                    dt { (words.record) }
+                    dd { code.id { (provenance.record) } }
                 }
-            }
-            p {
-                a href=(format!("/api/v1/datasets/{id}/proof")) { (words.proof) } " · "
-                a href=(format!("/api/v1/datasets/{id}/record")) download=(format!("{id}.cose")) {
-                    (words.signed_bytes)
+                p {
+                    button.small type="button" hidden data-copy=(provenance.record) data-copied=(words.copied) {
+                        (words.copy_record)
+                    }
+                }
+                p {
+                    a href=(format!("/api/v1/datasets/{id}/proof")) { (words.proof) } " · "
+                    a href=(format!("/api/v1/datasets/{id}/record")) download=(format!("{id}.cose")) {
+                        (words.signed_bytes)
+                    }
                 }
             }
         }

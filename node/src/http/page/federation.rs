@@ -1,4 +1,4 @@
-//! How the federation is, as this node sees it.
+//! The federation status page, from this node's point of view.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{

@@ -1,4 +1,4 @@
-//! How much there is, how open it is, and how it was.
+//! The statistics page: how much data there is, how open it is and how this has changed.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::InsightReport;
@@ -155,6 +155,8 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Markup {
     let language = frame.language;
     let number = |count| language.number(count);
     let all = report.datasets;
+    let files =
+        if report.distributions == 1 { say::DISTRIBUTION_SMALL } else { say::DISTRIBUTIONS_SMALL };
     let share = |name: Words, part: u64, long: Words| {
         let more = html! { (number(part)) " " (frame.text(long)) };
         figure(frame.text(name), &percent(language, part, all), &more)
@@ -163,7 +165,7 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Markup {
         section aria-label=(frame.text(say::KEY_FIGURES)) {
             dl.figures {
                 (figure(frame.text(say::DATASETS), &number(all), &html! {
-                    (number(report.distributions)) " " (frame.text(say::DISTRIBUTIONS_SMALL))
+                    (number(report.distributions)) " " (frame.text(files))
                 }))
                 @if report.agency.is_none() {
                     (figure(frame.text(say::AGENCIES), &number(report.agencies), &html! {}))

@@ -1,4 +1,4 @@
-//! The languages of the page, and its words in each.
+//! Localisation (i18n): language negotiation, number formatting and the texts shared by all pages.
 
 use axum::http::HeaderMap;
 use axum::http::header::ACCEPT_LANGUAGE;
@@ -121,11 +121,11 @@ impl Spoken for Language {
             (Self::Swedish, AgencyState::Stale) => "Inte bekräftad i tid",
             (Self::Swedish, AgencyState::Withheld) => "Ändringar går inte att hämta",
             (Self::Swedish, AgencyState::Conflicting) => "Två versioner säger emot varandra",
-            (Self::English, AgencyState::Complete) => "The whole catalogue is here",
-            (Self::English, AgencyState::CatchingUp) => "Being fetched",
+            (Self::English, AgencyState::Complete) => "Catalogue complete",
+            (Self::English, AgencyState::CatchingUp) => "Updating",
             (Self::English, AgencyState::Stale) => "Confirmation overdue",
             (Self::English, AgencyState::Withheld) => "Changes cannot be fetched",
-            (Self::English, AgencyState::Conflicting) => "Two versions contradict each other",
+            (Self::English, AgencyState::Conflicting) => "Conflicting versions",
         }
     }
 
@@ -144,11 +144,11 @@ impl Spoken for Language {
         match (self, status) {
             (Self::Swedish, 404) => "Sidan finns inte",
             (Self::Swedish, 410) => "Det här visas inte längre",
-            (Self::Swedish, 503) => "Noden kan inte svara just nu",
+            (Self::Swedish, 503) => "Webbplatsen kan inte svara just nu",
             (Self::Swedish, _) => "Något gick fel",
             (Self::English, 404) => "Page not found",
-            (Self::English, 410) => "This is no longer shown",
-            (Self::English, 503) => "This node cannot answer right now",
+            (Self::English, 410) => "This page is no longer available",
+            (Self::English, 503) => "Sorry, the service is unavailable",
             (Self::English, _) => "Something went wrong",
         }
     }
@@ -171,8 +171,8 @@ impl Spoken for Language {
             Term::Tag => words("Nyckelord", "Keyword"),
             Term::Refers => words("Hör till", "Belongs to"),
             Term::ConformsTo => words("Specifikation", "Specification"),
-            Term::Address => words("Ord i adressen", "Word in the address"),
-            Term::Note => words("Slags erfarenhet", "Kind of experience"),
+            Term::Address => words("Ord i adressen", "Word in the web address"),
+            Term::Note => words("Typ av inlägg", "Type of note"),
             Term::About => words("Handlar om", "About"),
         };
         both.text(self)
@@ -214,14 +214,14 @@ pairs! {
     no_hits_hint:
         "Pröva färre eller andra ord, eller ta bort ett filter.",
         "Try fewer or different words, or remove a filter.";
-    passed_on_by: "genom", "through";
+    passed_on_by: "genom", "via";
     none_has_all:
         "Inget har alla dina ord. Här är det som har flest av dem.",
-        "Nothing has all your words. These have most of them.";
+        "No results match all your words. These match the most.";
     so_many_have_all:
         "har alla dina ord och står först. Sedan följer det som har de flesta.",
-        "with all your words come first, then those with most of them.";
-    by_theme: "Eller se vad som finns efter ämne:", "Or see what there is by theme:";
+        "matched all your words. Full matches come first, then the closest matches.";
+    by_theme: "Eller se vad som finns efter ämne:", "Or browse by theme:";
     without_filters: "Sök utan filter", "Search without filters";
     show_all: "Visa allt", "Show everything";
     nothing_for: "Inga träffar för", "No results for";
@@ -229,8 +229,10 @@ pairs! {
     more_filters: "Fler filter", "More filters";
     empty: "Här finns inga datamängder än", "There are no datasets here yet";
     empty_hint:
-        "Publicera en katalog med dela import FIL, eller anslut till en annan nod.",
-        "Publish a catalogue with dela import FILE, or connect to another node.";
+        "Arbetar du på organisationen? Logga in under Dela data för att publicera data eller gå \
+         med i en federation.",
+        "If you work at this agency, sign in under Share data to publish data or join a \
+         federation.";
     next: "Nästa sida", "Next page";
     first: "Till första sidan", "Back to the first page";
     paging: "Sidor", "Pages";
@@ -239,8 +241,8 @@ pairs! {
     stale_long:
         "Organisationen har inte bekräftat sin katalog när den lovade. Uppgifterna kan vara \
          inaktuella. Fråga kontakten om du är osäker.",
-        "The agency has not confirmed its catalogue when it promised to. This information may be \
-         out of date. If in doubt, ask the contact.";
+        "The agency did not confirm its catalogue on time, so this information may be out of date. \
+         If you are not sure, contact the agency.";
     distributions: "Hämta data", "Get the data";
     no_distributions:
         "Inga filer eller tjänster är angivna. Fråga organisationen hur du får data.",
@@ -262,19 +264,20 @@ pairs! {
     place: "Område", "Area";
     identifier: "Identifierare", "Identifier";
     trust: "Vem står bakom?", "Who is behind this?";
-    verified: "Äkta beskrivning", "Genuine description";
+    verified: "Verifierad avsändare", "Verified sender";
     verified_long:
-        "Organisationen har signerat beskrivningen, och den är oförändrad. Den här noden har \
+        "Organisationen har signerat beskrivningen, och den är oförändrad. Den här webbplatsen har \
          kontrollerat signaturen.",
-        "The agency signed this description, and it has not been altered. This node has checked \
-         the signature.";
+        "The agency signed this description and it has not been altered. This site has checked the \
+         signature.";
     signed_by: "Signerad av", "Signed by";
     signed_at: "Signerad", "Signed on";
+    technical: "Tekniska uppgifter", "Technical details";
     key: "Nyckel", "Key";
     record: "Postens id", "Record ID";
     unlisted:
-        "filer och tjänster till finns i hela beskrivningen (Turtle)",
-        "more files and services are in the full description (Turtle)";
+        "till finns i den fullständiga, maskinläsbara beskrivningen",
+        "more in the full, machine-readable description";
     position: "Löpnummer", "Sequence number";
     epoch: "epok", "epoch";
     copy_record: "Kopiera postens id", "Copy record ID";
@@ -288,17 +291,22 @@ pairs! {
     agency_datasets: "Datamängder", "Datasets";
     follow_agency: "Följ organisationen som flöde (Atom)", "Follow this agency as a feed (Atom)";
     follow_search: "Följ sökningen som flöde (Atom)", "Follow this search as a feed (Atom)";
-    own: "den här noden", "this node";
+    own: "den här webbplatsen", "this site";
     state: "Status", "Status";
     name: "Namn", "Name";
     records: "Poster", "Records";
     agency_id: "Id", "ID";
     digest: "Kontrollsumma", "Digest";
-    catching_up: "av katalogerna hämtas fortfarande", "of the catalogues still being fetched";
-    recovering: "Noden återställer sin egen katalog", "This node is restoring its own catalogue";
+    catching_up: "av katalogerna hämtas fortfarande", "of the catalogues still updating";
+    recovering:
+        "Webbplatsen återställer sin egen katalog",
+        "This site is restoring its own catalogue";
     missing:
         "Adressen kan vara fel, eller så finns det som stod här inte längre.",
-        "The address may be wrong, or what was here is gone.";
+        "Check that the web address is correct. The page may have been removed.";
+    withdrawn_on: "Organisationen återkallade det här den", "The agency withdrew this on";
+    hidden_on: "Det här doldes på webbplatsen den", "This was hidden from this site on";
+    reason: "Orsak:", "Reason:";
     status_code: "Felkod", "Error code";
     what_to_do: "Gör så här", "What to do";
     back: "Till sökningen", "Back to search";

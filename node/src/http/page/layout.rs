@@ -1,7 +1,7 @@
-//! What is around every page: its head, its menu and its foot.
+//! The page layout (head, header, menu and footer) and the error page.
 //!
-//! Invariant: every page, also one that says what went wrong, names whose site it is
-//! and leads to the accessibility statement.
+//! Invariant: every page, including error pages, names the site and links to the accessibility
+//! statement.
 
 use std::sync::Arc;
 
@@ -309,11 +309,15 @@ pub(super) fn failure(masthead: &Masthead, problem: &Problem) -> Markup {
     let language = masthead.language;
     let words = language.words();
     let is_missing = matches!(problem.status, 404 | 410);
+    let removed = removal(words, &problem.detail).filter(|_| problem.status == 410);
     let main = html! {
         div.wide.narrow {
             h1 { (language.problem(problem.status)) }
             @if problem.status == 404 {
                 p { (words.missing) }
+            } @else if let Some((what, day, reason)) = removed {
+                p { (what) " " time datetime=(day) { (day) } "." }
+                @if !reason.is_empty() { p { (words.reason) " " (reason) } }
             } @else {
                 // Details come from the API, which speaks English.
                 p lang="en" { (sentence(&problem.detail)) }
@@ -328,6 +332,23 @@ pub(super) fn failure(masthead: &Masthead, problem: &Problem) -> Markup {
         }
     };
     bare(masthead.clone(), language.problem(problem.status), &main)
+}
+
+/// Splits the error for a withdrawn or hidden entry into a translated label, the date and the
+/// reason. Returns `None` for any other error.
+fn removal<'a>(words: &Words, detail: &'a str) -> Option<(&'static str, &'a str, &'a str)> {
+    // Neither the IRI nor the timestamp contains a space, so the first ": " starts the reason.
+    let (event, reason) = detail.split_once(": ").unwrap_or((detail, ""));
+    let what = if event.contains(" withdrawn ") {
+        words.withdrawn_on
+    } else if event.contains(" hidden ") {
+        words.hidden_on
+    } else {
+        return None;
+    };
+    let (_, at) = event.rsplit_once(' ')?;
+    dela_protocol::time::Timestamp::parse_rfc3339(at)?;
+    Some((what, at.get(..10)?, reason))
 }
 
 /// Puts around a page what needs no look at the index.
@@ -351,5 +372,25 @@ pub(super) fn sentence(text: &str) -> String {
     match chars.next() {
         Some(first) => format!("{}{}.", first.to_uppercase(), chars.as_str()),
         None => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn withdrawn_and_hidden_entries_are_explained_in_the_language_of_the_page() {
+        let words = Language::Swedish.words();
+        let at = dela_protocol::time::Timestamp::from_millis(1_714_557_600_000);
+        let iri = "urn:dela:bad".to_owned();
+        for reason in ["", "Ersatt: se den nya"] {
+            let error = IndexError::Withdrawn { iri: iri.clone(), at, reason: reason.to_owned() };
+            let detail = error.to_string();
+            assert_eq!(removal(words, &detail), Some((words.withdrawn_on, "2024-05-01", reason)));
+        }
+        let detail = IndexError::Hidden { iri, at, reason: "Fel".to_owned() }.to_string();
+        assert_eq!(removal(words, &detail), Some((words.hidden_on, "2024-05-01", "Fel")));
+        assert_eq!(removal(words, "the edition was withdrawn today"), None);
     }
 }

@@ -1,9 +1,8 @@
-//! A small map of where the data are about: drawn here, with nothing loaded from
-//! anybody.
+//! A small map of the area a dataset covers. It is rendered on the server and loads nothing from
+//! third parties.
 //!
-//! The ground is the borders of Natural Earth (public domain), simplified to what
-//! shows at this size, as SVG paths: a line with Sweden, a line with its
-//! neighbours.
+//! The base map uses borders from Natural Earth (public domain), simplified for this size and
+//! stored as SVG paths: one line for Sweden and one for its neighbours.
 
 use crate::http::page::language::Spoken as _;
 use maud::{Markup, html};

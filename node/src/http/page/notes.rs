@@ -1,8 +1,8 @@
-//! What people know about data: the list of it, one note, and the few that stand where the
-//! data are.
+//! The pages for notes (questions, requests, answers and experience reports): the list, a single
+//! note, and the excerpts on dataset and agency pages.
 //!
-//! Invariant: a note names who signed it wherever it stands, and who it comes from is told
-//! apart from that.
+//! Invariant: a note is always shown with the agency that signed it, and its author is shown
+//! separately from the signer.
 
 use dela_protocol::api::{NoteList, NoteSummary, NoteView, Subject, SubjectKind};
 use dela_protocol::dcat::Text;

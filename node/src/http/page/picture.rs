@@ -1,7 +1,7 @@
-//! A table as a picture: a chart where it has time or categories, a map where it has places.
+//! Visualises a table: as a chart if it has dates or categories, or as a map if it has locations.
 //!
-//! Invariant: a picture is drawn of all rows that it speaks of, says how many they are, and has
-//! its numbers beside it as text.
+//! Invariant: a chart or map is based on all the rows it claims to cover, states how many there
+//! are, and comes with its figures as text.
 
 use core::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! How good the descriptions are, and what would make them better.
+//! The metadata quality page: scores for the descriptions and suggestions for improving them.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{
@@ -40,11 +40,11 @@ pub(super) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
                 p.quiet {
                     (say(
                         "Poängen räknas som EU:s portal data.europa.eu räknar (MQA, 405 poäng). Om \
-                         adresserna svarar vet bara en nod som läser sin egen organisations länkar; \
-                         poäng som inte är prövade står för sig.",
-                        "Points are counted as the EU's portal data.europa.eu counts (MQA, 405 points). \
-                         Whether addresses answer is known only to a node that reads the links of its \
-                         own agency; points that are not tested stand apart.",
+                         länkarna fungerar prövas bara på organisationens egen webbplats, och bara \
+                         om den läser sina länkar. Poäng som inte är prövade står för sig.",
+                        "Scores use the same method as the EU portal data.europa.eu (MQA, 405 \
+                         points). Links are only tested on an agency's own site, and only if it \
+                         has link checking turned on. Untested points are shown separately.",
                     ))
                     " "
                     a href=(json_of(report)) { "JSON" } ", "
@@ -87,11 +87,11 @@ fn summary(frame: &Frame, report: &QualityReport) -> Markup {
             (say("poäng", "points")) " – " (rating(language, &report.rating))
         }
         p {
-            (language.number(report.datasets)) " " (frame.words.datasets.to_lowercase()) ", "
-            (language.number(report.distributions)) " " (say("distributioner", "distributions")) ". "
+            (counted(language, report.datasets, "dataset")) ", "
+            (counted(language, report.distributions, "distribution")) ". "
             @if report.points_unchecked > 0.0 {
                 (decimal(language, report.points_unchecked)) " "
-                (say("poäng är inte prövade.", "points are not tested."))
+                (say("poäng är inte prövade.", "points have not been tested."))
             }
         }
         @if report.datasets > 0 {
@@ -114,14 +114,14 @@ fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
     best.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
     html! {
         @if !best.is_empty() {
-            h2 { (say("Det här ger mest", "What gains the most")) }
+            h2 { (say("Det här ger mest", "What would improve the score most")) }
             ol {
                 @for one in best.iter().take(BEST_SHOWN) {
                     li {
                         strong { "+" (decimal(language, one.gain())) } " " (one.label) ": " (with_code(&one.remedy))
                         " " span.quiet {
                             "(" (language.number(one.missed())) " " (say("av", "of")) " "
-                            (language.number(one.total)) " " (of(language, &one.of)) ")"
+                            (counted(language, one.total, &one.of)) ")"
                         }
                     }
                 }
@@ -170,12 +170,15 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
     let language = frame.language;
     let say = |swedish, english| words(swedish, english).text(language);
     let parts = [
-        (say("har en kategori", "have a category"), report.with_category),
+        (say("har en kategori", "with a category"), report.with_category),
         (
-            say("har en distribution som omfattas", "have a distribution that is covered"),
+            say(
+                "har en fil eller tjänst som omfattas",
+                "with a file or service covered by the law",
+            ),
             report.with_distribution,
         ),
-        (say("har en öppen licens", "have an open licence"), report.with_open_licence),
+        (say("har en öppen licens", "with an open licence"), report.with_open_licence),
         (say("kan laddas ner", "can be downloaded"), report.with_download),
     ];
     html! {
@@ -184,8 +187,8 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
             p { (frame.text(NO_HIGH_VALUE)) }
         } @else {
             p {
-                (language.number(report.datasets)) " "
-                (say("datamängder anges vara det. Av dem:", "datasets are said to be. Of them:"))
+                (counted(language, report.datasets, "dataset")) " "
+                (say("anges vara det, varav:", "listed as high-value, including:"))
             }
             ul { @for (text, count) in parts { li { (language.number(count)) " " (text) } } }
             @if !report.categories.is_empty() {
@@ -241,7 +244,7 @@ fn indicators(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
                     thead {
                         tr {
                             th scope="col" { (say("Indikator", "Indicator")) }
-                            th.number scope="col" { (say("Uppfyller", "Meet it")) }
+                            th.number scope="col" { (say("Uppfyller", "Met by")) }
                             th.number scope="col" { (say("Poäng", "Points")) }
                         }
                     }
@@ -291,7 +294,7 @@ pub(super) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
             @if quality.points_unchecked > 0 {
                 p.quiet {
                     (quality.points_unchecked) " "
-                    (say("poäng är inte prövade", "points are not tested"))
+                    (say("poäng är inte prövade", "points have not been tested"))
                 }
             }
             @if !missed.is_empty() {
@@ -323,11 +326,15 @@ fn rating(language: Language, name: &str) -> &'static str {
     found.map_or("", |rating| rating.words().text(language))
 }
 
-fn of(language: Language, name: &str) -> &'static str {
-    match name {
-        "dataset" => words("datamängder", "datasets").text(language),
-        _ => words("distributioner", "distributions").text(language),
-    }
+/// Formats a number of datasets or distributions, with the noun in the singular or plural.
+fn counted(language: Language, count: u64, name: &str) -> String {
+    let noun = match (name, count) {
+        ("dataset", 1) => words("datamängd", "dataset"),
+        ("dataset", _) => words("datamängder", "datasets"),
+        (_, 1) => words("fil eller tjänst", "file or service"),
+        _ => words("filer och tjänster", "files and services"),
+    };
+    format!("{} {}", language.number(count), noun.text(language))
 }
 
 /// Writes a number with one decimal, if it has one.

@@ -1,4 +1,4 @@
-//! What a search found.
+//! The search results page.
 
 use crate::http::page::language::Spoken as _;
 use core::ops::Range;

@@ -1,4 +1,4 @@
-//! A dataset in the words of schema.org, for search engines.
+//! The schema.org (JSON-LD) description of a dataset, for search engines.
 
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::{Distribution, Text};

@@ -1,8 +1,7 @@
-// What is better with a script: results while one types, lists that follow what
-// happens, forms that are checked while they are filled in, files that are
-// dropped, and copying.
-// Everything works without it. What it shows comes from this site, as whole
-// pages, of which it takes a part.
+// Progressive enhancement: search as you type, live-updating lists, live form
+// validation, drag-and-drop uploads and copy buttons.
+// Every page works without this script. It only fetches whole pages from this
+// site, and swaps in the part that it needs.
 "use strict";
 
 (() => {

@@ -1,13 +1,12 @@
-//! What an agency's own people do on the page, signed in with a token of the node:
-//! add and change datasets, import, keep sources, withdraw, govern.
+//! The admin pages ("Share data"). Agency staff sign in with a token to add, edit, import and
+//! withdraw datasets, manage sources and govern the federation.
 //!
 //! Invariants:
-//! - Nothing is changed by a request that does not carry the secret of its
-//!   session in its body, or that comes from another site ([`signed::Submitted`]).
-//! - The session opens the page and not the API; the token is never in an
-//!   address, and nothing here is kept by a cache.
-//! - After each change the browser is sent on, so that loading a page again
-//!   repeats nothing.
+//! - CSRF protection: a request changes nothing if it comes from another site or if its body lacks
+//!   the session's CSRF token ([`signed::Submitted`]).
+//! - A session gives access to the web UI but not to the API. The token never appears in a URL, and
+//!   no response may be cached.
+//! - Every change is followed by a redirect, so that reloading a page does not repeat it.
 
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};

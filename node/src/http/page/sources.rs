@@ -1,8 +1,8 @@
-//! The sources of the node: how they are, for everybody; where they are, and
-//! what went wrong in their own words, only for who has the token.
+//! The public status page for harvest sources. Source URLs and error messages are only available to
+//! users with a token.
 //!
-//! Invariant: no address of a source and no word of its answer is on the page.
-//! Both may tell how an agency's network looks from the inside.
+//! Invariant: this page never shows a source's URL or any part of its response, because both can
+//! reveal details of the agency's internal network.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{Outcome, Source, SourceState, SourcesStatus, Suspicion, Waiting};
@@ -31,19 +31,23 @@ pub(super) fn footer(language: Language, status: SourcesStatus) -> Markup {
         _ => say(language, "källor kan inte läsas", "sources cannot be read"),
     };
     let refused = match status.refused {
-        1 => say(language, "källa avvisades för sina fel", "source was refused for its errors"),
-        _ => {
-            say(language, "källor avvisades för sina fel", "sources were refused for their errors")
-        }
+        1 => say(language, "källa avvisades för sina fel", "source was rejected because of errors"),
+        _ => say(
+            language,
+            "källor avvisades för sina fel",
+            "sources were rejected because of errors",
+        ),
     };
     let suspicious = match status.suspicious {
-        1 => {
-            say(language, "källa saknar mycket av vad den hade", "source lacks much of what it had")
-        }
+        1 => say(
+            language,
+            "källa saknar mycket av vad den hade",
+            "source is missing many of its records",
+        ),
         _ => say(
             language,
             "källor saknar mycket av vad de hade",
-            "sources lack much of what they had",
+            "sources are missing many of their records",
         ),
     };
     html! {
@@ -72,10 +76,10 @@ pub(super) fn page(frame: &Frame, sources: &[Source]) -> Markup {
                         thead {
                             tr {
                                 th scope="col" { (say("Källa", "Source")) }
-                                th scope="col" { (say("Tillstånd", "State")) }
+                                th scope="col" { (say("Tillstånd", "Status")) }
                                 th.number scope="col" { (say("Poster", "Records")) }
                                 th scope="col" { (say("Senast läst", "Last read")) }
-                                th.later scope="col" { (say("Nästa gång", "Next")) }
+                                th.later scope="col" { (say("Nästa gång", "Next read")) }
                                 th scope="col" { (say("Senaste ändring", "Last change")) }
                             }
                         }
@@ -88,8 +92,8 @@ pub(super) fn page(frame: &Frame, sources: &[Source]) -> Markup {
                 (say(
                     "Noden frågar sina källor på bestämda tider och publicerar vad som är nytt. \
                      Var källorna finns visar ",
-                    "The node asks its sources on a schedule and publishes what is new. Where they \
-                     are is told by ",
+                    "The node reads its sources on a schedule and publishes any changes. To see \
+                     their URLs, run ",
                 ))
                 code { "dela sources" }
                 "."
@@ -112,7 +116,7 @@ fn row(language: Language, source: &Source) -> Markup {
             td.later {
                 @match source.next_run_at {
                     Some(at) => (moment(at)),
-                    None => (say(language, "för hand", "by hand")),
+                    None => (say(language, "för hand", "manual")),
                 }
             }
             td {
@@ -132,12 +136,12 @@ fn row(language: Language, source: &Source) -> Markup {
 
 pub(super) fn state(language: Language, source: &Source) -> Markup {
     let (mark, class, text) = match source.state {
-        SourceState::InStep => ("✓", "good", say(language, "I takt", "In step")),
+        SourceState::InStep => ("✓", "good", say(language, "I takt", "Up to date")),
         SourceState::New => ("…", "quiet", say(language, "Ny", "New")),
         SourceState::Paused => ("…", "quiet", say(language, "Vilar", "Paused")),
         SourceState::Waiting => ("…", "quiet", say(language, "Avvaktar", "Waiting")),
         SourceState::Suspicious => ("⚠", "bad", say(language, "Misstänkt", "Suspicious")),
-        SourceState::Refused => ("⚠", "bad", say(language, "Avvisad", "Refused")),
+        SourceState::Refused => ("⚠", "bad", say(language, "Avvisad", "Rejected")),
         SourceState::Failing => ("⚠", "bad", say(language, "Kan inte läsas", "Cannot be read")),
     };
     html! {
@@ -157,10 +161,10 @@ fn advice(language: Language, source: &Source) -> Markup {
                 code { (source.id) } ": "
                 @if source.state == SourceState::Refused {
                     (say(language, "det senaste svaret har fel och publicerades inte; felen visar ",
-                        "the last answer has errors and was not published; they are told by "))
+                        "the last response had errors and was not published. To see them, run "))
                 } @else {
                     (say(language, "senaste försöket misslyckades; orsaken visar ",
-                        "the last run failed; why is told by "))
+                        "the last run failed. To see why, run "))
                 }
                 code { "dela sources show " (source.id) }
             }
@@ -169,7 +173,7 @@ fn advice(language: Language, source: &Source) -> Markup {
             p.warning[waiting.suspicion.is_some()] {
                 code { (source.id) } ": " (self::waiting(language, waiting))
                 @if waiting.suspicion.is_some() {
-                    " " (say(language, "Är det meningen: ", "If it is meant: "))
+                    " " (say(language, "Är det meningen: ", "If this is intended, run "))
                     code { "dela sources accept " (source.id) }
                 }
             }
@@ -179,23 +183,27 @@ fn advice(language: Language, source: &Source) -> Markup {
 
 pub(super) fn waiting(language: Language, waiting: &Waiting) -> Markup {
     let what = match waiting.suspicion {
-        None => say(language, "försvann", "vanished"),
+        None => say(language, "försvann", "disappeared"),
         Some(Suspicion::Emptied) => {
-            say(language, "försvann, allt som fanns", "vanished, all there was")
+            say(language, "försvann, allt som fanns", "disappeared, leaving the source empty")
         }
-        Some(Suspicion::Shrunk) => say(language, "försvann på en gång", "vanished at once"),
+        Some(Suspicion::Shrunk) => say(language, "försvann på en gång", "disappeared at once"),
         Some(Suspicion::Replaced) => say(
             language,
             "försvann, och lika många nya kom i stället",
-            "vanished, and as many new ones came instead",
+            "disappeared, and the same number of new ones appeared",
         ),
     };
+    let records = match waiting.records {
+        1 => say(language, "post", "record"),
+        _ => say(language, "poster", "records"),
+    };
     html! {
-        (language.number(waiting.records)) " " (say(language, "poster", "records")) " " (what)
+        (language.number(waiting.records)) " " (records) " " (what)
         " (" (moment(waiting.since)) "). "
         @match waiting.withdrawn_after {
             Some(at) => {
-                (say(language, "De återkallas efter ", "They are withdrawn after ")) (moment(at))
+                (say(language, "De återkallas efter ", "They will be withdrawn after ")) (moment(at))
                 (say(language, " om de inte kommer tillbaka.", " unless they come back."))
             },
             None => (say(language, "De ligger kvar.", "They stay published.")),

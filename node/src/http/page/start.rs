@@ -1,8 +1,6 @@
-//! The start page: whose site it is, one field to search with, what there is and
-//! what is new.
+//! The home page: the site name, a search field, the themes and recent updates.
 //!
-//! Invariant: each number on it is one that somebody can count after, and each date
-//! one that an agency has given.
+//! Invariant: a visitor can verify every number on the page, and every date comes from an agency.
 
 use crate::http::page::language::Spoken as _;
 use dela_catalogue::calendar::Day;
@@ -57,7 +55,8 @@ fn how_much(frame: &Frame, front: &Front) -> String {
             format!(" {from} {} {agencies}", frame.language.number(many))
         }
     };
-    format!("{} {datasets} {name}{from}, {}.", text(say::SEARCH_AMONG), text(say::AT_SOURCE))
+    let lead = text(if front.datasets == 1 { say::THERE_IS } else { say::SEARCH_AMONG });
+    format!("{lead} {datasets} {name}{from}, {}.", text(say::AT_SOURCE))
 }
 
 fn form(frame: &Frame) -> Markup {

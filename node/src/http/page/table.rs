@@ -1,4 +1,4 @@
-//! A table, row by row: filtered and sorted by its address, without scripts.
+//! The table page, which lists rows filtered and sorted by URL parameters, without JavaScript.
 
 use std::sync::Arc;
 

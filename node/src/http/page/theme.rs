@@ -1,7 +1,6 @@
-//! A picture for each theme of the EU, drawn in one line and in the colour of the
-//! text around it.
+//! Icons for the EU data themes. Each is a single SVG path in the colour of the surrounding text.
 //!
-//! Invariant: it says nothing that the name of the theme beside it does not say.
+//! Invariant: icons are decorative, and add no information to the theme name beside them.
 
 use maud::{Markup, html};
 

@@ -1,8 +1,7 @@
-//! The history, as charts and tables show it: by day, week or month.
+//! Groups the statistics history by day, week or month for charts and tables.
 //!
-//! The file has a line only for days on which something changed, and as many as
-//! there are. Here there is a row for every period, none left out, and so few
-//! that a page stays small.
+//! The history file has a line only for days with changes, and can be of any length. This module
+//! produces one row per period with no gaps, and few enough rows to keep the page small.
 
 use dela_protocol::api::HistoryPoint;
 

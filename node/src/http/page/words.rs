@@ -1,4 +1,4 @@
-//! The words of the pages, page by page, each text in Swedish and in English.
+//! The translated texts (i18n) of the web UI, in Swedish and English, with one module per page.
 
 pub(super) mod about;
 pub(super) mod council;

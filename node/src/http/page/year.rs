@@ -1,10 +1,11 @@
-//! "Our year": what an agency shares, who uses it and what to do next, on one sheet of paper for
-//! people with little time.
+//! The "Our year" report: a printable one-page summary of the data an agency shares, who uses it
+//! and what to do next.
 //!
 //! Invariants:
-//! - Each number is true, and says "at least" where more may be.
-//! - What is not known is left out together with its heading.
-//! - It fits on one page of A4, however much there is: lists have a bound, and titles one line.
+//! - Every number is accurate, and is marked "at least" if the real figure may be higher.
+//! - A section without data is omitted, along with its heading.
+//! - The report always fits on one A4 page, because lists are limited in length and titles to one
+//!   line.
 
 use crate::http::page::language::Spoken as _;
 use core::fmt::Write as _;

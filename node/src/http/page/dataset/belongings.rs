@@ -1,4 +1,4 @@
-//! What belongs to an entry: series, services, and what it was before.
+//! The related items on a dataset page: series, data services and earlier versions.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{DatasetView, Related, Relation};
@@ -34,7 +34,7 @@ const fn heading(frame: &Frame, relation: Relation) -> &'static str {
     let both = match relation {
         Relation::Series => words("Ingår i serien", "Part of the series"),
         Relation::Member => words("I serien", "In this series"),
-        Relation::Service => words("Kan hämtas genom", "Served by"),
+        Relation::Service => words("Kan hämtas genom", "Available through"),
         Relation::Served => words("Ger tillgång till", "Gives access to"),
     };
     both.text(frame.language)
@@ -58,10 +58,10 @@ pub(super) fn earlier(frame: &Frame, view: &DatasetView) -> Markup {
                 h2 { (said(words("Tidigare versioner", "Earlier versions"))) }
                 p {
                     (said(words(
-                        "Den här noden har sett beskrivningen ändras. Innehållet i äldre versioner \
-                         sparas inte.",
-                        "This node has seen the description change. The content of earlier \
-                         versions is not kept.",
+                        "Den här webbplatsen har sett beskrivningen ändras. Innehållet i äldre \
+                         versioner sparas inte.",
+                        "This site has recorded changes to the description. It does not keep the \
+                         content of earlier versions.",
                     )))
                 }
                 ul.plain {

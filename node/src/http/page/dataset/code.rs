@@ -1,7 +1,7 @@
-//! Code to copy, that reads the data at an address.
+//! Code snippets (curl, Python, R) that load the data at a URL.
 //!
-//! Invariant: an address is written so that it can end no quotes and begin no command,
-//! whoever wrote it.
+//! Invariant (code injection): URLs are untrusted, and are percent-encoded so that they cannot
+//! close a quoted string or start a command.
 
 use dela_catalogue::language::{Words, words};
 use dela_catalogue::vocabulary::{self, Service};
@@ -36,8 +36,8 @@ const CSV: Recipe = recipe(&[
 .with(words(
     "Python hittar själv skiljetecknet. Är decimaltecknet ett komma: lägg till `decimal=\",\"`. I R \
      läser `read.csv2` filer med semikolon och decimalkomma.",
-    "Python finds the separator by itself. If decimals have a comma, add `decimal=\",\"`. In R, \
-     `read.csv2` reads files with semicolons and decimal commas.",
+    "Python detects the separator automatically. If the file uses decimal commas, add \
+     `decimal=\",\"`. In R, `read.csv2` reads files with semicolons and decimal commas.",
 ));
 
 const TSV: Recipe = recipe(&[
@@ -71,7 +71,7 @@ const FEATURES: Recipe = recipe(&[
 ])
 .with(words(
     "I QGIS: Lager → Lägg till lager → Lägg till vektorlager, och klistra in adressen.",
-    "In QGIS: Layer → Add Layer → Add Vector Layer, and paste the address.",
+    "In QGIS: Layer → Add Layer → Add Vector Layer, and paste the URL.",
 ));
 
 const WMS: Recipe = recipe(&[
@@ -80,14 +80,14 @@ const WMS: Recipe = recipe(&[
 ])
 .with(words(
     "I QGIS: Lager → Lägg till lager → Lägg till WMS/WMTS-lager → Ny, och klistra in adressen.",
-    "In QGIS: Layer → Add Layer → Add WMS/WMTS Layer → New, and paste the address.",
+    "In QGIS: Layer → Add Layer → Add WMS/WMTS Layer → New, and paste the URL.",
 ));
 
 const WFS: Recipe =
     recipe(&[("QGIS", "URL"), ("curl", "curl -L 'URL?service=WFS&request=GetCapabilities'")]).with(
         words(
             "I QGIS: Lager → Lägg till lager → Lägg till WFS-lager → Ny, och klistra in adressen.",
-            "In QGIS: Layer → Add Layer → Add WFS Layer → New, and paste the address.",
+            "In QGIS: Layer → Add Layer → Add WFS Layer → New, and paste the URL.",
         ),
     );
 
@@ -101,11 +101,11 @@ const ARCGIS_LAYER: Recipe = recipe(&[
 ])
 .with(words(
     "Servern lämnar ut ett visst antal rader åt gången. Fler får du med `resultOffset`.",
-    "The server gives out a certain number of rows at a time. Get more with `resultOffset`.",
+    "The server returns a limited number of rows at a time. Use `resultOffset` to get more.",
 ));
 
 const ARCGIS: Recipe = recipe(&[("curl", "curl -L 'URL?f=json'")])
-    .with(words("Svaret räknar upp lagren.", "The answer lists the layers."));
+    .with(words("Svaret räknar upp lagren.", "The response lists the layers."));
 
 const SPARQL: Recipe = recipe(&[(
     "curl",
@@ -134,9 +134,9 @@ const PXWEB: Recipe = recipe(&[
 .with(words(
     "Adressen svarar med vad tabellen har: variabler och värden. Välj bland dem i `query`, till \
      exempel `{\"code\": \"Tid\", \"selection\": {\"filter\": \"top\", \"values\": [\"1\"]}}`.",
-    "Opened in a browser, the address tells what the table has: variables and values. Choose among \
-     them in `query`, for example `{\"code\": \"Tid\", \"selection\": {\"filter\": \"top\", \
-     \"values\": [\"1\"]}}`.",
+    "Open the URL in a browser to see the table's variables and values. Select the ones you need \
+     in `query`, for example `{\"code\": \"Tid\", \"selection\": {\"filter\": \"top\", \"values\": \
+     [\"1\"]}}`.",
 ));
 
 const PXWEB_2: Recipe = recipe(&[
@@ -157,9 +157,9 @@ const PXWEB_2: Recipe = recipe(&[
     "Så får du det urval som servern själv gör. Välj annat med variablernas namn, till exempel \
      `&valueCodes[Tid]=top(1)`. Vad som finns att välja på berättar samma adress med `/metadata` \
      i stället för `/data`.",
-    "This gives you what the server selects by itself. Choose by the names of the variables, for \
-     example `&valueCodes[Tid]=top(1)`. What there is to choose from is told by the same address \
-     with `/metadata` instead of `/data`.",
+    "This returns the server's default selection. To select other values, use the variable names, \
+     for example `&valueCodes[Tid]=top(1)`. To see the available values, replace `/data` with \
+     `/metadata` in the URL.",
 ));
 
 const ANY: Recipe = recipe(&[("curl", "curl -L -O 'URL'")]);
@@ -262,7 +262,8 @@ fn filled(code: &str, address: &str) -> String {
     let mut quoted = String::with_capacity(address.len());
     for c in address.chars() {
         if c.is_whitespace() || c.is_control() || "'\"`\\<>".contains(c) {
-            quoted.extend(c.to_string().bytes().map(|byte| format!("%{byte:02X}")));
+            let set = percent_encoding::NON_ALPHANUMERIC;
+            quoted.extend(percent_encoding::utf8_percent_encode(&c.to_string(), set));
         } else {
             quoted.push(c);
         }
@@ -298,6 +299,14 @@ mod tests {
         assert_eq!(code.matches('\'').count(), 2, "{code}");
         assert_eq!(code.matches('"').count(), 2, "{code}");
         assert!(!code.contains(['\\', '\n', '`']), "{code}");
+    }
+
+    #[test]
+    fn only_unsafe_characters_are_percent_encoded() {
+        assert_eq!(
+            filled("'URL'", "https://a.example/å ä\u{a0}<%20>\u{7f}?a=1&b=2"),
+            "'https://a.example/å%20ä%C2%A0%3C%20%3E%7F?a=1&b=2'"
+        );
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The forms in which a dataset can be had.
+//! The list of distributions (files and services) on a dataset page.
 
 use core::cmp::Reverse;
 

@@ -1,6 +1,7 @@
-//! The files that the agency of a dataset shares, with the first rows of their tables.
+//! The shared files on a dataset page, with the first rows of their tables.
 //!
-//! All of it was signed by the agency and is shown without asking another node.
+//! Everything shown comes from records that the agency signed, so no request to another node is
+//! needed.
 
 use dela_catalogue::language::Words;
 use dela_catalogue::links::Link;

@@ -1,8 +1,8 @@
-//! Where a shared file was read, where its agency's node read it from one of the dataset's
+//! Shows the origin of a shared file that the agency's node fetched from one of the dataset's
 //! distributions.
 //!
-//! Invariant: that follows from the description and the name of the file, which the agency has
-//! signed; nobody is asked.
+//! Invariant: the origin is derived from the signed description and file name, without any network
+//! request.
 
 use dela_catalogue::links::{Link, links};
 use dela_protocol::api::DatasetView;

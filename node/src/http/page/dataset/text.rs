@@ -1,7 +1,7 @@
-//! Texts that agencies wrote, as markup of ours.
+//! Renders untrusted text from agencies as safe HTML.
 //!
-//! Invariant: what is shown is text. [`Prose`] has taken all markup out of it, and a
-//! link leads to the web or to an e-mail address.
+//! Invariant: the input is displayed only as text. [`Prose`] has stripped all markup from it, and
+//! links point only to the web or to an email address.
 
 use dela_catalogue::prose::{Block, Part, Prose};
 use maud::{Markup, html};

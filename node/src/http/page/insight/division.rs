@@ -1,5 +1,5 @@
-//! How datasets divide: by licence, format and theme, and by what high-value data
-//! must be.
+//! Statistics broken down by licence, format and theme, and by the requirements for high-value
+//! datasets.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{Breakdown, HighValueReport, InsightReport, ValueCount};

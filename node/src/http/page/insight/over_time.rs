@@ -1,4 +1,4 @@
-//! How it was: charts over time, and the table with their numbers.
+//! Statistics over time, as charts and as a table of the same figures.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::InsightReport;

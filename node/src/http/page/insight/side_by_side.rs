@@ -1,4 +1,4 @@
-//! The agencies side by side.
+//! The page that compares the statistics of all agencies.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{AgencyInsight, AgencyInsightList, InsightSort};

@@ -1,4 +1,4 @@
-//! How much data are used, and what people look for in vain.
+//! The pages for usage counts and for searches without results.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};

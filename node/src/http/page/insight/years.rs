@@ -1,4 +1,4 @@
-//! How old what there is has become: by the year of the last change.
+//! Statistics on the age of datasets, by year of last update.
 
 use crate::http::page::language::Spoken as _;
 use dela_protocol::api::{InsightReport, YearCount};

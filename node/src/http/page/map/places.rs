@@ -1,7 +1,9 @@
-//! A map of the places in a table: dots, lines and borders.
+//! Draws a map of the points, lines and boundaries in a table.
 //!
-//! Invariants: every place is on the map, if under another; the ground is drawn only as long as
-//! it is not coarser than what stands on it; and a map stays small, however much is on it.
+//! Invariants:
+//! - Every place is drawn, although places may overlap.
+//! - The base map is drawn only if it is no coarser than the data on top of it.
+//! - The SVG stays small, however many places there are.
 
 use core::fmt::Write as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -140,7 +142,10 @@ pub(in crate::http::page) fn places(frame: &Frame, places: &Places<'_>, rows: us
                 }
             }
         }
-        @if places.rows < rows { p.quiet.rests { (count(rows - places.rows)) " " (frame.text(say::WITHOUT_PLACE)) "." } }
+        @if places.rows < rows {
+            @let label = if rows - places.rows == 1 { say::ONE_WITHOUT_PLACE } else { say::WITHOUT_PLACE };
+            p.quiet.rests { (count(rows - places.rows)) " " (frame.text(label)) "." }
+        }
         @if places.title.is_some() && different <= LISTED_MAX {
             details {
                 summary { (frame.text(say::LIST)) }

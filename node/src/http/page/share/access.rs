@@ -1,4 +1,4 @@
-//! Who may do what at the node, and who did: for who may govern it.
+//! The admin page for access tokens and the audit log. It requires the govern role.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -17,10 +17,10 @@ use crate::http::session::Secret;
 use crate::tokens::{NAME_CHARS_MAX, TokenFault};
 
 pub(super) const PATH: &str = "/share/access";
-pub(super) const NAME: Words = words("Vem som får göra vad", "Who may do what");
+pub(super) const NAME: Words = words("Vem som får göra vad", "Access and audit log");
 pub(super) const TEXT: Words = words(
     "Ge medarbetare och program egna nycklar, och se vem som har gjort vad.",
-    "Give colleagues and programs tokens of their own, and see who did what.",
+    "Give colleagues and programs their own tokens, and view the audit log.",
 );
 
 /// How many deeds are shown: the page stays below 100 kB.
@@ -96,12 +96,12 @@ fn show(
         h1 { (text(NAME)) }
         @if let Some(Shown { name, token }) = made {
             div.done #made role="status" {
-                p { "✓ " (text(words("Nyckeln är gjord för", "The token is made for"))) " " strong { (name) } "." }
+                p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
                 p { code { (token.reveal()) } }
                 p {
                     (text(words(
                         "Kopiera den nu och lämna den så att ingen annan ser den. Den visas aldrig igen.",
-                        "Copy it now, and hand it over so that nobody else sees it. It is never shown again.",
+                        "Copy the token now and pass it on securely. It will not be shown again.",
                     )))
                 }
             }
@@ -109,17 +109,17 @@ fn show(
         section {
             h2 { (text(words("Nycklar", "Tokens"))) }
             @if tokens.is_empty() {
-                p { (text(words("Det finns ingen mer än din egen.", "There is none but your own."))) }
+                p { (text(words("Det finns ingen mer än din egen.", "There are no tokens apart from your own."))) }
             } @else { (table_of_tokens(sheet, tokens)) }
         }
         (form(sheet, fault))
         section {
-            h2 { (text(words("Vem som har gjort vad", "Who did what"))) }
+            h2 { (text(words("Vem som har gjort vad", "Audit log"))) }
             @if trace.deeds.is_empty() {
-                p { (text(words("Ingenting ännu.", "Nothing yet."))) }
+                p { (text(words("Ingenting ännu.", "No entries yet."))) }
             } @else { (table_of_deeds(sheet, &trace.deeds)) }
             @if trace.next.is_some() {
-                p { (text(words("Det som är äldre visar ", "What is older is shown by "))) code { "dela trace" } "." }
+                p { (text(words("Det som är äldre visar ", "To see older entries, run "))) code { "dela audit-log" } "." }
             }
         }
     };
@@ -130,7 +130,7 @@ const fn means(role: Role) -> Words {
     match role {
         Role::Read => words(
             "read: se källor, länkar och hur noden mår",
-            "read: see sources, links and how the node is",
+            "read: view sources, links and node health",
         ),
         Role::Publish => words(
             "publish: också lägga in, ändra och ta bort det vi publicerar",
@@ -138,7 +138,7 @@ const fn means(role: Role) -> Words {
         ),
         Role::Govern => words(
             "govern: också rösta, byta nycklar, flytta, blockera och dela ut nycklar",
-            "govern: also vote, replace keys, move, block, and give out tokens",
+            "govern: also vote, replace keys, move, block and issue tokens",
         ),
     }
 }
@@ -148,32 +148,33 @@ fn form(sheet: &FormPage<'_>, fault: &str) -> Markup {
     let wrong = match fault {
         "name" => words(
             "Namnet behövs: bokstäver, siffror, mellanslag och - _ . @, och inte operator.",
-            "A name is needed: letters, digits, spaces and - _ . @, and not operator.",
+            "Enter a name using letters, digits, spaces and - _ . @. You cannot use the name \
+             operator.",
         ),
-        "end" => words("Sista dagen har redan varit.", "The last day is over already."),
-        "known" => words("Namnet är upptaget.", "There is a token of that name."),
+        "end" => words("Sista dagen har redan varit.", "The expiry date must not be in the past."),
+        "known" => words("Namnet är upptaget.", "A token with that name already exists."),
         "many" => words(
             "Det finns för många nycklar. Ta bort någon.",
-            "There are too many tokens. Revoke one.",
+            "There are too many tokens. Revoke one first.",
         ),
         _ => words("", ""),
     };
     html! {
         section #add {
-            h2 { (text(words("Gör en nyckel", "Make a token"))) }
+            h2 { (text(words("Gör en nyckel", "Create a token"))) }
             @if !text(wrong).is_empty() { div.errors role="alert" { p { (text(wrong)) } } }
             form method="post" action=(sheet.path(PATH)) {
                 (sheet.secret_field())
                 div.field {
-                    label for="name" { (text(words("För vem eller vad", "For whom or what"))) }
+                    label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
                     p.hint #name-hint {
-                        (text(words("Ett namn för varje person och varje program.", "One name for each person and each program.")))
+                        (text(words("Ett namn för varje person och varje program.", "Use a separate name for each person or program.")))
                     }
                     input #name name="name" required maxlength=(NAME_CHARS_MAX) autocomplete="off"
                         aria-describedby="name-hint";
                 }
                 fieldset.field {
-                    legend { (text(words("Får", "May"))) }
+                    legend { (text(words("Får", "Role"))) }
                     @for role in Role::ALL {
                         div.choice {
                             input id=(role) type="radio" name="role" value=(role) checked[role == Role::Publish];
@@ -182,10 +183,10 @@ fn form(sheet: &FormPage<'_>, fault: &str) -> Markup {
                     }
                 }
                 div.field {
-                    label for="until" { (text(words("Till och med (kan vara tomt)", "Until (may be empty)"))) }
+                    label for="until" { (text(words("Till och med (kan vara tomt)", "Valid until (optional)"))) }
                     input #until type="date" name="until";
                 }
-                p { button.button type="submit" { (text(words("Gör en nyckel", "Make a token"))) } }
+                p { button.button type="submit" { (text(words("Gör en nyckel", "Create a token"))) } }
             }
         }
     }
@@ -201,8 +202,8 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken]) -> Markup {
                     tr {
                         th scope="col" { (text(words("För", "For"))) }
                         th scope="col" { (text(words("Roll", "Role"))) }
-                        th scope="col" { (text(words("Gjord", "Made"))) }
-                        th scope="col" { (text(words("Till och med", "Until"))) }
+                        th scope="col" { (text(words("Gjord", "Created"))) }
+                        th scope="col" { (text(words("Till och med", "Valid until"))) }
                         th scope="col" { (revoke) }
                     }
                 }
@@ -214,7 +215,7 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken]) -> Markup {
                             td { (date(&one.made_at.to_string())) }
                             td {
                                 @if let Some(until) = &one.until { (until) }
-                                @if one.has_ended { " " (text(words("(har gått ut)", "(has ended)"))) }
+                                @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
                             }
                             td {
                                 form method="post" action=(sheet.path("/share/access/revoke")) {
@@ -234,14 +235,14 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken]) -> Markup {
 fn table_of_deeds(sheet: &FormPage<'_>, deeds: &[Deed]) -> Markup {
     let text = |words| sheet.text(words);
     html! {
-        div.scroll tabindex="0" role="region" aria-label=(text(words("Vem som har gjort vad", "Who did what"))) {
+        div.scroll tabindex="0" role="region" aria-label=(text(words("Vem som har gjort vad", "Audit log"))) {
             table {
                 thead {
                     tr {
                         th scope="col" { (text(words("När (UTC)", "When (UTC)"))) }
                         th scope="col" { (text(words("Vem", "Who"))) }
-                        th scope="col" { (text(words("Vad", "What"))) }
-                        th scope="col" { (text(words("Svar", "Answer"))) }
+                        th scope="col" { (text(words("Vad", "Action"))) }
+                        th scope="col" { (text(words("Svar", "Status"))) }
                     }
                 }
                 tbody {
@@ -251,7 +252,7 @@ fn table_of_deeds(sheet: &FormPage<'_>, deeds: &[Deed]) -> Markup {
                             td { (deed.who) }
                             td {
                                 code { (deed.method) " " (deed.path) }
-                                @if deed.dry_run { " " (text(words("(bara på prov)", "(only a trial)"))) }
+                                @if deed.dry_run { " " (text(words("(bara på prov)", "(dry run)"))) }
                                 @if let Some(about) = &deed.about { div.quiet { (about) } }
                             }
                             td { @if let Some(status) = deed.status { (status) } @else { "–" } }

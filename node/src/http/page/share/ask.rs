@@ -1,8 +1,8 @@
-//! Where the public asks for data, asks a question or tells of a use, without an account, and
-//! where who did finds the answer.
+//! The public submission form, and the page where the sender checks for an answer. Anyone can
+//! request data, ask a question or report a use without an account.
 //!
-//! Invariant: what is sent stays in the inbox of this node until somebody of its agency has read
-//! it, and the page says so before anything is written.
+//! Invariant: a submission stays in this node's inbox until someone at the agency has read it, and
+//! the form explains this before the user starts writing.
 
 use core::net::{IpAddr, Ipv4Addr};
 use std::borrow::Cow;
@@ -106,7 +106,7 @@ async fn answer(
 ) -> Response {
     let found = segment.and_then(|Segment(id)| {
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
-        found.ok_or_else(|| Refusal::new(Kind::NotFound, "there is no such letter", HINT_PATHS))
+        found.ok_or_else(|| Refusal::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });
     let response = visit.show_asked(app, found, |index, frame, received| {
         let note = match received.outcome {
@@ -120,7 +120,11 @@ async fn answer(
 }
 
 fn closed() -> Refusal {
-    Refusal::new(Kind::Unavailable, "this node takes no letters", "write to its agency instead")
+    Refusal::new(
+        Kind::Unavailable,
+        "this site does not accept submissions",
+        "contact the agency directly",
+    )
 }
 
 fn kind_named(name: &str) -> NoteKind {

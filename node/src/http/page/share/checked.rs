@@ -1,7 +1,7 @@
-//! What is found in a description, and what it scores, for people.
+//! Displays the validation findings and quality score of a description.
 //!
-//! Invariant: what keeps others from using the data is said first, and a link leads to
-//! a field that is on the page.
+//! Invariant: problems that stop others from using the data are listed first, and every link points
+//! to a field that exists on the page.
 
 use dela_protocol::api::{Finding, Severity};
 use dela_protocol::dcat::Resource;

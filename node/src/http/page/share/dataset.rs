@@ -1,4 +1,4 @@
-//! Filling in, checking and publishing a dataset.
+//! Request handlers for filling in, validating and publishing a dataset.
 
 use core::time::Duration;
 
@@ -276,6 +276,6 @@ pub(super) async fn wait_until_searchable(app: &App) {
     let index = app.index.clone();
     let waited = tokio::task::spawn_blocking(move || index.wait_for_search(LIST_WITHIN));
     if let Ok(Err(error)) = waited.await {
-        tracing::debug!(%error, "how far the search is cannot be read");
+        tracing::debug!(%error, "could not read the progress of the search index");
     }
 }

@@ -1,4 +1,4 @@
-//! The form for a dataset, in the words of whoever has the data.
+//! The dataset form, worded for data owners rather than metadata specialists.
 
 use maud::{Markup, html};
 

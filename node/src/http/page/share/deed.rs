@@ -1,8 +1,9 @@
-//! What somebody is about to do to the federation: told first, then done.
+//! Confirmation pages for governance actions: preview the impact, then execute.
 //!
-//! Invariants: a form that names a deed only asks for the page that tells what would
-//! follow, to whom and to how many datasets; the form of that page does it. Who would
-//! lose by it what cannot be taken back is named by hand there.
+//! Invariants:
+//! - Submitting an action's form only opens a page that shows the consequences, who is affected and
+//!   how many datasets are involved. Only the form on that page executes the action.
+//! - If the action causes an irreversible loss, the user must type the affected party's name.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -184,7 +185,7 @@ fn begin(
         Ok(deed) => Ok((name, deed, council)),
         Err(Unclear::Field(fault)) => Err(Box::new(go(language, PATH, [("fault", fault)], ""))),
         Err(Unclear::Unknown) => {
-            let refusal = Refusal::new(Kind::NotFound, "there is no such page here", HINT_PATHS);
+            let refusal = Refusal::new(Kind::NotFound, "page not found", HINT_PATHS);
             Err(refused(refusal))
         }
     }

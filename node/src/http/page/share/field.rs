@@ -1,7 +1,7 @@
-//! The parts of a form: a label, a hint, what is wrong, and what one fills in.
+//! Form field components: label, hint, error message and input.
 //!
-//! Invariant: whatever stands beside a field is bound to it for those who do not
-//! see the page, and what is wrong is said in words.
+//! Invariant: hints and error messages are associated with their field for screen readers, and
+//! errors are always described in text.
 
 use maud::{Markup, html};
 

@@ -1,7 +1,7 @@
-//! Files that are sent on the page: of a dataset, or to begin one with.
+//! File uploads in the web UI, either to an existing dataset or to start a new one.
 //!
-//! Invariant: nothing of a file is signed before whoever sent it has seen what everybody will
-//! see. Until then it waits with the node, and giving it up leaves no trace anywhere.
+//! Invariant: nothing about a file is signed until the uploader has previewed what will be public.
+//! Until then the file is only staged on this node, and discarding it leaves no trace.
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;

@@ -1,5 +1,5 @@
-//! Governing the federation: what waits for the agency's vote, and the forms of all that
-//! it can do. What they name is told before it is done, by [`deed`](super::deed).
+//! The admin page for federation governance: motions awaiting this agency's vote, and a form for
+//! each action. Each form leads to a confirmation page in [`deed`](super::deed).
 
 use axum::extract::State;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! How the node is in each part that somebody has to look after, for who is signed in.
+//! The node health page, which shows signed-in users the result of each health check.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -11,10 +11,10 @@ use super::FormPage;
 use super::signed::SignedIn;
 use crate::http::health::FullHealth;
 
-pub(super) const NAME: Words = words("Hur noden mår", "How the node is");
+pub(super) const NAME: Words = words("Hur noden mår", "Node health");
 pub(super) const TEXT: Words = words(
     "Klocka, disk, kopior hos andra, nycklar, säkerhetskopia: vad någon behöver se till.",
-    "Clock, disk, copies elsewhere, keys, backup: what somebody has to look after.",
+    "Check whether the clock, disk, replication, keys or backups need attention.",
 );
 
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
@@ -40,8 +40,8 @@ fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
             }
         }
         p.quiet {
-            (sheet.text(words("Samma svar ger ", "The same is told by "))) code { "dela doctor" }
-            (sheet.text(words(", och som mätvärden ", ", and as metrics by "))) code { "/metrics" } "."
+            (sheet.text(words("Samma svar ger ", "You can also get this report from "))) code { "dela doctor" }
+            (sheet.text(words(", och som mätvärden ", ", or as metrics from "))) code { "/metrics" } "."
         }
     };
     sheet.around(sheet.text(NAME), "/share/health", &main)
@@ -56,10 +56,10 @@ fn class(state: HealthState) -> &'static str {
 
 fn state(state: HealthState) -> Words {
     match state {
-        HealthState::Good => words("bra", "good"),
-        HealthState::Unknown => words("går inte att veta", "cannot be known"),
-        HealthState::Warning => words("se till det någon dag", "look at it some day"),
-        HealthState::Bad => words("se till det nu", "look at it now"),
+        HealthState::Good => words("bra", "OK"),
+        HealthState::Unknown => words("går inte att veta", "unknown"),
+        HealthState::Warning => words("se till det någon dag", "needs attention soon"),
+        HealthState::Bad => words("se till det nu", "needs attention now"),
     }
 }
 
@@ -78,13 +78,13 @@ fn name(part: HealthPart) -> Words {
         HealthPart::Clock => words("Klocka", "Clock"),
         HealthPart::Disk => words("Disk", "Disk"),
         HealthPart::Peers => words("Andra noder", "Other nodes"),
-        HealthPart::Reach => words("Nås utifrån", "Reached from outside"),
-        HealthPart::Copies => words("Katalogen hos andra", "The catalogue elsewhere"),
+        HealthPart::Reach => words("Nås utifrån", "Reachability"),
+        HealthPart::Copies => words("Katalogen hos andra", "Replication to other nodes"),
         HealthPart::Sources => words("Källor", "Sources"),
         HealthPart::Keys => words("Nycklar", "Keys"),
         HealthPart::Backup => words("Säkerhetskopia", "Backup"),
         HealthPart::Version => words("Version", "Version"),
-        HealthPart::Council => words("Federationens råd", "The federation's council"),
-        HealthPart::Questions => words("Frågor till er", "Questions to you"),
+        HealthPart::Council => words("Federationens råd", "Federation council"),
+        HealthPart::Questions => words("Frågor till er", "Questions for you"),
     }
 }

@@ -1,8 +1,8 @@
-//! Importing a whole catalogue: first what would change, then doing it.
+//! Catalogue import in the web UI: preview the changes, then apply them.
 //!
-//! What was read stays with the node between the two steps, so that what is
-//! carried out is what was shown. If the catalogue itself has changed meanwhile,
-//! the difference is shown again.
+//! The node keeps the parsed catalogue between the two steps, so that it applies exactly the
+//! changes it showed. If the published catalogue changes in between, the differences are shown
+//! again.
 
 use crate::http::page::language::Spoken as _;
 use core::time::Duration;

@@ -1,4 +1,4 @@
-//! The links of the agency's datasets: whether they are read, and which need somebody.
+//! The admin page for link checking: turns it on or off and lists links that need attention.
 
 use std::collections::BTreeMap;
 
@@ -138,7 +138,8 @@ pub(super) fn suggestion(sheet: &FormPage<'_>, report: &ImportReport) -> Markup 
         @if report.unread_links > 0 {
             section {
                 h2 { (sheet.text(say::LINKS)) }
-                p { (sheet.language().number(report.unread_links)) " " (sheet.text(say::SUGGESTED)) }
+                @let label = if report.unread_links == 1 { say::ONE_SUGGESTED } else { say::SUGGESTED };
+            p { (sheet.language().number(report.unread_links)) " " (sheet.text(label)) }
                 (button(sheet, true, "button second", sheet.text(say::TURN_ON)))
             }
         }

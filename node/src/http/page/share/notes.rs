@@ -1,5 +1,5 @@
-//! What the agency is asked, and what it says: letters from the public, requests that wait for
-//! its word, and notes of its own.
+//! The admin pages for moderating submissions from the public, answering requests and writing the
+//! agency's own notes.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -152,8 +152,13 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
     let (id, deed) = (fields.one("id").to_owned(), fields.one("deed").to_owned());
     let reason = fields.one("reason").trim().chars().take(1_000).collect::<String>();
     let done = to_the_end(async move {
-        let gone =
-            || Refusal::new(Kind::NotFound, "the letter has been dealt with", "see the list");
+        let gone = || {
+            Refusal::new(
+                Kind::NotFound,
+                "the submission has already been handled",
+                "go back to the list of messages",
+            )
+        };
         let inbox = app.inbox.clone().ok_or_else(gone)?;
         let waits = |one: &Received| one.outcome.is_none();
         let received = inbox.find(&id).filter(waits).ok_or_else(gone)?;

@@ -1,4 +1,4 @@
-//! The agency's own datasets: finding, changing and withdrawing them.
+//! The admin pages for searching, editing and withdrawing this agency's datasets.
 
 use crate::http::page::language::Spoken as _;
 use axum::extract::State;
@@ -299,7 +299,7 @@ fn withdrawals(app: &App) -> Result<Withdrawals, Refusal> {
     app.withdrawals.clone().ok_or_else(|| {
         Refusal::new(
             Kind::Unavailable,
-            "this node does not withdraw from the page",
+            "this node does not support withdrawing datasets in the web UI",
             "use `dela withdraw`",
         )
     })
@@ -308,9 +308,11 @@ fn withdrawals(app: &App) -> Result<Withdrawals, Refusal> {
 impl From<PostponeError> for Refusal {
     fn from(error: PostponeError) -> Self {
         match error {
-            PostponeError::TooMany => {
-                Self::new(Kind::Busy, error.to_string(), "wait until they are out, half a minute")
-            }
+            PostponeError::TooMany => Self::new(
+                Kind::Busy,
+                error.to_string(),
+                "wait 30 seconds for the pending withdrawals to be sent",
+            ),
             PostponeError::File(ref source) => Self::internal(source),
         }
     }

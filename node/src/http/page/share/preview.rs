@@ -1,4 +1,4 @@
-//! A dataset before it is published, as it will be seen.
+//! The preview of a dataset before it is published.
 
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};

@@ -1,4 +1,4 @@
-//! What is around the pages behind the sign-in, and what their forms carry.
+//! The layout of the admin pages, and the hidden fields that their forms carry.
 
 use maud::{Markup, html};
 

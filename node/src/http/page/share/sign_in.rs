@@ -1,4 +1,4 @@
-//! Signing in with a token of the node, and out.
+//! Sign-in (login) with one of the node's tokens, and sign-out.
 
 use axum::extract::{Extension, FromRequest as _, FromRequestParts, Request, State};
 use axum::http::header::SET_COOKIE;
@@ -125,7 +125,7 @@ pub(super) async fn sign_in(State(app): State<App>, request: Request) -> Respons
     let token = hash(fields.one("token"));
     let Some(holder) = app.access.holder(&token) else {
         app.sessions.was_wrong(client, now());
-        tracing::warn!("somebody tried to sign in on the page with a wrong token");
+        tracing::warn!("web UI sign-in failed: invalid token");
         let wrong = (StatusCode::FORBIDDEN, say::WRONG_TOKEN, say::WRONG_TOKEN_TEXT);
         return page(app, visit, place, Some(wrong)).await;
     };

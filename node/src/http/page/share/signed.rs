@@ -1,10 +1,10 @@
-//! Who may see and do what behind the sign-in.
+//! Authentication, authorisation and CSRF protection for the admin pages.
 //!
 //! Invariants:
-//! - Whoever changes something gets the fields that say what only from
-//!   [`Submitted`], which exists only for a request of this site, in a session, with
-//!   the secret of that session.
-//! - Nobody is signed in whose token does not open what is asked for ([`needed`]).
+//! - Handlers that change state get their form fields only from [`Submitted`], which requires a
+//!   same-origin request, a session and that session's CSRF token.
+//! - A request counts as signed in only if its token has the role that the route requires
+//!   ([`needed`]).
 
 use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Multipart, Request};

@@ -1,4 +1,4 @@
-//! Datasets that are being filled in, and what they come to.
+//! Drafts of datasets being edited in the form, and their conversion to publishable descriptions.
 
 use data_encoding::HEXLOWER;
 use dela_protocol::agency::profile_iri;
@@ -213,7 +213,7 @@ impl SavedDraft {
             Err(error @ EditError::Unsettled(_)) => Err(Refusal::new(
                 Kind::BadContent,
                 error.to_string(),
-                "change it where it comes from, or as RDF with `dela publish`",
+                "edit it at its source, or publish it as RDF with `dela publish`",
             )),
         }
     }

@@ -1,4 +1,4 @@
-//! The sources: where they are, how they are, and what to do about them.
+//! The admin page for harvest sources: their URLs, their status and the forms to manage them.
 
 use crate::http::page::language::Spoken as _;
 use axum::extract::State;
@@ -312,7 +312,7 @@ fn begin(app: &App, submitted: &Submitted, accepts: bool) -> Response {
         let ended = if accepts { keeper.accept(&id).await } else { keeper.run(&id, false).await };
         // How a run went is written down with the source; that none began is not.
         if let Err(fault) = ended {
-            tracing::warn!(source = id, error = %fault, "a source could not be asked");
+            tracing::warn!(source = id, error = %fault, "could not start harvesting a source");
         }
     });
     answer(signed, Ok(Ok(source)), "runs")

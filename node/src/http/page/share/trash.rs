@@ -1,4 +1,4 @@
-//! The trash on the page: download, restore or delete a file that is no longer shared.
+//! The trash page, where users download, restore or delete files that are no longer shared.
 
 use axum::extract::{Request, State};
 use axum::response::Response;
@@ -22,31 +22,32 @@ pub(super) const PATH: &str = "/share/trash";
 pub(super) const NAME: Words = words("Papperskorg", "Trash");
 pub(super) const TEXT: Words = words(
     "Uppladdade filer som inte längre delas. De ligger kvar tills någon raderar dem.",
-    "Uploaded files that are no longer shared. They stay until somebody deletes them.",
+    "Uploaded files that are no longer shared. They are kept until someone deletes them.",
 );
 const EMPTY: Words = words("Papperskorgen är tom.", "The trash is empty.");
-const UNNAMED: Words = words("Fil utan känt namn", "File of unknown name");
+const UNNAMED: Words = words("Fil utan känt namn", "Unnamed file");
 const RESTORE: Words = words("Återställ och dela", "Restore and share");
 const DELETE: Words = words("Radera", "Delete");
-const DELETE_FOR_GOOD: Words = words("Ja, radera för gott", "Yes, delete for good");
+const DELETE_FOR_GOOD: Words = words("Ja, radera för gott", "Yes, delete permanently");
 const DELETE_TEXT: Words = words(
     "Alla utgåvor raderas, och det går inte att ångra.",
-    "All its editions are deleted. This cannot be undone.",
+    "All its editions will be deleted. This cannot be undone.",
 );
 const RESTORED: Words = words("Filen delas igen.", "The file is shared again.");
-const DELETED: Words = words("Filen är raderad.", "The file is deleted.");
+const DELETED: Words = words("Filen är raderad.", "The file has been deleted.");
 const HAS_FINDINGS: Words = words(
     "Filen kan innehålla personnummer eller dolt innehåll. Ladda ner den och kontrollera den först.",
     "The file may contain personal identity numbers or hidden content. Download and check it first.",
 );
 const STILL_RESTRICTED: Words = words(
     "Datamängden är inte offentlig. Ändra åtkomsten först, om filen ska delas med alla.",
-    "The dataset is not public. If the file is meant for everybody, change its access first.",
+    "The dataset is not public. To share the file with everyone, change who can access the dataset \
+     first.",
 );
 const NAME_TAKEN: Words = words(
     "Datamängden har redan en annan fil med det namnet. Ladda ner den här och dela den under ett \
      nytt namn.",
-    "The dataset already has another file of that name. Download this one and share it under a new \
+    "The dataset already has a file with that name. Download this one and share it under a new \
      name.",
 );
 
@@ -84,7 +85,8 @@ fn reason(file: &TrashedFile) -> Words {
         ),
         _ if file.dataset.is_none() => words(
             "Noden vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
-            "The node does not know its dataset. Download it and share it again.",
+            "The node has no record of which dataset this file belonged to. Download it and share \
+             it again.",
         ),
         _ => {
             words("Filen finns inte längre i katalogen.", "The catalogue no longer lists the file.")

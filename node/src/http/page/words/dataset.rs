@@ -1,13 +1,13 @@
-//! The texts of the page of a dataset.
+//! Texts for the dataset page.
 
 use dela_catalogue::language::{Words, words};
 
 /// Stands between a publisher and the agency that passes its data on.
-pub(crate) const THROUGH: Words = words("genom", "through");
+pub(crate) const THROUGH: Words = words("genom", "via");
 pub(crate) const PUBLISHERS: Words = words("Utgivare", "Publishers");
 pub(crate) const PUBLISHERS_NOTE: Words = words(
     "Organisationen förmedlar data från andra. De här svarar för dem.",
-    "This agency passes on data from others. These are responsible for it.",
+    "This agency lists data on behalf of these publishers, who are responsible for it.",
 );
 
 pub(crate) const UPDATED: Words = words("Ändrad", "Updated");
@@ -18,7 +18,7 @@ pub(crate) const OPEN_TABLE: Words = words("Öppna tabellen hos", "Open the tabl
 pub(crate) const OPEN_PAGE: Words = words("Öppna sidan hos", "Open the page at");
 pub(crate) const OPEN_API: Words = words("Öppna API:et", "Open the API");
 pub(crate) const OPEN_METADATA: Words = words("Visa metadata", "Show the metadata");
-pub(crate) const TABLE_API: Words = words("Tabellens API (PxWeb)", "API of the table (PxWeb)");
+pub(crate) const TABLE_API: Words = words("Tabellens API (PxWeb)", "API for this table (PxWeb)");
 
 pub(crate) const DOCUMENTATION: Words = words("Dokumentation", "Documentation");
 pub(crate) const CONFORMS_TO: Words = words("Följer", "Conforms to");

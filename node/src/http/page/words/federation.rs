@@ -1,4 +1,4 @@
-//! The texts of the page of the federation, and of those of agencies.
+//! Texts for the federation page and the agency pages.
 
 use dela_catalogue::language::{Words, words};
 
@@ -6,22 +6,24 @@ pub(crate) const TITLE: Words = words("Federationen", "The federation");
 pub(crate) const MENU: Words = words("Federation", "Federation");
 pub(crate) const LEDE: Words = words(
     "Här delar organisationer öppna data direkt med varandra, utan en central server. Varje \
-     organisation signerar sin egen katalog, och alla noder har en kopia av alla kataloger. Så här \
-     ser det ut från den här noden.",
-    "Here agencies share open data directly with each other, with no central server. Each agency \
-     signs its own catalogue, and every node keeps a copy of all the catalogues. This is how it \
-     looks from this node.",
+     organisation signerar sin egen katalog och har en kopia av alla kataloger på sin egen server. \
+     Så här ser det ut från den här webbplatsen.",
+    "Agencies share open data directly with each other, with no central server. Each agency signs \
+     its own catalogue and keeps a copy of every catalogue on its own server. This page shows the \
+     federation as this site sees it.",
 );
 pub(crate) const NAME: Words = words("Federationens namn", "Name of the federation");
 pub(crate) const RECORDS: Words = words("Signerade poster", "Signed records");
-pub(crate) const PEERS: Words = words("Anslutna noder", "Connected nodes");
+pub(crate) const PEERS: Words = words("Anslutna servrar", "Connected servers");
 pub(crate) const PEERS_SAME: Words =
-    words("med samma index som den här noden", "with the same index as this node");
+    words("med samma index som den här webbplatsen", "with the same index as this site");
 pub(crate) const PEERS_NONE: Words = words(
-    "Noden är inte ansluten till någon annan nod just nu. Det som visas kan vara inaktuellt.",
-    "This node is not connected to any other node right now. What you see may be out of date.",
+    "Webbplatsen är inte ansluten till någon annan server just nu. Det som visas kan vara \
+     inaktuellt.",
+    "This site is not connected to any other server at the moment. What you see may be out of \
+     date.",
 );
-pub(crate) const NODES_KNOWN: Words = words("Kända noder", "Known nodes");
+pub(crate) const NODES_KNOWN: Words = words("Kända servrar", "Known servers");
 
 pub(crate) const ALL: Words = words("Alla", "All");
 pub(crate) const MEMBERS: Words =
@@ -37,64 +39,65 @@ pub(crate) const NEXT: Words = words("Nästa sida", "Next page");
 pub(crate) const FIRST: Words = words("Till första sidan", "Back to the first page");
 
 pub(crate) const COMPLETE_LONG: Words = words(
-    "Noden har allt i den senaste version av katalogen som den känner till, och organisationen har \
-     bekräftat den i tid. Det säger inget om hur gamla datamängderna är.",
-    "This node has everything in the latest version of the catalogue that it knows of, and the \
-     agency has confirmed it on time. This says nothing about how old the datasets are.",
+    "Webbplatsen har allt i den senaste version av katalogen som den känner till, och \
+     organisationen har bekräftat den i tid. Det säger inget om hur gamla datamängderna är.",
+    "This site holds all of the latest known version of the catalogue, and the agency confirmed it \
+     on time. The datasets themselves may still be old.",
 );
 pub(crate) const CATCHING_UP_LONG: Words = words(
-    "Det finns nyare ändringar som noden inte har hämtat än.",
-    "There are newer changes that this node has not fetched yet.",
+    "Det finns nyare ändringar som webbplatsen inte har hämtat än.",
+    "There are newer changes that this site has not fetched yet.",
 );
 pub(crate) const STALE_LONG: Words = words(
     "Hela katalogen finns här, men organisationen har inte bekräftat den i tid. Den kan vara \
      inaktuell.",
-    "The whole catalogue is here, but the agency has not confirmed it on time. It may be out of \
-     date.",
+    "This site holds the whole catalogue, but the agency did not confirm it on time. It may be out \
+     of date.",
 );
 pub(crate) const WITHHELD_LONG: Words = words(
-    "Det finns nyare ändringar, men ingen av de noder som har tillfrågats har lämnat ut dem.",
-    "There are newer changes, but none of the nodes asked has delivered them.",
+    "Det finns nyare ändringar, men ingen av de servrar som har tillfrågats har lämnat ut dem.",
+    "There are newer changes, but none of the servers contacted has supplied them.",
 );
 pub(crate) const CONFLICTING_LONG: Words = words(
-    "Organisationen har signerat två versioner av sin katalog som säger emot varandra. Alla noder \
-     visar samma version.",
-    "The agency has signed two versions of its catalogue that contradict each other. All nodes \
-     show the same version.",
+    "Organisationen har signerat två versioner av sin katalog som säger emot varandra. Alla \
+     webbplatser i federationen visar samma version.",
+    "The agency has signed two conflicting versions of its catalogue. Every site in the federation \
+     shows the same version.",
 );
 pub(crate) const WHAT_STATES_MEAN: Words =
     words("Vad betyder statusen?", "What does each status mean?");
 
 pub(crate) const FORKS: Words = words(
     "Kataloger med två versioner som säger emot varandra",
-    "Catalogues with two versions that contradict each other",
+    "Catalogues with conflicting versions",
 );
 pub(crate) const FORK_WHAT: Words = words(
     "Det beror oftast på att nyckeln används på två ställen, eller att en gammal säkerhetskopia \
-     har tagits i bruk. Alla noder väljer samma version, så alla ser samma sak.",
-    "This is usually because the key is used in two places, or an old backup has been restored. \
-     All nodes choose the same version, so everyone sees the same thing.",
+     har tagits i bruk. Alla servrar väljer samma version, så alla ser samma sak.",
+    "This usually happens when a key is used in two places or an old backup has been restored. All \
+     servers choose the same version, so everyone sees the same data.",
 );
 pub(crate) const FORK_DO: Words = words(
-    "Om du arbetar på organisationen: se till att bara en nod har nyckeln och publicera sedan på \
-     nytt. Då är problemet löst. Om du använder data: fråga organisationen vilken version som \
+    "Om du arbetar på organisationen: se till att bara en server har nyckeln och publicera sedan \
+     på nytt. Då är problemet löst. Om du använder data: fråga organisationen vilken version som \
      gäller.",
-    "If you work at the agency: make sure that only one node has the key, then publish again. That \
-     solves the problem. If you use the data: ask the agency which version is right.",
+    "If you work at the agency, fix this by making sure only one server has the key, then \
+     publishing again. If you use the data, ask the agency which version is correct.",
 );
 pub(crate) const FORK_ENDED: Words = words(
     "Organisationer som har haft två versioner, men har löst det",
-    "Agencies that had two versions but have solved it",
+    "Agencies that have resolved a conflict",
 );
 
-pub(crate) const ROOT: Words = words("Visar alla noder samma sak?", "Do all nodes show the same?");
+pub(crate) const ROOT: Words =
+    words("Visar alla webbplatser samma sak?", "Do all sites show the same data?");
 pub(crate) const ROOT_LONG: Words = words(
     "Indexets rot är en kontrollsumma av alla organisationers senast signerade kataloger. Två \
-     noder som visar samma rot har exakt samma innehåll, utom från organisationer som en av dem \
-     blockerar. Jämför med en annan nods sida.",
-    "The index root is a checksum of every agency's latest signed catalogue. Two nodes that show \
-     the same root hold exactly the same content, except for agencies that one of them blocks. \
-     Compare it with another node's page.",
+     webbplatser som visar samma rot har exakt samma innehåll, utom från organisationer som en av \
+     dem blockerar. Jämför med samma sida hos en annan organisation.",
+    "The index root is a checksum of every agency's latest signed catalogue. Two sites with the \
+     same root hold exactly the same content, apart from any agencies that one of them blocks. You \
+     can compare it with this page on another agency's site.",
 );
 pub(crate) const ROOT_LABEL: Words = words("Indexets rot", "Index root");
 
@@ -130,8 +133,8 @@ pub(crate) const CONFIRM_BY: Words =
 pub(crate) const CONFIRM_BY_PAST: Words =
     words("Nästa bekräftelse skulle ha kommit senast:", "Next confirmation was due by:");
 pub(crate) const NOT_CONFIRMED: Words = words(
-    "Noden har inte fått hela katalogen än.",
-    "This node has not received the whole catalogue yet.",
+    "Webbplatsen har inte fått hela katalogen än.",
+    "This site has not received the whole catalogue yet.",
 );
 pub(crate) const TODAY: Words = words("i dag", "today");
 pub(crate) const YESTERDAY: Words = words("i går", "yesterday");
@@ -139,8 +142,8 @@ pub(crate) const LATELY: Words = words("De senaste 30 dagarna", "In the last 30 
 pub(crate) const LATELY_SINCE: Words = words("Sedan", "Since");
 pub(crate) const LATELY_NOTHING: Words = words("inga räknade ändringar", "no changes counted");
 pub(crate) const LATELY_UNKNOWN: Words = words(
-    "Den här noden har inte hunnit räkna ändringar än.",
-    "This node has not counted any changes yet.",
+    "Den här webbplatsen har inte hunnit räkna ändringar än.",
+    "This site has not counted any changes yet.",
 );
 pub(crate) const RECORDS_NEW: Words = words("nya poster", "new records");
 pub(crate) const RECORDS_CHANGED: Words = words("ändrade", "changed");
@@ -149,35 +152,37 @@ pub(crate) const RECORDS_WITHDRAWN: Words = words("återkallade", "withdrawn");
 pub(crate) const CONTACT: Words = words("Kontakt", "Contact");
 pub(crate) const NO_CONTACT: Words = words(
     "Katalogen har ingen angiven kontakt. Se kontakten för varje datamängd.",
-    "No contact is given for the catalogue. See the contact for each dataset.",
+    "The catalogue has no contact details. Use the contact details for each dataset.",
 );
 pub(crate) const ORGANISATION_NUMBER: Words =
     words("Organisationsnummer", "Swedish organisation number");
 pub(crate) const HOMEPAGE: Words = words("Webbplats", "Website");
 pub(crate) const LANDING_PAGE: Words = words("Katalogens webbsida", "Catalogue web page");
 
-pub(crate) const ITS_NODE: Words = words("Organisationens nod", "The agency's node");
-pub(crate) const NODE_OWN: Words =
-    words("Det här är organisationens egen nod.", "This is the agency's own node.");
+pub(crate) const ITS_NODE: Words = words("Organisationens server", "The agency's server");
+pub(crate) const NODE_OWN: Words = words(
+    "Den här webbplatsen körs på organisationens egen server.",
+    "This site runs on the agency's own server.",
+);
 pub(crate) const NODE_CONNECTED: Words =
-    words("Ansluten till den här noden just nu.", "Connected to this node right now.");
-pub(crate) const NODE_REACHED: Words = words("Svarade senast", "Last answered");
-pub(crate) const NODE_FAILED: Words = words("Svarade inte", "Did not answer");
+    words("Ansluten till den här webbplatsen just nu.", "Currently connected to this site.");
+pub(crate) const NODE_REACHED: Words = words("Svarade senast", "Last responded");
+pub(crate) const NODE_FAILED: Words = words("Svarade inte", "Did not respond");
 pub(crate) const NODE_UNREACHED: Words = words(
-    "Den här noden känner till den men har aldrig kontaktat den. Det är vanligt: alla noder är \
-     inte anslutna till alla.",
-    "This node knows of it but has never contacted it. That is normal: not every node connects to \
-     every other.",
+    "Den här webbplatsen känner till servern men har aldrig kontaktat den. Det är vanligt: alla \
+     servrar är inte anslutna till alla.",
+    "This site knows about the server but has never contacted it. This is normal, as servers do \
+     not all connect to each other.",
 );
 pub(crate) const NODE_UNKNOWN: Words = words(
-    "Okänd. Den här noden känner inte till någon nod som uppger att den tillhör organisationen. \
-     Katalogen har kommit via andra noder och är lika äkta för det.",
-    "Unknown. This node knows of no node that says it belongs to the agency. The catalogue came \
-     through other nodes and is just as genuine.",
+    "Okänd. Den här webbplatsen känner inte till någon server som uppger att den tillhör \
+     organisationen. Katalogen har kommit via andra servrar och är lika äkta för det.",
+    "Unknown. This site does not know of a server that belongs to the agency. The catalogue came \
+     through other servers, which does not affect its authenticity.",
 );
 pub(crate) const NODE_CLAIM: Words = words(
-    "Noden uppger själv vilken organisation den tillhör.",
-    "Nodes say for themselves which agency they belong to.",
+    "Servern uppger själv vilken organisation den tillhör.",
+    "Each server declares which agency it belongs to.",
 );
 
 pub(crate) const CHECKERS: Words = words("Tekniska uppgifter", "Technical details");

@@ -1,13 +1,13 @@
-//! The texts of the pages of insight.
+//! Texts for the statistics pages.
 
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const TITLE: Words = words("Statistik", "Statistics");
 pub(crate) const LEDE: Words = words(
-    "Vad som finns, hur öppet det är och hur det förändras. Den här noden räknar själv, utifrån de \
-     signerade beskrivningar den har.",
-    "What data there is, how open it is and how that changes. This node does its own counting, \
-     from the signed descriptions it holds.",
+    "Vad som finns, hur öppet det är och hur det förändras. Den här webbplatsen räknar själv, \
+     utifrån de signerade beskrivningar den har.",
+    "What data is available, how open it is and how this is changing. This site calculates the \
+     figures from the signed descriptions it holds.",
 );
 pub(crate) const VIEWS: Words = words("Vyer", "Views");
 pub(crate) const OVERVIEW: Words = words("Översikt", "Overview");
@@ -17,11 +17,14 @@ pub(crate) const KEY_FIGURES: Words = words("Nyckeltal", "Key figures");
 
 pub(crate) const DATASETS: Words = words("Datamängder", "Datasets");
 pub(crate) const AGENCIES: Words = words("Organisationer", "Agencies");
-pub(crate) const DISTRIBUTIONS_SMALL: Words = words("distributioner", "distributions");
+pub(crate) const DISTRIBUTION_SMALL: Words = words("fil eller tjänst", "file or service");
+pub(crate) const DISTRIBUTIONS_SMALL: Words = words("filer och tjänster", "files and services");
 pub(crate) const DATA_SERVICES: Words = words("Datatjänster", "Data services");
 pub(crate) const OPEN_LICENCE: Words = words("Öppen licens", "Open licence");
-pub(crate) const OPEN_LICENCE_LONG: Words =
-    words("fria att använda, högst mot att källan anges", "free to use, at most with attribution");
+pub(crate) const OPEN_LICENCE_LONG: Words = words(
+    "får användas fritt, högst mot att källan anges",
+    "free to use, with attribution as the only possible condition",
+);
 pub(crate) const MACHINE_READABLE: Words = words("Maskinläsbart", "Machine-readable");
 pub(crate) const MACHINE_READABLE_LONG: Words =
     words("i ett format som program kan läsa", "in a format that software can read");
@@ -34,13 +37,14 @@ pub(crate) const OF: Words = words("av", "out of");
 
 pub(crate) const OVER_TIME: Words = words("Över tid", "Over time");
 pub(crate) const BEGINS: Words = words(
-    "Diagrammen visas när det finns mer än en dag att jämföra. Noden började räkna den",
-    "The charts appear once there is more than one day to compare. This node started counting on",
+    "Diagrammen visas när det finns mer än en dag att jämföra. Webbplatsen började räkna den",
+    "Charts will appear when there is more than one day to compare. This site started collecting \
+     figures on",
 );
 pub(crate) const NO_HISTORY: Words = words(
-    "Noden har inte räknat något än. De första siffrorna kommer inom tio minuter från starten.",
-    "This node has not counted anything yet. The first figures come within ten minutes of its \
-     start.",
+    "Webbplatsen har inte räknat något än. De första siffrorna kommer inom tio minuter från \
+     starten.",
+    "There are no figures yet. The first ones appear within 10 minutes of the site starting.",
 );
 pub(crate) const PER_DAY: Words = words("En rad per dag, i UTC.", "One row per day, in UTC.");
 pub(crate) const PER_WEEK: Words =
@@ -48,11 +52,11 @@ pub(crate) const PER_WEEK: Words =
 pub(crate) const PER_MONTH: Words = words("En rad per månad, i UTC.", "One row per month, in UTC.");
 pub(crate) const CHURN_NOTE: Words = words(
     "En post är en signerad beskrivning av en datamängd, datatjänst, serie eller katalog, eller \
-     organisationens profil. Ändringar räknas den dag de når den här noden. Det som fanns när \
-     noden först hämtade katalogen räknas inte som nytt.",
-    "A record is a signed description of a dataset, data service, series or catalogue, or the \
-     agency's profile. Changes are counted on the day they reach this node. What was already there \
-     when the node first fetched the catalogue does not count as new.",
+     organisationens profil. Ändringar räknas den dag de når den här webbplatsen. Det som fanns \
+     när webbplatsen först hämtade katalogen räknas inte som nytt.",
+    "A record is a signed description of a dataset, data service, series or catalogue, or an \
+     agency's profile. Changes are counted on the day they reach this site. Records that already \
+     existed when the site first fetched the catalogue do not count as new.",
 );
 pub(crate) const CHART_DATASETS: Words = words("Antal datamängder", "Number of datasets");
 pub(crate) const CHART_RECORDS: Words = words("Antal poster", "Number of records");
@@ -82,7 +86,8 @@ pub(crate) const YEARS: Words =
 pub(crate) const YEARS_NOTE: Words = words(
     "Året då datamängden senast ändrades enligt organisationen själv. Okänt: organisationen säger \
      det inte.",
-    "The year the agency says the dataset was last updated. Unknown: the agency does not say.",
+    "The year each dataset was last updated, according to its agency. Unknown means the agency has \
+     not given a date.",
 );
 pub(crate) const YEAR_UNKNOWN: Words = words("Okänt", "Unknown");
 pub(crate) const NOT_TESTED: Words = words("inte prövat", "not tested");
@@ -102,7 +107,7 @@ pub(crate) const NO_HIGH_VALUE: Words = words(
     "Inga värdefulla datamängder enligt EU:s förordning 2023/138 är angivna.",
     "No high-value datasets under EU regulation 2023/138 are listed.",
 );
-pub(crate) const NONE_STATED: Words = words("Inget är angivet.", "Nothing is stated.");
+pub(crate) const NONE_STATED: Words = words("Inget är angivet.", "None stated.");
 pub(crate) const SHARE: Words = words("Andel", "Share");
 pub(crate) const NO_LICENCE: Words =
     words("Datamängder utan angiven licens", "Datasets with no licence stated");
@@ -118,12 +123,12 @@ pub(crate) const SEVERAL_NOTE: Words = words(
 
 pub(crate) const WITH_CATEGORY: Words = words("Har en kategori", "Have a category");
 pub(crate) const WITH_DISTRIBUTION: Words = words(
-    "Anger en distribution som omfattas av lagen",
-    "State a distribution that the law covers",
+    "Anger en fil eller tjänst som omfattas av lagen",
+    "List a file or service covered by the law",
 );
 pub(crate) const WITH_OPEN_LICENCE: Words = words("Har en öppen licens", "Have an open licence");
 pub(crate) const WITH_DOWNLOAD: Words =
-    words("Har en adress för nedladdning", "Have a download address");
+    words("Har en adress för nedladdning", "Have a download link");
 pub(crate) const REQUIREMENT: Words = words("Vad lagen kräver", "What the law requires");
 
 pub(crate) const AGENCY: Words = words("Organisation", "Agency");
@@ -138,8 +143,8 @@ pub(crate) const BY_CHANGES: Words = words("Flest ändringar", "Most changes");
 pub(crate) const SIDE_BY_SIDE_NOTE: Words = words(
     "Jämför med försiktighet: organisationer har olika mycket att dela, och poängen mäter \
      beskrivningarna, inte datamängderna.",
-    "Compare with care: agencies have different amounts of data to share, and the score measures \
-     the descriptions, not the datasets.",
+    "Take care when comparing agencies. They have different amounts of data to share, and the \
+     score measures the descriptions, not the data itself.",
 );
 pub(crate) const DOWNLOAD_CSV: Words = words("Ladda ner som CSV", "Download as CSV");
 pub(crate) const AS_JSON: Words = words("Samma siffror som JSON", "The same figures as JSON");

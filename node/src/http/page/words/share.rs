@@ -1,7 +1,7 @@
-//! The words of the pages behind the sign-in.
+//! Texts for the admin pages.
 //!
-//! Written for somebody who looks after a municipality's data and not for
-//! somebody who knows how they are described for machines.
+//! They are written for the people who look after a municipality's data, not for metadata
+//! specialists.
 
 use dela_catalogue::language::{Words, words};
 
@@ -25,8 +25,8 @@ pub(in crate::http::page) const CANCEL: Words = words("Avbryt", "Cancel");
 pub(in crate::http::page) const SIGN_IN_LEAD: Words = words(
     "Här lägger organisationens egna medarbetare in och ändrar datamängder. Logga in med din \
      nyckel. Den som sköter noden delar ut dem.",
-    "This is where the agency's own staff add and edit datasets. Sign in with your token. \
-     The person who runs the node gives them out.",
+    "Agency staff can add and edit datasets here. Sign in with your token. You can get one from \
+     the person who runs the node.",
 );
 pub(in crate::http::page) const TOKEN: Words = words("Inloggningsnyckel", "Token");
 pub(in crate::http::page) const TOKEN_FILE: Words = words(
@@ -42,47 +42,47 @@ pub(in crate::http::page) const TOKEN_USE: Words = words(
     "Den som har nyckeln kan publicera i organisationens namn. Lämna den inte vidare. Den sparas \
      inte i webbläsaren. Du loggas ut om du inte gör något på fyra timmar och när noden startas \
      om.",
-    "Anyone who has the token can publish in the agency's name. Do not pass it on. It is not \
-     stored in the browser. You are signed out after four hours without activity, and when the \
-     node restarts.",
+    "Anyone who has the token can publish in your agency's name, so do not share it. It is not \
+     stored in your browser. You will be signed out after 4 hours of inactivity, or when the node \
+     restarts.",
 );
 pub(in crate::http::page) const SIGN_IN: Words = words("Logga in", "Sign in");
 pub(in crate::http::page) const WRONG_TOKEN: Words =
     words("Nyckeln stämmer inte", "The token is not correct");
 pub(in crate::http::page) const WRONG_TOKEN_TEXT: Words = words(
     "Kontrollera att du har kopierat hela raden i filen och ingenting annat.",
-    "Check that you copied the whole line in the file and nothing else.",
+    "Check that you copied the whole line from the file and nothing else.",
 );
 pub(in crate::http::page) const TOO_MANY_TRIES: Words =
     words("För många försök", "Too many attempts");
 pub(in crate::http::page) const TOO_MANY_TRIES_TEXT: Words = words(
     "Nyckeln har varit fel för många gånger. Vänta tio minuter och försök igen.",
-    "The token has been wrong too many times. Wait ten minutes and try again.",
+    "An incorrect token has been entered too many times. Wait 10 minutes and try again.",
 );
 pub(in crate::http::page) const LACKS_ROLE: Words =
     words("Din nyckel räcker inte till det här", "Your token does not allow this");
 pub(in crate::http::page) const TAKES_PUBLISH: Words = words(
     "Det kräver en nyckel med rollen publish. Den som sköter noden kan ge dig en. Ingenting har \
      ändrats.",
-    "It takes a token with the role publish. The person who runs the node can give you one. \
+    "You need a token with the publish role. The person who runs the node can give you one. \
      Nothing has changed.",
 );
 pub(in crate::http::page) const TAKES_GOVERN: Words = words(
     "Det kräver en nyckel med rollen govern. Den som sköter noden kan ge dig en. Ingenting har \
      ändrats.",
-    "It takes a token with the role govern. The person who runs the node can give you one. \
-     Nothing has changed.",
+    "You need a token with the govern role. The person who runs the node can give you one. Nothing \
+     has changed.",
 );
 pub(in crate::http::page) const ONLY_READS: Words = words(
     "Med din nyckel kan du se allt här, men inte ändra något.",
-    "With your token you can see what is here, but not change anything.",
+    "Your token lets you view these pages but not make changes.",
 );
 pub(in crate::http::page) const SIGNED_OUT: Words = words("Du är utloggad", "You are signed out");
 pub(in crate::http::page) const SIGNED_OUT_TEXT: Words = words(
     "Logga in igen. Om du höll på att skriva något: gå bakåt i webbläsaren, kopiera texten och \
      logga in i en annan flik först.",
-    "Sign in again. If you were writing something, first go back in the browser, copy the text and \
-     sign in in another tab.",
+    "Sign in again. If you were filling in a form, go back in your browser and copy your text \
+     first, then sign in using another tab.",
 );
 pub(in crate::http::page) const DONE_SIGNED_OUT: Words =
     words("Du är utloggad.", "You are signed out.");
@@ -91,14 +91,14 @@ pub(in crate::http::page) const FOREIGN: Words =
 pub(in crate::http::page) const FOREIGN_TEXT: Words = words(
     "Det skickades inte från den här sidan, eller var för gammalt. Ingenting har ändrats. Öppna \
      sidan igen och försök en gång till.",
-    "It was not sent from this page, or was too old. Nothing has changed. Open the page again and \
-     try once more.",
+    "The form has expired or was not sent from this site. Nothing has changed. Reload the page and \
+     try again.",
 );
 pub(in crate::http::page) const TOO_LARGE: Words =
     words("Filen är för stor", "The file is too large");
 pub(in crate::http::page) const TOO_LARGE_TEXT: Words = words(
     "Ingenting har ändrats. En fil får vara högst 64 MiB.",
-    "Nothing has changed. A file can be at most 64 MiB.",
+    "Nothing has changed. The file must be 64 MiB or smaller.",
 );
 
 // Overview
@@ -109,13 +109,12 @@ pub(in crate::http::page) const NEW_TEXT: Words = words(
 );
 pub(in crate::http::page) const OWN_TEXT: Words = words(
     "Sök, ändra och återkalla det som organisationen har publicerat.",
-    "Search, edit and withdraw what your agency has published.",
+    "Search, edit and withdraw your agency's datasets.",
 );
 pub(in crate::http::page) const IMPORT_TEXT: Words = words(
     "Har ni redan en katalog, i en fil eller på en webbadress? Se vad som skulle ändras innan du \
      läser in den.",
-    "Do you already have a catalogue, in a file or at a web address? See what would change before \
-     you import it.",
+    "Import an existing catalogue from a file or a web address. You can review the changes first.",
 );
 pub(in crate::http::page) const SOURCES_TEXT: Words = words(
     "Låt noden hämta katalogen själv och hålla den aktuell.",
@@ -149,8 +148,8 @@ pub(in crate::http::page) const VIEW: Words = words("Visa datamängden", "View t
 pub(in crate::http::page) const KEPT_BY_SOURCE: Words = words(
     "Datamängden kommer från en källa. Nästa gång källan läses blir den som i källan igen. Ändra \
      den i källan i stället.",
-    "This dataset comes from a source. The next time the source is read, it goes back to what the \
-     source says. Change it at the source instead.",
+    "This dataset comes from a source. Your changes will be overwritten the next time the source \
+     is read. Edit it at the source instead.",
 );
 
 // Withdrawing
@@ -160,12 +159,12 @@ pub(in crate::http::page) const WITHDRAW_TITLE: Words =
 pub(in crate::http::page) const WITHDRAW_TEXT: Words = words(
     "Datamängden försvinner ur sökningen på alla noder. En återkallelse går inte att ta tillbaka, \
      men du kan publicera datamängden på nytt. Uppladdade filer flyttas till papperskorgen.",
-    "The dataset disappears from the search on all nodes. A withdrawal cannot be taken back, but \
-     you can publish the dataset again. Uploaded files move to the trash.",
+    "The dataset will be removed from search results on all nodes. You cannot reverse a \
+     withdrawal, but you can publish the dataset again. Uploaded files move to the trash.",
 );
 pub(in crate::http::page) const WITHDRAW_UNDO: Words =
-    words("Du kan ångra dig i 30 sekunder.", "You can undo this for 30 seconds.");
-pub(in crate::http::page) const REASON: Words = words("Varför? (frivilligt)", "Why? (optional)");
+    words("Du kan ångra dig i 30 sekunder.", "You will have 30 seconds to undo this.");
+pub(in crate::http::page) const REASON: Words = words("Varför? (frivilligt)", "Reason (optional)");
 pub(in crate::http::page) const REASON_HINT: Words = words(
     "Visas för den som letar efter datamängden. Till exempel: Ersatt av nya mätningar.",
     "Shown to anyone who looks for the dataset. For example: Replaced by new measurements.",
@@ -175,13 +174,13 @@ pub(in crate::http::page) const PENDING: Words =
 pub(in crate::http::page) const DUE: Words = words("Tas bort om", "Will be withdrawn in");
 pub(in crate::http::page) const SECONDS: Words = words("sekunder", "seconds");
 pub(in crate::http::page) const DUE_HINT: Words =
-    words("Ladda om sidan för att se hur det gick.", "Reload the page to see how it went.");
+    words("Ladda om sidan för att se hur det gick.", "Reload the page to see the result.");
 pub(in crate::http::page) const SIGNING: Words =
     words("Återkallas just nu.", "Being withdrawn now.");
 pub(in crate::http::page) const INTERRUPTED: Words = words(
     "Noden startades om innan återkallelsen hann gå ut. Datamängden är fortfarande publicerad. \
      Välj om du vill behålla eller återkalla den.",
-    "The node restarted before the withdrawal went out. The dataset is still published. Choose \
+    "The node restarted before the withdrawal was sent. The dataset is still published. Choose \
      whether to keep it or withdraw it.",
 );
 pub(in crate::http::page) const FAILED: Words = words(
@@ -194,11 +193,12 @@ pub(in crate::http::page) const WITHDRAW_AFTER_ALL: Words =
     words("Återkalla ändå", "Withdraw anyway");
 pub(in crate::http::page) const UNDONE: Words = words(
     "Ångrat. Datamängden är fortfarande publicerad.",
-    "Undone. The dataset is still published.",
+    "Withdrawal cancelled. The dataset is still published.",
 );
 pub(in crate::http::page) const TOO_LATE: Words = words(
     "För sent: återkallelsen har redan gått ut. Du kan publicera datamängden igen.",
-    "Too late: the withdrawal has already gone out. You can publish the dataset again.",
+    "The withdrawal has already been sent and cannot be cancelled. You can publish the dataset \
+     again.",
 );
 
 // Import
@@ -207,15 +207,15 @@ pub(in crate::http::page) const IMPORT_LEAD: Words = words(
     "Katalogen jämförs med det ni har publicerat. Ingenting ändras förrän du har sett skillnaden \
      och bekräftat den. Sedan väljer du om det som saknas i den nya katalogen ska återkallas eller \
      ligga kvar. Det som kommer från en källa ligger alltid kvar.",
-    "The catalogue is compared with what you have published. Nothing changes until you have seen \
-     the differences and confirmed them. You then choose whether to withdraw what is missing from \
-     the new catalogue or keep it. What comes from a source is always kept.",
+    "The catalogue is compared with your published datasets. Nothing changes until you have \
+     reviewed and confirmed the differences. You then choose whether to withdraw or keep anything \
+     that is missing from the new catalogue. Datasets that come from a source are always kept.",
 );
 pub(in crate::http::page) const FROM_FILE: Words = words("Från en fil", "From a file");
 pub(in crate::http::page) const FILE: Words = words("Fil", "File");
 pub(in crate::http::page) const FILE_HINT: Words = words(
     "DCAT som Turtle, RDF/XML eller JSON-LD, eller en export från CKAN. Högst 64 MiB.",
-    "DCAT as Turtle, RDF/XML or JSON-LD, or a CKAN export. At most 64 MiB.",
+    "DCAT as Turtle, RDF/XML or JSON-LD, or a CKAN export. Maximum 64 MiB.",
 );
 pub(in crate::http::page) const FROM_ADDRESS: Words =
     words("Från en webbadress", "From a web address");
@@ -229,7 +229,7 @@ pub(in crate::http::page) const NO_FILE: Words =
     words("Välj en fil att läsa in.", "Choose a file to import.");
 pub(in crate::http::page) const NO_ADDRESS: Words = words(
     "Skriv en adress som börjar med https:// eller http:// och leder till en webbserver.",
-    "Enter an address that starts with https:// or http:// and leads to a web server.",
+    "Enter a web address that starts with https:// or http:// and points to a web server.",
 );
 pub(in crate::http::page) const UNREADABLE: Words =
     words("Katalogen kunde inte läsas", "The catalogue could not be read");
@@ -248,13 +248,13 @@ pub(in crate::http::page) const NOTHING_DIFFERS: Words = words(
 pub(in crate::http::page) const MORE_CHANGES: Words =
     words("och fler, som inte visas här", "and more, not shown here");
 pub(in crate::http::page) const NOT_CARRIED: Words =
-    words("Uppgifter som inte följer med", "Information that is left out");
+    words("Uppgifter som inte följer med", "Information that will not be imported");
 pub(in crate::http::page) const NOT_CARRIED_TEXT: Words = words(
     "De hör inte till någon datamängd eller tjänst i katalogen.",
     "It does not belong to any dataset or service in the catalogue.",
 );
 pub(in crate::http::page) const SHRINKS: Words =
-    words("Mycket skulle återkallas", "A lot would be withdrawn");
+    words("Mycket skulle återkallas", "This would withdraw a large part of your catalogue");
 pub(in crate::http::page) const SHRINKS_TEXT: Words = words(
     "Katalogen kanske inte är hel. Kontrollera listan noga.",
     "The catalogue may not be complete. Check the list carefully.",
@@ -265,24 +265,27 @@ pub(in crate::http::page) const SHRINK_MEANT: Words = words(
 );
 pub(in crate::http::page) const SHRINK_NEEDED: Words = words(
     "Kryssa i att katalogen är hel, eller avbryt.",
-    "Tick the box to say that the catalogue is complete, or cancel.",
+    "Tick the box to confirm that the catalogue is complete, or cancel.",
 );
-pub(in crate::http::page) const DO_IT: Words = words("Genomför ändringarna", "Make the changes");
-pub(in crate::http::page) const ADD_ONLY: Words =
-    words("Lägg till och ändra, men återkalla inget", "Add and change, but withdraw nothing");
+pub(in crate::http::page) const DO_IT: Words = words("Genomför ändringarna", "Apply the changes");
+pub(in crate::http::page) const ADD_ONLY: Words = words(
+    "Lägg till och ändra, men återkalla inget",
+    "Add and update only, without withdrawing anything",
+);
 pub(in crate::http::page) const IMPORT_KEPT: Words = words(
     "Noden sparar jämförelsen i högst 15 minuter.",
     "The node keeps this comparison for up to 15 minutes.",
 );
 pub(in crate::http::page) const IMPORT_GONE: Words =
-    words("Jämförelsen finns inte kvar", "The comparison is no longer there");
+    words("Jämförelsen finns inte kvar", "The comparison has expired");
 pub(in crate::http::page) const IMPORT_GONE_TEXT: Words = words(
     "Noden sparar bara den senaste, i högst 15 minuter. Läs in katalogen igen.",
     "The node only keeps the latest one, for up to 15 minutes. Import the catalogue again.",
 );
 pub(in crate::http::page) const IMPORT_MOVED: Words = words(
     "Något annat har ändrats sedan du såg skillnaden. Titta igen innan du bekräftar.",
-    "Something else has changed since you saw the differences. Look again before you confirm.",
+    "Your catalogue has changed since you reviewed the differences. Check them again before you \
+     confirm.",
 );
 pub(in crate::http::page) const IMPORT_DONE: Words =
     words("Klart. Så här blev det:", "Done. This is what changed:");
@@ -293,9 +296,9 @@ pub(in crate::http::page) const SOURCES_LEAD: Words = words(
     "En källa är en adress som noden läser regelbundet. Det som är nytt där publiceras. Det som \
      försvinner därifrån återkallas först efter en tid, så att ett tillfälligt fel inte tömmer \
      katalogen.",
-    "A source is an address that the node reads regularly. What is new there is published. What \
-     disappears from it is withdrawn only after a while, so that a temporary fault does not empty \
-     the catalogue.",
+    "A source is a web address that the node reads regularly. New entries in the source are \
+     published. Entries that disappear are only withdrawn after a delay, so that a temporary fault \
+     does not empty your catalogue.",
 );
 pub(in crate::http::page) const NO_SOURCES: Words =
     words("Det finns inga källor än.", "There are no sources yet.");
@@ -307,7 +310,7 @@ pub(in crate::http::page) const EVERY_UNIT: Words =
     words("5 till 43 200. 360 är var sjätte timme.", "5 to 43,200. 360 is every six hours.");
 pub(in crate::http::page) const GRACE: Words = words(
     "Hur länge det som har försvunnit ligger kvar, i timmar",
-    "How long to keep what has disappeared, in hours",
+    "How long to keep missing entries, in hours",
 );
 pub(in crate::http::page) const GRACE_UNIT: Words =
     words("0 till 2 160. 72 är tre dygn.", "0 to 2,160. 72 is three days.");
@@ -320,7 +323,7 @@ pub(in crate::http::page) const PAUSED: Words =
 pub(in crate::http::page) const REMOVE: Words = words("Ta bort källan", "Remove the source");
 pub(in crate::http::page) const REMOVE_TEXT: Words = words(
     "Det som har kommit från källan ligger kvar, som om ni hade lagt in det själva.",
-    "What came from the source stays published, as if you had added it yourselves.",
+    "Datasets from this source will stay published, as if you had added them yourselves.",
 );
 pub(in crate::http::page) const REMOVE_SURE: Words = words("Ja, ta bort den", "Yes, remove it");
 pub(in crate::http::page) const SOURCE_ADDED: Words = words(
@@ -357,8 +360,9 @@ pub(in crate::http::page) const IDENTITY_NUMBER: Words = words(
 pub(in crate::http::page) const NO_FINDINGS: Words =
     words("Inga problem hittades.", "No problems found.");
 pub(in crate::http::page) const TO_MEND: Words =
-    words("Måste rättas för att följa DCAT-AP-SE", "Must be fixed to follow DCAT-AP-SE");
-pub(in crate::http::page) const TO_BETTER: Words = words("Kan bli bättre", "Could be better");
+    words("Måste rättas för att följa DCAT-AP-SE", "Must be fixed to comply with DCAT-AP-SE");
+pub(in crate::http::page) const TO_BETTER: Words =
+    words("Kan bli bättre", "Suggested improvements");
 pub(in crate::http::page) const SCORE: Words =
     words("Beskrivningens kvalitet", "Quality of the description");
 pub(in crate::http::page) const OF: Words = words("av", "out of");
@@ -367,7 +371,7 @@ pub(in crate::http::page) const GAINS: Words =
     words("Det här ger mest", "What would improve it most");
 pub(in crate::http::page) const UNCHECKED: Words = words(
     "poäng till är möjliga om adresserna svarar, men det har inte prövats",
-    "more points are possible if the addresses work, but this has not been tested",
+    "more points are available if the links work, but they have not been tested",
 );
 pub(in crate::http::page) const MORE_FINDINGS: Words = words("fler", "more");
 pub(in crate::http::page) const FILL_IN: Words = words("Fyll i:", "Fill in:");

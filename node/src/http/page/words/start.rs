@@ -1,10 +1,11 @@
-//! The texts of the start page.
+//! Texts for the home page.
 
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const SKIP_TO_RESULTS: Words = words("Hoppa till träffarna", "Skip to results");
 
 pub(crate) const SEARCH_AMONG: Words = words("Sök bland", "Search");
+pub(crate) const THERE_IS: Words = words("Här finns", "There is");
 pub(crate) const DATASET: Words = words("datamängd", "dataset");
 pub(crate) const DATASETS: Words = words("datamängder", "datasets");
 pub(crate) const FROM: Words = words("från", "from");
@@ -23,22 +24,24 @@ pub(crate) const AND_OTHERS: Words = words("och", "and");
 pub(crate) const OTHER: Words = words("till", "more");
 pub(crate) const NEWS_NOTE: Words = words(
     "Datumen är de som organisationerna själva anger.",
-    "The dates are those the agencies give themselves.",
+    "These dates are provided by the agencies.",
 );
 pub(crate) const ALL_NEWS: Words = words("Visa det senast ändrade", "Show the most recent changes");
 
 pub(crate) const MORE: Words = words("Mer på webbplatsen", "More on this site");
 pub(crate) const SHARE_LONG: Words = words(
     "För dig som arbetar med öppna data hos oss.",
-    "For those who work with open data at our agency.",
+    "For staff who work with open data at this agency.",
 );
 pub(crate) const API_LONG: Words = words(
     "Hämta allt maskinellt, utan nyckel eller konto.",
-    "Get everything by machine, without a key or an account.",
+    "Get all the data from your own software. You do not need a key or an account.",
 );
-pub(crate) const ABOUT_LONG: Words =
-    words("Vem som ansvarar, och hur det fungerar.", "Who is responsible, and how it works.");
+pub(crate) const ABOUT_LONG: Words = words(
+    "Vem som ansvarar, och hur det fungerar.",
+    "Who is responsible for this site and how it works.",
+);
 pub(crate) const ACCESSIBILITY_LONG: Words = words(
     "Hur webbplatsen kan användas, och vad som brister.",
-    "How the site can be used, and where it falls short.",
+    "How accessible this site is, and the problems we know about.",
 );

@@ -1,4 +1,4 @@
-//! The texts of "our year", in which an agency speaks of itself to people with little time.
+//! Texts for the "Our year" report, in which an agency addresses readers who have little time.
 
 use dela_catalogue::language::{Words, words};
 
@@ -8,21 +8,17 @@ pub(crate) const LINK: Words = words("Vårt år på en sida", "Our year on one p
 pub(crate) const PRINT: Words = words("Skriv ut eller spara som PDF", "Print or save as PDF");
 pub(crate) const HINT: Words = words(
     "Sidan är gjord för ett A4. Skriv ut den från webbläsaren, eller spara den som PDF därifrån.",
-    "This page is made for one sheet of A4. Print it from your browser, or save it as PDF there.",
+    "This page fits on one sheet of A4. Use your browser to print it or save it as a PDF.",
 );
-pub(crate) const NUMBERS: Words = words("Siffrorna som CSV", "The numbers as CSV");
-pub(crate) const THEMES: Words = words("Ämnena som CSV", "The subjects as CSV");
-pub(crate) const PICTURE: Words = words("Bilden som SVG", "The picture as SVG");
+pub(crate) const NUMBERS: Words = words("Siffrorna som CSV", "Figures as CSV");
+pub(crate) const THEMES: Words = words("Ämnena som CSV", "Themes as CSV");
+pub(crate) const PICTURE: Words = words("Bilden som SVG", "Chart as SVG");
 
 pub(crate) const SHARES: Words = words("delar", "shares");
-pub(crate) const DATASET: Words = words(
-    "datamängd med alla som har nytta av den.",
-    "dataset with everybody who has a use for it.",
-);
-pub(crate) const DATASETS: Words = words(
-    "datamängder med alla som har nytta av dem.",
-    "datasets with everybody who has a use for them.",
-);
+pub(crate) const DATASET: Words =
+    words("datamängd med alla som har nytta av den.", "dataset with anyone who can use it.");
+pub(crate) const DATASETS: Words =
+    words("datamängder med alla som har nytta av dem.", "datasets with anyone who can use them.");
 pub(crate) const USED: Words = words("De har använts minst", "They were used at least");
 pub(crate) const USED_ONE: Words = words("Den har använts minst", "It was used at least");
 pub(crate) const TIMES: Words = words("gånger på ett år.", "times in a year.");
@@ -31,75 +27,72 @@ pub(crate) const NO_DATASETS: Words =
     words("har inte delat några data än.", "has not shared any data yet.");
 
 pub(crate) const FREE: Words = words("Fria att använda", "Free to use");
-pub(crate) const READABLE: Words = words("Läsbara för program", "Readable by software");
+pub(crate) const READABLE: Words = words("Läsbara för program", "Machine-readable");
 pub(crate) const DESCRIPTIONS: Words = words("Beskrivningar", "Descriptions");
-pub(crate) const HIGH_VALUE: Words = words("Utpekade som värdefulla", "High-value by law");
+pub(crate) const HIGH_VALUE: Words = words("Utpekade som värdefulla", "High-value datasets");
 
 pub(crate) const CHART_USES: Words = words("Så mycket används de", "How much they are used");
 pub(crate) const CHART_YEARS: Words =
     words("När de senast uppdaterades", "When they were last updated");
-pub(crate) const ABOUT: Words = words("Vad de handlar om", "What they are about");
+pub(crate) const ABOUT: Words = words("Vad de handlar om", "What they cover");
 pub(crate) const MOST_USED: Words = words("Mest använda", "Most used");
 pub(crate) const NEWEST: Words = words("Senast uppdaterade", "Last updated");
-pub(crate) const KNOWN: Words = words("Vad andra gör med dem", "What others do with them");
+pub(crate) const KNOWN: Words = words("Vad andra gör med dem", "How others use them");
 pub(crate) const ASKED: Words = words("Vad folk ber oss om", "What people ask us for");
 pub(crate) const UNANSWERED: Words = words("väntar på svar", "waiting for an answer");
 pub(crate) const ANSWERED: Words = words("besvarat", "answered");
 
 pub(crate) const NEXT: Words = words("Gör så här härnäst", "What to do next");
-pub(crate) const MISSING: Words = words("Det saknas för", "Missing for");
+pub(crate) const MISSING: Words = words("Det saknas för", "Missing from");
 pub(crate) const WAITING: Words = words("Väntar:", "Waiting:");
 pub(crate) const BROKEN: Words = words("Trasiga länkar:", "Broken links:");
 
-pub(crate) const ANSWER: Words = words("Svara dem som har frågat", "Answer those who have asked");
+pub(crate) const ANSWER: Words =
+    words("Svara dem som har frågat", "Reply to people who are waiting");
 pub(crate) const ANSWER_WHY: Words = words(
     "Ett svar kostar lite och visar vad som behövs.",
-    "An answer costs little and shows what is needed.",
+    "Replying takes little time and shows what people need.",
 );
-pub(crate) const MEND: Words =
-    words("Laga länkar som inte leder någonstans", "Mend links that lead nowhere");
+pub(crate) const MEND: Words = words("Laga länkar som inte leder någonstans", "Fix broken links");
 pub(crate) const MEND_WHY: Words = words(
     "Den som inte kommer fram kommer inte tillbaka.",
-    "Who does not get through does not come back.",
+    "People who hit a broken link rarely come back.",
 );
 pub(crate) const LICENCE: Words =
-    words("Säg att alla får använda datan", "Say that everybody may use the data");
+    words("Säg att alla får använda datan", "Give the data an open licence");
 pub(crate) const LICENCE_WHY: Words = words(
     "Utan en öppen licens vågar få bygga något.",
-    "Without an open licence few dare to build on it.",
+    "Few people will build on data without one.",
 );
 pub(crate) const FORMAT: Words = words(
     "Dela datan som tabeller, inte bara som dokument",
     "Share data as tables, not only as documents",
 );
 pub(crate) const FORMAT_WHY: Words =
-    words("Då kan den räknas på direkt.", "Then they can be worked with at once.");
-pub(crate) const CONTACT: Words = words("Skriv vem man kan fråga", "Say whom to ask");
+    words("Då kan den räknas på direkt.", "People can then analyse it straight away.");
+pub(crate) const CONTACT: Words = words("Skriv vem man kan fråga", "Add contact details");
 pub(crate) const CONTACT_WHY: Words =
-    words("Frågor visar vem som använder datan.", "Questions show who uses the data.");
-pub(crate) const FIND: Words = words("Skriv vad datan handlar om", "Say what the data are about");
+    words("Frågor visar vem som använder datan.", "Questions show who is using the data.");
+pub(crate) const FIND: Words = words("Skriv vad datan handlar om", "Describe what the data covers");
 pub(crate) const FIND_WHY: Words =
-    words("Ämnen och nyckelord gör att den hittas.", "Themes and keywords let people find them.");
+    words("Ämnen och nyckelord gör att den hittas.", "Themes and keywords help people find it.");
 pub(crate) const TELL: Words =
-    words("Fråga vad datan har använts till", "Ask what the data were used for");
-pub(crate) const TELL_WHY: Words = words(
-    "Varje exempel visar vad arbetet är värt.",
-    "Every example shows what the work is worth.",
-);
+    words("Fråga vad datan har använts till", "Ask people how they use the data");
+pub(crate) const TELL_WHY: Words =
+    words("Varje exempel visar vad arbetet är värt.", "Each example shows the value of the work.");
 pub(crate) const SOUGHT: Words =
-    words("Se vad folk söker och ingen delar", "See what people look for and nobody shares");
+    words("Se vad folk söker och ingen delar", "See what people search for but cannot find");
 pub(crate) const SOUGHT_WHY: Words =
-    words("Kanske finns det redan hos oss.", "Perhaps we have it already.");
+    words("Kanske finns det redan hos oss.", "We may already hold it.");
 pub(crate) const MORE: Words =
-    words("Dela något som ofta efterfrågas", "Share something that is often asked for");
+    words("Dela något som ofta efterfrågas", "Share data that people often ask for");
 pub(crate) const MORE_WHY: Words = words(
     "Det någon frågar en gång vill fler veta.",
-    "What one person asks for, others want to know too.",
+    "If one person asks, others want to know too.",
 );
 
 pub(crate) const AS_OF: Words = words("Läget den", "As of");
 pub(crate) const COUNTED: Words = words(
     "Användningen räknas utan att någon följs, och bara hos dem som räknar. Därför står det minst.",
-    "Use is counted without following anybody, and only by those who count. That is why it says at \
-     least.",
+    "These are minimum figures, because not every agency counts usage. Nobody is tracked.",
 );

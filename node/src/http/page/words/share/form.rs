@@ -1,4 +1,4 @@
-//! The words of the form for a dataset.
+//! Texts for the dataset form.
 
 use dela_catalogue::language::{Words, words};
 
@@ -17,15 +17,15 @@ pub(in crate::http::page) const PREVIEW: Words =
 pub(in crate::http::page) const FAULTS: Words = words("Rätta det här först", "There is a problem");
 pub(in crate::http::page) const FAULTS_TITLE: Words = words("Fel: ", "Error: ");
 pub(in crate::http::page) const KEPT: Words =
-    words("Uppgifter som inte ändras här", "Information not changed here");
+    words("Uppgifter som inte ändras här", "Information you cannot edit here");
 pub(in crate::http::page) const KEPT_TEXT: Words = words(
     "Formuläret har inga fält för det här. Det finns kvar som det är när du sparar.",
-    "The form has no fields for this. It stays as it is when you save.",
+    "This form has no fields for this information. It will not change when you save.",
 );
 pub(in crate::http::page) const KEPT_HERE: Words =
-    words("st, ändras inte här", "in total, not changed here");
+    words("st, ändras inte här", "in total, cannot be edited here");
 pub(in crate::http::page) const GONE: Words =
-    words("Utkastet finns inte kvar", "The draft is no longer there");
+    words("Utkastet finns inte kvar", "The draft has expired");
 pub(in crate::http::page) const GONE_TEXT: Words = words(
     "Noden sparar bara de senaste utkasten, och bara så länge du är inloggad. Börja om från \
      datamängden.",
@@ -38,7 +38,7 @@ pub(in crate::http::page) const MOVED: Words = words(
 );
 pub(in crate::http::page) const MOVED_TEXT: Words = words(
     "Ingenting har publicerats. Öppna datamängden igen och gör om ändringen.",
-    "Nothing has been published. Open the dataset again and redo your change.",
+    "Nothing has been published. Open the dataset and make your changes again.",
 );
 
 // Sections
@@ -51,7 +51,7 @@ pub(in crate::http::page) const WHERE: Words = words("Var finns data?", "Where i
 pub(in crate::http::page) const WHEN: Words = words("Tid och plats", "Time and place");
 pub(in crate::http::page) const WHO: Words =
     words("Vem svarar på frågor?", "Who answers questions?");
-pub(in crate::http::page) const ISSUER: Words = words("Vilka är ni?", "Who are you?");
+pub(in crate::http::page) const ISSUER: Words = words("Vilka är ni?", "About your agency");
 pub(in crate::http::page) const ISSUER_HINT: Words = words(
     "Du behöver bara svara på det här första gången.",
     "You only need to answer this the first time.",
@@ -93,7 +93,7 @@ pub(in crate::http::page) const KEYWORDS_HINT: Words = words(
 pub(in crate::http::page) const THEMES: Words = words("Ämnen", "Themes");
 pub(in crate::http::page) const THEMES_HINT: Words = words(
     "Välj ett eller några. De hjälper den som bläddrar.",
-    "Choose one or a few. They help people who browse.",
+    "Select one or more. Themes help people browse.",
 );
 pub(in crate::http::page) const LICENCE: Words = words("Licens", "Licence");
 pub(in crate::http::page) const LICENCE_HINT: Words = words(
@@ -135,10 +135,10 @@ pub(in crate::http::page) const OTHER_LICENCE_HINT: Words = words(
     "Om kommersiell användning eller bearbetning är förbjuden räknas data inte som öppna. Skriv \
      licensens adress nedanför.",
     "If commercial use or adaptation is not allowed, the data does not count as open. Enter the \
-     address of the licence below.",
+     web address of the licence below.",
 );
 pub(in crate::http::page) const LICENCE_OTHER: Words =
-    words("Den andra licensens adress", "Address of the other licence");
+    words("Den andra licensens adress", "Web address of the other licence");
 pub(in crate::http::page) const NO_LICENCE: Words =
     words("Ingen licens angiven", "No licence stated");
 pub(in crate::http::page) const ACCESS: Words =
@@ -175,11 +175,11 @@ pub(in crate::http::page) const PLACE_OTHER: Words =
     words("Kommun eller annan plats", "Municipality or other place");
 pub(in crate::http::page) const PLACE_OTHER_HINT: Words = words(
     "Namnet, till exempel Sjövik, eller platsens adress i GeoNames.",
-    "The name, for example Sjövik, or the place's address in GeoNames.",
+    "Enter a name, for example Sjövik, or a GeoNames link.",
 );
 pub(in crate::http::page) const CONTACT_HINT: Words = words(
     "Ange hellre en funktion än en person. Den finns kvar när någon byter jobb.",
-    "Give a team rather than a person. It is still there when someone changes jobs.",
+    "Give a team rather than a person, so the details stay correct when someone changes jobs.",
 );
 pub(in crate::http::page) const CONTACT_NAME: Words = words("Namn", "Name");
 pub(in crate::http::page) const CONTACT_NAME_HINT: Words =
@@ -193,7 +193,7 @@ pub(in crate::http::page) const PUBLISHER_NUMBER: Words =
     words("Organisationsnummer", "Organisation number");
 pub(in crate::http::page) const PUBLISHER_NUMBER_HINT: Words = words(
     "Tio siffror. Den nationella portalen känner igen er på numret.",
-    "Ten digits. The national portal recognises you by it.",
+    "This has 10 digits. The national portal uses it to identify your agency.",
 );
 pub(in crate::http::page) const PUBLISHER_TYPE: Words =
     words("Vilken typ av organisation är ni?", "What type of organisation are you?");
@@ -213,7 +213,7 @@ pub(in crate::http::page) const HIGH_VALUE_NO: Words =
     words("Nej, eller vet inte", "No, or not sure");
 pub(in crate::http::page) const HIGH_VALUE_WHOLE: Words = words("Kategorier", "Categories");
 pub(in crate::http::page) const HIGH_VALUE_PARTS: Words =
-    words("Delar av kategorierna", "Parts of the categories");
+    words("Delar av kategorierna", "Subcategories");
 pub(in crate::http::page) const LANDING_PAGE: Words =
     words("Webbsida om datamängden", "Web page about the dataset");
 pub(in crate::http::page) const CONFORMS_TO: Words = words(
@@ -222,7 +222,7 @@ pub(in crate::http::page) const CONFORMS_TO: Words = words(
 );
 pub(in crate::http::page) const CONFORMS_TO_HINT: Words = words(
     "Adressen till specifikationen, om det finns en.",
-    "The address of the specification, if there is one.",
+    "The web address of the specification, if there is one.",
 );
 
 // Distributions
@@ -237,10 +237,10 @@ pub(in crate::http::page) const ACCESS_URL_HINT: Words = words(
     "Where people can get or read the data: a file, a page or an API.",
 );
 pub(in crate::http::page) const DOWNLOAD_URL: Words =
-    words("Adress direkt till filen", "Direct address of the file");
+    words("Adress direkt till filen", "Direct link to the file");
 pub(in crate::http::page) const DOWNLOAD_URL_HINT: Words = words(
     "Om det är en fil som kan laddas ner. Får vara samma adress.",
-    "If it is a file that can be downloaded. It can be the same address.",
+    "Only for files that can be downloaded. This can be the same as the web address.",
 );
 pub(in crate::http::page) const FORMAT: Words = words("Format", "Format");
 pub(in crate::http::page) const D_TITLE_SV: Words = words("Namn på svenska", "Name in Swedish");
@@ -252,10 +252,11 @@ pub(in crate::http::page) const D_DESCRIPTION_SV: Words =
 pub(in crate::http::page) const D_DESCRIPTION_EN: Words =
     words("Vad innehåller den? På engelska", "What does it contain? In English");
 pub(in crate::http::page) const D_LICENCE: Words =
-    words("Licens för just den här", "Licence for this one");
+    words("Licens för just den här", "Licence for this file or service");
 pub(in crate::http::page) const D_SAME: Words =
     words("Samma som datamängden", "Same as the dataset");
-pub(in crate::http::page) const D_MORE: Words = words("Mer om den här", "More about this one");
+pub(in crate::http::page) const D_MORE: Words =
+    words("Mer om den här", "More about this file or service");
 pub(in crate::http::page) const AVAILABILITY: Words =
     words("Hur länge finns den kvar?", "How long will it be available?");
 pub(in crate::http::page) const STABLE: Words = words(
@@ -268,15 +269,14 @@ pub(in crate::http::page) const EXPERIMENTAL: Words = words("På försök", "As 
 
 // Faults
 
-pub(in crate::http::page) const MISSING: Words =
-    words("Måste fyllas i", "You need to fill this in");
-pub(in crate::http::page) const MISSING_TITLE: Words = words("Skriv en titel", "Write a title");
+pub(in crate::http::page) const MISSING: Words = words("Måste fyllas i", "Fill in this field");
+pub(in crate::http::page) const MISSING_TITLE: Words = words("Skriv en titel", "Enter a title");
 pub(in crate::http::page) const MISSING_DESCRIPTION: Words =
-    words("Skriv en beskrivning", "Write a description");
+    words("Skriv en beskrivning", "Enter a description");
 pub(in crate::http::page) const MISSING_ADDRESS: Words =
     words("Skriv webbadressen där data finns", "Enter the web address of the data");
 pub(in crate::http::page) const MISSING_LICENCE: Words =
-    words("Skriv adressen till licensen", "Enter the address of the licence");
+    words("Skriv adressen till licensen", "Enter the web address of the licence");
 pub(in crate::http::page) const MISSING_EMAIL: Words =
     words("Skriv en e-postadress till kontakten", "Enter an email address for the contact");
 pub(in crate::http::page) const MISSING_PUBLISHER: Words =
@@ -298,13 +298,11 @@ pub(in crate::http::page) const DATE: Words = words(
     "Enter a year, a month or a day: 2024, 2024-05 or 2024-05-31",
 );
 pub(in crate::http::page) const ENDS_BEFORE: Words =
-    words("Skriv ett slut som kommer efter början", "Enter an end that comes after the start");
+    words("Skriv ett slut som kommer efter början", "The end date must be after the start date");
 pub(in crate::http::page) const UNKNOWN: Words =
-    words("Välj något ur listan", "Choose something from the list");
-pub(in crate::http::page) const NUMBER: Words = words(
-    "Kontrollera numret. Det ska ha tio siffror",
-    "Check the number. It should have ten digits",
-);
+    words("Välj något ur listan", "Select an option from the list");
+pub(in crate::http::page) const NUMBER: Words =
+    words("Kontrollera numret. Det ska ha tio siffror", "Check the number. It must have 10 digits");
 pub(in crate::http::page) const TOO_LONG: Words = words(
     "Korta texten. Högsta antalet tecken:",
     "Shorten the text. Maximum number of characters:",
