@@ -1,5 +1,4 @@
-//! The page in a real browser: what people do, and what must never happen to
-//! them.
+//! End-to-end tests of the web UI in a real browser: user journeys, accessibility and security.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a helper is to end the test")]
 

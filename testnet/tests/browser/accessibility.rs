@@ -1,4 +1,4 @@
-//! Every page by the rules of axe-core, in both languages and both schemes.
+//! Accessibility tests: runs axe-core on every page, in both languages and both colour schemes.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};

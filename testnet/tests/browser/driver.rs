@@ -1,12 +1,12 @@
-//! A real browser, driven as the W3C's `WebDriver` says: chromium by chromedriver,
-//! which `scripts/test` installs. What the tests need of the protocol is a dozen
-//! requests of JSON, sent one after another; two of them are chromedriver's own.
+//! A minimal W3C `WebDriver` client that controls chromium through chromedriver, which
+//! `scripts/test` installs. The tests need about a dozen JSON requests, sent sequentially. Two of
+//! them are specific to chromedriver.
 
+use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
 use serde_json::{Value, json};
 
@@ -260,7 +260,7 @@ impl Browser {
         printed.windows(sheet.len()).filter(|bytes| bytes == sheet).count()
     }
 
-    /// Takes a picture of the whole page, for people to look at.
+    /// Saves a screenshot of the whole page in docs/images.
     pub(crate) fn picture(&self, name: &str) {
         let size = self.devtools("Page.getLayoutMetrics", &json!({}))["cssContentSize"].take();
         let clip = json!({
@@ -274,20 +274,9 @@ impl Browser {
         );
         let picture = taken["data"].as_str().unwrap();
         let picture = data_encoding::BASE64.decode(picture.as_bytes()).unwrap();
-        let folder = pictures();
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/images");
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join(format!("{name}.webp")), picture).unwrap();
-    }
-}
-
-/// Returns where pictures go: into docs/ where that is asked for, as generated
-/// pages are, else where nobody minds.
-fn pictures() -> PathBuf {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    if env::var_os("DELA_UPDATE_DOCS").is_some() {
-        root.join("docs/images")
-    } else {
-        Path::new(env!("CARGO_TARGET_TMPDIR")).join("pictures")
     }
 }
 

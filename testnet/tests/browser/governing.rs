@@ -1,5 +1,5 @@
-//! Two agencies come together by the page alone: one joins by an invitation, the
-//! other admits it, and both sit on the council.
+//! Tests federation governance using only the web UI: one agency joins with an invitation, the
+//! other admits it, and both end up on the council.
 
 use std::path::Path;
 

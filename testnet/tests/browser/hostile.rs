@@ -1,5 +1,4 @@
-//! A catalogue that tries everything: what agencies write is text, whatever it
-//! looks like.
+//! XSS tests: a malicious catalogue must be displayed as plain text, whatever it contains.
 
 use super::driver::{Browser, DESK};
 use super::site::Site;

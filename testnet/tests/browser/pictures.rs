@@ -1,32 +1,53 @@
-//! Pictures of the main pages, for docs/ and for whoever judges how they look.
-//! `DELA_UPDATE_DOCS=1` puts them into docs/images.
+//! Checks the content of the main pages, and takes screenshots of them on request.
+//! `DELA_UPDATE_DOCS=1` writes the screenshots to docs/images, for the docs and for visual review.
 
 use dela_testnet::{sample, up};
 
 use super::driver::{Browser, DESK, PHONE, Reader};
 use super::site::{Site, sign_in};
 
+/// Opens a page in Swedish and checks its heading and content. Saves a screenshot as `name` if
+/// `DELA_UPDATE_DOCS` is set.
+fn check(browser: &Browser, name: &str, url: &str, [heading, content]: [&str; 2]) {
+    let separator = if url.contains('?') { '&' } else { '?' };
+    browser.go(&format!("{url}{separator}lang=sv"));
+    let main = browser.text("main");
+    assert!(browser.text("h1").contains(heading), "{name} lacks the heading {heading:?}: {main}");
+    assert!(main.contains(content), "{name} lacks {content:?}: {main}");
+    if std::env::var_os("DELA_UPDATE_DOCS").is_some() {
+        browser.picture(name);
+    }
+}
+
 #[test]
-fn the_main_pages_have_their_pictures_taken() {
+fn the_main_pages_show_their_content() {
     let mut site = Site::start();
     let second = sample::agencies(2)[1].catalogue.unwrap();
     up::import(&site.cluster.members[1].client, second).unwrap();
     site.cluster.wait_for_agreement(63).unwrap();
-    let (dataset, agency) = (site.id_of("badplatser"), site.agency());
+    let (dataset, agency) = (site.id_of("badvattenprover"), site.agency());
+    let query = dela_cli::SearchQuery::default();
+    let found = site.cluster.members[0].client.search(&query).unwrap().value;
+    let agency_name = found.datasets[0].agency_name.as_str();
+    let table = format!("/dataset/{dataset}/table?Badplats=Klippan");
     let pages = [
-        ("start", "/".to_owned()),
-        ("search", "/search?q=vatten".to_owned()),
-        ("dataset", format!("/dataset/{dataset}")),
-        ("table", format!("/dataset/{dataset}/table?Badplats=Klippan")),
-        ("agency", format!("/agency/{agency}")),
-        ("federation", "/federation".to_owned()),
-        ("insight", "/insight".to_owned()),
-        ("quality", "/quality".to_owned()),
-        ("notes", "/notes".to_owned()),
-        ("year", format!("/agency/{agency}/year")),
+        ("start", "/".to_owned(), ["Havsviks kommun", "från 2 organisationer"]),
+        ("search", "/search?q=vatten".to_owned(), ["Sök öppna data", "Badvattenprover"]),
+        ("dataset", format!("/dataset/{dataset}"), ["Badvattenprover", "Norrviken"]),
+        ("table", table, ["badvattenprover.csv", "Klippan"]),
+        ("agency", format!("/agency/{agency}"), [agency_name, "Senast ändrade datamängder"]),
+        ("federation", "/federation".to_owned(), ["Federationen", "Tallmarkstrafiken"]),
+        ("insight", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
+        ("quality", "/quality".to_owned(), ["Statistik", "av 405 poäng"]),
+        ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
+        ("year", format!("/agency/{agency}/year"), ["Vårt år", agency_name]),
+    ];
+    let admin_pages = [
+        ("share", "/share", ["Dela data", "Läs in en katalog"]),
+        ("share-form", "/share/dataset", ["Ny datamängd", "Granska före publicering"]),
     ];
     let dark = Reader { dark: true, ..DESK };
-    // In dark and on a phone only what differs most: docs/ is not an album.
+    // Dark mode and phones cover only the pages that differ most, to keep docs/ small.
     for (kind, reader, only) in [
         ("", DESK, None),
         ("-dark", dark, Some(["search", "dataset", "insight"])),
@@ -34,17 +55,13 @@ fn the_main_pages_have_their_pictures_taken() {
     ] {
         let browser = Browser::of(reader);
         let wanted = |name: &str| only.is_none_or(|only| only.contains(&name));
-        for (name, path) in pages.iter().filter(|(name, _)| wanted(name)) {
-            let joined = if path.contains('?') { '&' } else { '?' };
-            browser.go(&format!("{}{path}{joined}lang=sv", site.first()));
-            browser.picture(&format!("{name}{kind}"));
+        let url = |path: &str| format!("{}{path}", site.first());
+        for (name, path, expected) in pages.iter().filter(|(name, ..)| wanted(name)) {
+            check(&browser, &format!("{name}{kind}"), &url(path), *expected);
         }
         sign_in(&browser, &site);
-        for (name, path) in [("share", "/share"), ("share-form", "/share/dataset")] {
-            if wanted(name) {
-                browser.go(&format!("{}{path}?lang=sv", site.first()));
-                browser.picture(&format!("{name}{kind}"));
-            }
+        for (name, path, expected) in admin_pages.iter().filter(|(name, ..)| wanted(name)) {
+            check(&browser, &format!("{name}{kind}"), &url(path), *expected);
         }
     }
 }

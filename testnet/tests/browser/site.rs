@@ -1,4 +1,4 @@
-//! Two nodes that a browser looks at.
+//! Test fixture: a two-node federation for the browser to visit.
 
 use std::fs;
 use std::path::Path;
