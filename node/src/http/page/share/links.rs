@@ -139,7 +139,7 @@ pub(super) fn suggestion(sheet: &FormPage<'_>, report: &ImportReport) -> Markup 
             section {
                 h2 { (sheet.text(say::LINKS)) }
                 @let label = if report.unread_links == 1 { say::ONE_SUGGESTED } else { say::SUGGESTED };
-            p { (sheet.language().number(report.unread_links)) " " (sheet.text(label)) }
+                p { (sheet.language().number(report.unread_links)) " " (sheet.text(label)) }
                 (button(sheet, true, "button second", sheet.text(say::TURN_ON)))
             }
         }
