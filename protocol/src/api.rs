@@ -1,9 +1,9 @@
-//! What a node and its clients must agree on: the bodies of the HTTP API, one
+//! Request and response bodies of the HTTP API, shared by the node and its clients. There is one
 //! file per resource.
 //!
-//! Invariant: a field that is here is documented, stays, and keeps its meaning
-//! within `/api/v1`. Times are RFC 3339 in UTC, identifiers lower-case
-//! hexadecimal, and an error is always a [`Problem`].
+//! Invariant: within `/api/v1`, every field here is documented, is never removed and keeps its
+//! meaning. Times are RFC 3339 in UTC, identifiers are lower-case hexadecimal, and an error is
+//! always a [`Problem`].
 
 mod agencies;
 mod check;

@@ -1,4 +1,4 @@
-//! Who takes part.
+//! API types for agencies: profiles, keys and replication state.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,14 +7,13 @@ use crate::id::{AgencyId, Digest, HeadId};
 use crate::record::Position;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/agencies`: the agencies in the index, by name unless asked
-/// otherwise.
+/// `GET /api/v1/agencies`: the agencies in the index, sorted by name by default.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyList {
-    /// The agencies of this page.
+    /// The agencies on this page.
     pub agencies: Vec<AgencySummary>,
-    /// What to pass as `after` for the next page, if there is one.
+    /// The cursor to pass as `after` for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<String>,
 }
@@ -23,29 +22,29 @@ pub struct AgencyList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencySummary {
-    /// Its id.
+    /// The agency's id.
     pub id: AgencyId,
-    /// Its name, as its profile says; its shortened id before that is known.
+    /// The name from the agency's profile, or its shortened id until the profile is known.
     pub name: String,
-    /// Its homepage, if its profile says.
+    /// The homepage from the agency's profile, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub homepage: Option<String>,
-    /// Whether this is the agency that the answering node publishes for.
+    /// Whether this node publishes for the agency.
     pub own: bool,
-    /// How complete and current its catalogue is here.
+    /// The replication state of the agency's catalogue on this node.
     pub state: AgencyState,
-    /// How many datasets it offers.
+    /// The number of datasets that the agency publishes.
     pub datasets: u64,
-    /// How many live records it has, of any kind.
+    /// The number of its live records, of any kind.
     pub records: u64,
-    /// The bytes of its records.
+    /// The total size of its records, in bytes.
     pub bytes: u64,
-    /// Where its catalogue stands here.
+    /// The position of its catalogue on this node.
     pub position: Position,
-    /// Where it stands by the newest head known, if that is further on.
+    /// The position of the newest known head, if that is ahead of `position`.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub announced: Option<Position>,
-    /// Why what it announced is not fetched, where it is over a quota.
+    /// The reason that announced records are not being fetched, if the agency is over a quota.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub throttled: Option<AgencyThrottled>,
     /// The id of its head.
@@ -56,16 +55,16 @@ pub struct AgencySummary {
     /// When the agency last confirmed its catalogue.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub confirmed_at: Option<Timestamp>,
-    /// When it promised to confirm again.
+    /// The time by which the agency promised to confirm its catalogue again.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub confirm_by: Option<Timestamp>,
-    /// The newest proof that the agency contradicted itself, if it ever did.
+    /// The latest proof that the agency signed conflicting heads, if it ever did.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub fork: Option<ForkSummary>,
-    /// What else it says of itself, where one agency is asked for.
+    /// The rest of the agency's profile. Only returned when a single agency is requested.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub profile: Option<AgencyProfile>,
-    /// Its keys, and what it has stated about them, where one agency is asked for.
+    /// The agency's keys and key statements. Only returned when a single agency is requested.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub keys: Option<AgencyKeys>,
 }
@@ -74,47 +73,46 @@ pub struct AgencySummary {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyKeys {
-    /// The number of the key it signs with, counted from 0.
+    /// The index of the current signing key, starting at 0.
     pub key_index: u32,
-    /// That key, in hexadecimal.
+    /// The current signing key, in hexadecimal.
     pub key: String,
-    /// How many of the recovery keys must agree to give it new keys; 0 where there
-    /// are none.
+    /// The number of recovery keys needed to give the agency new keys, or 0 if it has none.
     pub recovery_threshold: u8,
-    /// The keys that can recover it, in hexadecimal.
+    /// The keys that can recover the agency, in hexadecimal.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub recovery_keys: Vec<String>,
-    /// The exact bytes of its statements about its keys, in hexadecimal, the inception
-    /// first, whose hash is its id. They verify by themselves.
+    /// The exact bytes of the agency's key statements, in hexadecimal. The first is the inception,
+    /// whose hash is the agency's id. They can be verified without any other data.
     pub statements: Vec<String>,
 }
 
-/// What an agency says of itself: in its profile, or in the description of its
-/// catalogue where the profile does not say it.
+/// An agency's description of itself. Values come from its profile, or from the description of its
+/// catalogue if the profile lacks them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyProfile {
-    /// Its names, by language.
+    /// The agency's name in each language.
     pub names: Vec<Text>,
-    /// What kind of organisation it is, as it says.
+    /// The type of organisation, as stated by the agency.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agent_type: Option<String>,
-    /// Its Swedish organisation number, where the IRI it publishes under has one:
-    /// ten digits, the last of which proves the others.
+    /// The Swedish organisation number, if the agency's publisher IRI contains one. It has ten
+    /// digits, of which the last is a check digit.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub organisation_number: Option<String>,
-    /// What its catalogue says it holds.
+    /// The description of the agency's catalogue.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub description: Vec<Text>,
-    /// Whom to ask.
+    /// The agency's contact points.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub contact_point: Vec<Contact>,
-    /// The page of its catalogue on its own website.
+    /// The URL of the catalogue on the agency's own website.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub landing_page: Option<String>,
 }
 
-/// In which order agencies are listed; equal ones by name.
+/// The sort order of agencies. Ties are sorted by name.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -124,56 +122,55 @@ pub enum AgencySort {
     Name,
     /// Most datasets first.
     Datasets,
-    /// Last confirmed first.
+    /// Most recently confirmed first.
     Confirmed,
-    /// What needs attention first: those that contradict themselves, then those
-    /// held back, overdue and being fetched.
+    /// Agencies that need attention first: conflicting, then withheld, stale and catching up.
     State,
 }
 
-/// Two heads of one agency that contradict each other: its keys were in use at
-/// two places, or were put back with old data.
+/// A fork: two conflicting heads signed by one agency. Its keys were used in two places, or were
+/// restored together with old data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ForkSummary {
-    /// Where the head stands that all nodes choose.
+    /// The position of the head that all nodes choose.
     pub position: Position,
-    /// The exact signed bytes of the two heads, each a tagged `COSE_Sign1` in
-    /// hexadecimal, the one that is chosen last.
+    /// The exact signed bytes of the two heads, each a tagged `COSE_Sign1` in hexadecimal. The
+    /// chosen head comes last.
     pub heads: Vec<String>,
-    /// Whether the agency has since begun a new epoch, which ends the fork.
+    /// Whether the agency has since started a new epoch, which ends the fork.
     pub ended: bool,
 }
 
-/// An agency that is over a quota. What it published before stays; what is new
-/// waits.
+/// The quota that an agency exceeds. Its earlier records remain available, and new ones are
+/// delayed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyThrottled {
-    /// Which quota.
+    /// The quota that was exceeded.
     pub reason: String,
-    /// Since when.
+    /// When throttling started.
     pub since: Timestamp,
-    /// When it goes on; not given where the agency has to offer less first.
+    /// When fetching resumes. Absent if the agency must first reduce its catalogue.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub until: Option<Timestamp>,
 }
 
-/// How complete and current an agency's catalogue is at the answering node.
+/// The replication state of an agency's catalogue on this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum AgencyState {
-    /// Complete by the agency's own signed digest.
+    /// The catalogue is complete: it matches the agency's signed digest.
     Complete,
-    /// More has been announced than is here yet.
+    /// The agency has announced records that this node has not fetched yet.
     CatchingUp,
-    /// Complete, but the agency has not confirmed it when it promised to.
+    /// The catalogue is complete, but the agency did not confirm it by the promised time.
     Stale,
-    /// More has been announced, and for minutes nobody who was asked has
-    /// delivered it.
+    /// The agency has announced more records, but no peer has delivered them after several minutes
+    /// of requests.
     Withheld,
-    /// The agency has contradicted itself and has not ended that by a new epoch.
-    /// All nodes show the same of what it said.
+    /// The agency has signed conflicting heads and has not yet started a new epoch. All nodes show
+    /// the same version of its catalogue.
     Conflicting,
 }

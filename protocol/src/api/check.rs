@@ -1,58 +1,58 @@
-//! What should be mended in a file.
+//! API types for validation reports.
 
 use serde::{Deserialize, Serialize};
 
-/// `POST /api/v1/check`: what should be mended before publishing.
+/// `POST /api/v1/check`: the problems to fix before publishing a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CheckReport {
-    /// The format the file was read as.
+    /// The format that the file was parsed as.
     pub format: String,
-    /// How many triples the file holds.
+    /// The number of triples in the file.
     pub triples: u64,
-    /// How many datasets the file describes.
+    /// The number of datasets in the file.
     pub datasets: u64,
-    /// How many findings are errors.
+    /// The number of errors.
     pub errors: u64,
-    /// How many findings are warnings.
+    /// The number of warnings.
     pub warnings: u64,
     /// The findings, at most 1,000 of them.
     pub findings: Vec<Finding>,
 }
 
-/// One thing to mend.
+/// A validation error or warning.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Finding {
-    /// How bad it is.
+    /// The severity of the finding.
     pub severity: Severity,
-    /// The rule, stable, for programs: `dataset-title`.
+    /// The stable, machine-readable name of the rule, such as `dataset-title`.
     pub rule: String,
-    /// What it is about: an IRI, or the place in the file.
+    /// The subject of the finding: an IRI, or a location in the file.
     pub subject: String,
-    /// The way from the entry to what is wrong, step by step:
-    /// `dcat:distribution[2]/dcterms:license`, where one is known.
+    /// The property path from the entry to the problem, if known, such as
+    /// `dcat:distribution[2]/dcterms:license`.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub path: Option<String>,
-    /// The line in the file where that begins, counted from 1, where known.
+    /// The line of the file on which the problem starts, if known. The first line is 1.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub line: Option<u64>,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// Why it matters; empty where the message says it.
+    /// Why the problem matters. Empty if the message already explains it.
     #[serde(skip_serializing_if = "String::is_empty", default)]
     pub why: String,
-    /// What to do.
+    /// How to fix the problem.
     pub remedy: String,
 }
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// A mandatory property of DCAT-AP-SE is missing or unusable.
     Error,
-    /// A recommended property is missing, or a value others cannot use.
+    /// A recommended property is missing, or a value is unusable for others.
     Warning,
 }

@@ -1,4 +1,4 @@
-//! Who belongs to the federation, and what its council decides.
+//! API types for federation membership and the council's motions and votes.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,34 +8,34 @@ use crate::federation::decision::Disposition;
 use crate::id::{AgencyId, CharterId, FederationId, MotionId};
 use crate::time::Timestamp;
 
-/// `GET /api/v1/federation/council`: the charter, the members, and what the
-/// council has decided and is to decide, each counted by this node itself.
+/// `GET /api/v1/federation/council`: the charter, the members, and the council's passed and pending
+/// motions. This node counts the votes itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CouncilReport {
-    /// Which federation.
+    /// The federation.
     pub federation: FederationStatus,
-    /// Whether it is open: without a council, and every agency belongs to it.
+    /// Whether the federation is open. An open federation has no council, and every agency is a
+    /// member.
     pub is_open: bool,
-    /// The charter in force, or the first one while its founders are still to
-    /// sign it.
+    /// The charter in force, or the first charter while it awaits the founders' signatures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub charter: Option<CharterView>,
     /// Whether a charter is in force.
     pub is_founded: bool,
-    /// The agency of this node.
+    /// The status of this node's agency in the federation.
     pub own: OwnSeat,
-    /// Whom the council has admitted, now or once.
+    /// The current and former members.
     pub members: Vec<MemberView>,
-    /// What was moved and can still have an effect, in the order it was moved.
+    /// The motions that can still have an effect, in the order they were proposed.
     pub motions: Vec<MotionView>,
-    /// The charters that followed one another up to the one in force.
+    /// The sequence of charters, up to the one in force.
     #[serde(default)]
     pub charters: Vec<CharterView>,
-    /// The agencies that apply to become members.
+    /// The agencies that have applied for membership.
     pub applications: Vec<ApplicationView>,
-    /// Motions for two charters in one place that both have enough votes: seats
-    /// of the council have voted twice.
+    /// Conflicting amendments: motions for two different successors of one charter that both have
+    /// enough votes. This means that some seats voted for both.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub rivals: Vec<MotionId>,
 }
@@ -44,29 +44,29 @@ pub struct CouncilReport {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CharterView {
-    /// Its id.
+    /// The charter's id.
     pub id: CharterId,
     /// The name of the federation.
     pub name: String,
-    /// What it is for.
+    /// The purpose of the federation.
     pub purpose: String,
-    /// Counted from 1.
+    /// The charter's sequence number, starting at 1.
     pub number: u32,
-    /// The council.
+    /// The seats on the council.
     pub seats: Vec<SeatView>,
-    /// How many seats it takes to admit a member.
+    /// The number of votes needed to admit a member.
     pub admit: u16,
-    /// How many to suspend or revoke one.
+    /// The number of votes needed to suspend a member or revoke a membership.
     pub revoke: u16,
-    /// How many, of the old council and of the new, to change the charter.
+    /// The number of votes needed to amend the charter, in both the old and the new council.
     pub amend: u16,
-    /// The most records of a member, where the council has set no other number.
+    /// The maximum number of records per member, unless the council has set another quota.
     pub records_max: u64,
-    /// Whether nodes of no member may read.
+    /// Whether nodes that do not belong to a member may read.
     pub guests_read: bool,
-    /// When it is to be looked at again.
+    /// When the charter is due for review.
     pub review_by: Timestamp,
-    /// When it was written.
+    /// When the charter was issued.
     pub issued_at: Timestamp,
 }
 
@@ -74,127 +74,128 @@ pub struct CharterView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SeatView {
-    /// The agency that holds it.
+    /// The agency that holds the seat.
     pub agency: AgencyId,
-    /// Its name.
+    /// The agency's name.
     pub name: String,
-    /// The key that votes for it, in hexadecimal.
+    /// The seat's voting key, in hexadecimal.
     pub key: String,
-    /// Whether it has signed the first charter; only of that.
+    /// Whether the seat has signed the charter. Only present for the first charter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_founded: Option<bool>,
 }
 
-/// What the agency of this node is.
+/// The status of this node's agency in the federation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct OwnSeat {
-    /// The agency.
+    /// The agency's id.
     pub agency: AgencyId,
-    /// Its key for votes, in hexadecimal.
+    /// The agency's voting key, in hexadecimal.
     pub council_key: String,
-    /// Whether it has a seat on the council.
+    /// Whether the agency has a seat on the council.
     pub has_seat: bool,
-    /// Whether it is a member.
+    /// Whether the agency is a member.
     pub is_member: bool,
-    /// Why the council has refused its application, if it has; may be empty.
+    /// The council's reason for refusing the agency's application, if it was refused. May be empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
 }
 
-/// What an agency is in the federation.
+/// The membership status of an agency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum StandingView {
-    /// It publishes.
+    /// The agency is a member and can publish.
     Member,
-    /// Nothing new is taken from it for now.
+    /// The agency is suspended: nodes accept no new records from it.
     Suspended,
-    /// It has left by itself, and its records with it.
+    /// The agency has resigned, and its records have been removed.
     Resigned,
-    /// The council has put it out.
+    /// The council has expelled the agency.
     Revoked,
 }
 
-/// An agency that was admitted.
+/// A current or former member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MemberView {
-    /// The agency.
+    /// The agency's id.
     pub agency: AgencyId,
-    /// Its name, as it applied.
+    /// The name in the agency's application.
     pub name: String,
-    /// Its organisation number, as it applied; may be empty.
+    /// The organisation number in the agency's application. May be empty.
     pub organisation_number: String,
-    /// Whether that has the form of a Swedish organisation number.
+    /// Whether `organisation_number` is a well-formed Swedish organisation number.
     pub organisation_number_is_sound: bool,
-    /// The domain it says is its own; may be empty.
+    /// The domain that the agency claims. May be empty.
     pub domain: String,
-    /// What that domain said when this node last asked it.
+    /// The result of this node's latest verification of the domain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub domain_check: Option<DomainCheck>,
-    /// What it is now.
+    /// The current membership status.
     pub standing: StandingView,
-    /// What becomes of its records, where it is a member no longer.
+    /// How the agency's records are treated, if it is no longer a member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disposition: Option<Disposition>,
-    /// When it left by itself, as it says, if it has.
+    /// The time of resignation stated by the agency, if it has resigned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resigned_at: Option<Timestamp>,
-    /// Which member goes on with its work.
+    /// The member that takes over the agency's work.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub successor: Option<AgencyId>,
-    /// How often it was admitted; 0 of a founder.
+    /// The number of times that the agency has been admitted. It is 0 for a founder.
     pub generation: u32,
-    /// The most records it may publish.
+    /// The maximum number of records that the agency may publish.
     pub records_max: u64,
-    /// The motion by which it is what it is; none of a founder, and of who has resigned.
+    /// The motion that set the current status. Absent for founders and for agencies that have
+    /// resigned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<MotionId>,
 }
 
-/// An agency that applies.
+/// An application for membership.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ApplicationView {
-    /// The agency.
+    /// The applicant's agency id.
     pub agency: AgencyId,
-    /// Its name.
+    /// The applicant's name.
     pub name: String,
-    /// Its organisation number; may be empty.
+    /// The applicant's organisation number. May be empty.
     pub organisation_number: String,
-    /// Whether that has the form of a Swedish organisation number.
+    /// Whether `organisation_number` is a well-formed Swedish organisation number.
     pub organisation_number_is_sound: bool,
-    /// The domain it says is its own; may be empty.
+    /// The domain that the applicant claims. May be empty.
     pub domain: String,
-    /// What that domain said when this node last asked it.
+    /// The result of this node's latest verification of the domain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub domain_check: Option<DomainCheck>,
-    /// When this node first heard of it.
+    /// When this node first received the application.
     pub since: Timestamp,
-    /// Why the council has refused it, if it has; may be empty. It can be admitted all the
-    /// same.
+    /// The council's reason for refusing the application, if it was refused. May be empty. A
+    /// refused applicant can still be admitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
 }
 
-/// What a motion is about.
+/// The kind of a motion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum MotionKind {
-    /// An agency becomes a member.
+    /// Admit an agency as a member.
     Admit,
-    /// An agency that applies does not.
+    /// Refuse an application.
     Refuse,
-    /// Nothing new is taken from a member for now.
+    /// Suspend a member, so that nodes accept no new records from it.
     Suspend,
-    /// A member is one no longer.
+    /// Revoke a membership.
     Revoke,
-    /// A member may publish so many records.
+    /// Set the maximum number of records that a member may publish.
     Quota,
-    /// The federation has another charter.
+    /// Replace the charter.
     Amend,
 }
 
@@ -211,71 +212,70 @@ impl core::fmt::Display for MotionKind {
     }
 }
 
-/// What has become of a motion.
+/// The status of a motion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum MotionProgress {
-    /// It waits for votes.
+    /// The motion is waiting for votes.
     Open,
-    /// It has the votes it takes.
+    /// The motion has enough votes.
     Passed,
-    /// So many are against it that it cannot pass.
+    /// The motion has too many votes against it to pass.
     Refused,
 }
 
-/// A motion and how it stands.
+/// A motion and its votes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MotionView {
-    /// Its id.
+    /// The motion's id.
     pub id: MotionId,
-    /// What it is about.
+    /// The kind of motion.
     pub kind: MotionKind,
-    /// Whom it is about; none of an amendment.
+    /// The agency that the motion concerns. Absent for an amendment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agency: Option<AgencyId>,
-    /// The name of that agency, as it applied; of an amendment that of the
-    /// federation.
+    /// The name in that agency's application. For an amendment, the name of the federation.
     pub name: String,
-    /// What becomes of the records, of a revocation.
+    /// For a revocation, how the agency's records are treated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disposition: Option<Disposition>,
-    /// The member that goes on with its work, of a revocation.
+    /// For a revocation, the member that takes over the agency's work.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub successor: Option<AgencyId>,
-    /// The most records, of a quota.
+    /// For a quota, the maximum number of records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub records_max: Option<u64>,
-    /// The charter that is proposed, of an amendment.
+    /// For an amendment, the proposed charter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub charter: Option<CharterView>,
-    /// What an amendment that can pass yet would end by that: decisions that have an
-    /// effect and that it does not carry on.
+    /// For an amendment that can still pass, the decisions in force that would end because it does
+    /// not carry them over.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub ends: Vec<EndedView>,
-    /// Why, as its mover says; may be empty.
+    /// The proposer's reason. May be empty.
     pub reason: String,
-    /// The number of the charter whose council decides.
+    /// The number of the charter whose council decides the motion.
     pub charter_number: u32,
-    /// How it stands.
+    /// The status of the motion.
     pub progress: MotionProgress,
-    /// How many seats must be for it.
+    /// The number of votes in favour needed to pass.
     pub needed: u64,
-    /// How many seats of the next council as well, of an amendment.
+    /// For an amendment, the number of votes also needed from the next council.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub needed_of_next: Option<u64>,
-    /// The seats for it, the mover among them.
+    /// The votes in favour, including the proposer's.
     pub votes_for: Vec<VoteView>,
-    /// The seats of the next council for it, of an amendment.
+    /// For an amendment, the votes in favour from the next council.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub votes_of_next: Vec<VoteView>,
-    /// The seats against it.
+    /// The votes against.
     pub votes_against: Vec<VoteView>,
-    /// While it waits for votes, the seats that have cast none: who can bring it about.
+    /// While the motion is open, the seats that have not voted yet.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub awaited: Vec<AwaitedView>,
-    /// When it was moved, as its mover says.
+    /// When the motion was proposed, according to the proposer.
     pub issued_at: Timestamp,
 }
 
@@ -299,21 +299,21 @@ impl MotionView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AwaitedView {
-    /// The agency whose seat it is.
+    /// The agency that holds the seat.
     pub agency: AgencyId,
-    /// Its name.
+    /// The agency's name.
     pub name: String,
 }
 
-/// A decision that would end.
+/// A decision that an amendment would end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EndedView {
-    /// The motion by which it was made.
+    /// The id of the motion that made the decision.
     pub id: MotionId,
-    /// What it is about.
+    /// The kind of motion.
     pub kind: MotionKind,
-    /// The name of the agency it is about.
+    /// The name of the agency that the decision concerns.
     pub name: String,
 }
 
@@ -321,177 +321,174 @@ pub struct EndedView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VoteView {
-    /// The agency whose seat it is.
+    /// The agency that holds the seat.
     pub agency: AgencyId,
-    /// Its name.
+    /// The agency's name.
     pub name: String,
-    /// When it voted, as it says.
+    /// When the vote was cast, according to the voter.
     pub at: Timestamp,
 }
 
-/// `POST /api/v1/federation/motions`: what this node's seat moves.
+/// `POST /api/v1/federation/motions`: a motion for this node's seat to propose.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 pub enum NewMotion {
-    /// Admit an agency that applies, or whose card is given; one that was a
-    /// member before is one again.
+    /// Admit an applicant, or the agency whose card is given. This also readmits a former member.
     Admit {
-        /// The agency that applies, or the beginning of its id.
+        /// The applicant's id, or a prefix of it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         agency: Option<String>,
-        /// Its card, as text.
+        /// The agency card, as text.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         card: Option<String>,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
-    /// Refuse an agency that applies. It reads why, and can be admitted later.
+    /// Refuse an application. The applicant can read the reason, and can still be admitted later.
     Refuse {
-        /// The agency, or the beginning of its id.
+        /// The applicant's id, or a prefix of it.
         agency: String,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
-    /// Take nothing new from a member for now.
+    /// Suspend a member, so that nodes accept no new records from it.
     Suspend {
-        /// The member, or the beginning of its id.
+        /// The member's id, or a prefix of it.
         agency: String,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
-    /// End a membership.
+    /// Revoke a membership.
     Revoke {
-        /// The member, or the beginning of its id.
+        /// The member's id, or a prefix of it.
         agency: String,
-        /// What becomes of its records: kept as they are now, hidden, or deleted.
+        /// How to treat the member's records: keep them as they are, hide them or delete them.
         disposition: Disposition,
-        /// The member that goes on with its work.
+        /// The member that takes over its work.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         successor: Option<String>,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
-    /// Let a member publish so many records.
+    /// Set the maximum number of records that a member may publish.
     Quota {
-        /// The member, or the beginning of its id.
+        /// The member's id, or a prefix of it.
         agency: String,
-        /// The most records.
+        /// The maximum number of records.
         records_max: u64,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
-    /// Change the charter: what is not given stays, and all decisions that have an
-    /// effect by then are carried on.
+    /// Amend the charter. Omitted fields keep their values, and all decisions in force at that
+    /// point are carried over.
     Amend {
-        /// The members that are to sit on the council: their ids, or the
-        /// beginnings. Each sits with the council key on its newest card.
+        /// The members of the new council, as ids or id prefixes. Each seat uses the council key on
+        /// the member's newest card.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         seats: Option<Vec<String>>,
         /// The name of the federation.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         name: Option<String>,
-        /// What it is for.
+        /// The purpose of the federation.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         purpose: Option<String>,
-        /// How many seats it takes to admit; the usual number for other seats, where
-        /// it is the usual one now.
+        /// The number of votes needed to admit a member. If omitted while the current charter uses
+        /// the default, it becomes the default for the new number of seats.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         admit: Option<u16>,
-        /// How many to suspend or revoke.
+        /// The number of votes needed to suspend a member or revoke a membership.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revoke: Option<u16>,
-        /// How many to amend.
+        /// The number of votes needed to amend the charter.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         amend: Option<u16>,
-        /// Also where this seat has voted for another amendment that can pass yet.
+        /// Propose the amendment even if this seat has voted for another one that can still pass.
         #[serde(default)]
         anyway: bool,
-        /// Whether nodes of no member may read.
+        /// Whether nodes that do not belong to a member may read.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         guests_read: Option<bool>,
-        /// Why.
+        /// The reason for the motion.
         #[serde(default)]
         reason: String,
     },
 }
 
-/// `POST /api/v1/federation/votes`: how this node's seat votes.
+/// `POST /api/v1/federation/votes`: a vote for this node's seat to cast.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewVote {
-    /// The motion, or the beginning of its id; `charter` for the first charter.
+    /// The motion's id or a prefix of it, or `charter` to sign the first charter.
     pub motion: String,
-    /// Whether it is for it.
+    /// Whether the vote is in favour.
     #[serde(rename = "for")]
     pub is_for: bool,
-    /// Vote for an amendment also where it would end decisions that hold, or where
-    /// this seat has voted for another one that can pass yet.
+    /// Vote for an amendment even if it would end decisions in force, or if this seat has voted for
+    /// another one that can still pass.
     #[serde(default)]
     pub anyway: bool,
 }
 
-/// What a motion or vote was taken for.
+/// The result of proposing a motion or casting a vote.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Voted {
-    /// The motion, as it stands now; none of a vote for the first charter.
+    /// The current state of the motion. Absent for a vote on the first charter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub motion: Option<MotionView>,
-    /// Whether the first charter is in force now.
+    /// Whether the first charter is now in force.
     pub is_founded: bool,
-    /// What else to know before it is done; only where that was asked for, and nothing
-    /// was done.
+    /// The expected impact. Only returned for a dry run, which changes nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub foresight: Option<Foresight>,
 }
 
-/// `POST /api/v1/federation/resignation`: the agency of this node leaves the
-/// federation.
+/// `POST /api/v1/federation/resignation`: a request for this node's agency to leave the federation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewResignation {
-    /// Also where nobody is left who can decide, or where this seat has voted for another
-    /// amendment that can pass yet.
+    /// Resign even if nobody would be left to make decisions, or if this seat has voted for another
+    /// amendment that can still pass.
     #[serde(default)]
     pub anyway: bool,
 }
 
-/// That an agency leaves, and what follows.
+/// An agency's resignation and its consequences.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Resignation {
-    /// The agency.
+    /// The agency's id.
     pub agency: AgencyId,
-    /// What it is called.
+    /// The agency's name.
     pub name: String,
-    /// How many datasets it has, which all other nodes delete; none where the search
-    /// cannot tell now.
+    /// The number of the agency's datasets, which all other nodes will delete. Absent if the search
+    /// index cannot currently provide it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub datasets: Option<u64>,
-    /// The charter without its seat that it moves before it goes, and how that stands; none
-    /// where it has no seat on the council.
+    /// The amendment that the agency proposes before leaving, which removes its seat from the
+    /// charter. Absent if it has no seat on the council.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amendment: Option<MotionView>,
 }
 
-/// What people should know before they move something or vote for it.
+/// The expected impact of a motion, to show before a user proposes it or votes for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Foresight {
-    /// How many datasets this node shows of the agency that it is about; none where it is
-    /// about no agency, or the search cannot tell now.
+    /// The number of datasets that this node shows from the affected agency. Absent if the motion
+    /// concerns no agency, or if the search index cannot currently provide it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub datasets: Option<u64>,
-    /// The name of the agency that loses what it cannot take back by itself: its
-    /// membership, or its seat on the council. Clients have people type it.
+    /// The name of the agency that would lose its membership or its council seat, which it cannot
+    /// regain on its own. Clients have the user type this name to confirm.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub loses: Option<String>,
 }
@@ -503,35 +500,35 @@ pub fn is_typed(name: &str, typed: &str) -> bool {
     plain(name) == plain(typed)
 }
 
-/// `GET /api/v1/federation/acts`: all that the council has signed and that still
-/// has an effect, byte for byte, for others to verify.
+/// `GET /api/v1/federation/acts`: the exact bytes of every signed council act that still has an
+/// effect, for independent verification.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ActList {
-    /// The federation, over which they are signed.
+    /// The federation id, which the signatures cover.
     pub federation: FederationId,
-    /// The acts, each after what it is about; none in an open federation.
+    /// The acts. Each comes after the act that it refers to. Empty in an open federation.
     pub acts: Vec<SignedAct>,
 }
 
-/// One act of a council.
+/// A signed council act.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SignedAct {
-    /// What it is.
+    /// The kind of act.
     pub kind: ActKind,
-    /// Its exact bytes, in hexadecimal: of motions and votes a `COSE_Sign1` over the
-    /// external data `dela/motion/1` or `dela/vote/1` and the federation's id; of the
-    /// first charter the CBOR whose hash is that id.
+    /// The exact bytes, in hexadecimal. A motion or vote is a `COSE_Sign1` whose external data is
+    /// `dela/motion/1` or `dela/vote/1` and the federation id. The first charter is the CBOR whose
+    /// hash is that id.
     pub bytes: String,
 }
 
-/// What kinds of act there are.
+/// The kind of a council act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum ActKind {
-    /// The first charter; those after it are in the motions that proposed them.
+    /// The first charter. Later charters are contained in the motions that proposed them.
     Charter,
     /// A motion.
     Motion,
@@ -539,42 +536,40 @@ pub enum ActKind {
     Vote,
 }
 
-/// `GET /api/v1/federation/card`: the card by which this node's agency applies
-/// here, as text.
+/// `GET /api/v1/federation/card`: the agency card with which this node's agency applies for
+/// membership.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CardText {
-    /// The card.
+    /// The card, as text.
     pub card: String,
 }
 
-/// `POST /api/v1/federation/key`: what else changes with the agency's key. Who can
-/// recover the agency stays as it is where that is not given.
+/// `POST /api/v1/federation/key`: options for rotating the agency's key. The recovery keys stay
+/// unchanged unless they are given.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewKey {
-    /// All the keys that can recover the agency from now on, in hexadecimal; empty
-    /// where nobody is to be able to.
+    /// The complete new list of recovery keys, in hexadecimal. An empty list disables recovery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recovery_keys: Option<Vec<String>>,
-    /// How many of them must agree; more than half where it is not given.
+    /// The number of recovery keys needed to recover the agency. Defaults to more than half.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recovery_threshold: Option<u8>,
 }
 
-/// The agency has another key.
+/// The result of a key rotation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct KeyChange {
-    /// The agency.
+    /// The agency's id.
     pub agency: AgencyId,
-    /// The number of its key, counted from 0.
+    /// The index of the new key, starting at 0.
     pub key_index: u32,
-    /// The key, in hexadecimal.
+    /// The new key, in hexadecimal.
     pub key: String,
-    /// How many of the recovery keys must agree to recover the agency; 0 where there
-    /// are none.
+    /// The number of recovery keys needed to recover the agency, or 0 if it has none.
     pub recovery_threshold: u8,
     /// The keys that can recover the agency, in hexadecimal.
     pub recovery_keys: Vec<String>,

@@ -1,7 +1,7 @@
-//! How much data are used, and what people look for in vain.
+//! API types for usage counts and searches without results.
 //!
-//! Invariant: nothing here is of a person. All are sums; and where sums of several nodes are
-//! added up, they say how much there was at least: who has not counted is not in them.
+//! Invariant: these types contain only totals and no personal data. A total over several nodes is a
+//! lower bound, because it omits nodes that do not count usage.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,116 +9,114 @@ use crate::counts::Uses;
 use crate::dcat::Text;
 use crate::id::{AgencyId, EntityId};
 
-/// `GET /api/v1/counts`: how often data were used at least in the last twelve whole months, by
-/// what agencies have signed.
+/// `GET /api/v1/counts`: usage in the last twelve full months, summed from the counts that agencies
+/// have signed. All figures are lower bounds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CountReport {
-    /// Whose datasets; absent for those of all agencies.
+    /// The agency whose datasets are counted. Absent for all agencies.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency: Option<AgencyId>,
-    /// Which dataset; absent for all.
+    /// The dataset that is counted. Absent for all datasets.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub dataset: Option<EntityId>,
-    /// How often they were used at least.
+    /// The total usage, as a lower bound.
     pub uses: Uses,
-    /// At how many agencies' nodes at least.
+    /// The number of agencies whose nodes counted usage, as a lower bound.
     pub counted_by: u64,
-    /// The twelve months, the oldest first.
+    /// The usage in each of the twelve months, oldest first.
     pub months: Vec<MonthUses>,
-    /// The datasets, the most used first.
+    /// The usage of each dataset, most used first.
     pub datasets: Vec<DatasetUses>,
-    /// Which agency has counted what, where one dataset is asked for.
+    /// The counts from each agency. Only returned when a single dataset is requested.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub counted: Vec<CountedUses>,
 }
 
-/// How often data were used in a month.
+/// The usage in one month.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MonthUses {
-    /// The month, as in `2026-12`.
+    /// The month, such as `2026-12`.
     pub month: String,
-    /// How many agencies have counted such a use; 0 where it is not known whether there was
-    /// any.
+    /// The number of agencies that counted usage. If it is 0, the usage in that month is unknown.
     pub counted_by: u64,
-    /// How often.
+    /// The usage counts.
     pub uses: Uses,
 }
 
-/// How often a dataset was used in twelve months.
+/// The usage of one dataset over twelve months.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetUses {
-    /// Its id.
+    /// The dataset's id.
     pub dataset: EntityId,
     /// Its title in each language.
     pub title: Vec<Text>,
-    /// Its agency.
+    /// The agency that publishes the dataset.
     pub agency: AgencyId,
-    /// What the agency is called.
+    /// That agency's name.
     pub agency_name: String,
-    /// At how many agencies' nodes at least.
+    /// The number of agencies whose nodes counted usage, as a lower bound.
     pub counted_by: u64,
-    /// How often.
+    /// The usage counts.
     pub uses: Uses,
 }
 
-/// What one agency has counted of a dataset in a month.
+/// The usage of a dataset that one agency counted in one month.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CountedUses {
     /// The month.
     pub month: String,
-    /// Who has counted, at its own node.
+    /// The agency whose node counted the usage.
     pub agency: AgencyId,
-    /// What it is called.
+    /// That agency's name.
     pub agency_name: String,
-    /// How often.
+    /// The usage counts.
     pub uses: Uses,
 }
 
-/// `GET /api/v1/counts/searches`: what people have looked for in the last twelve whole months,
-/// and nobody shares.
+/// `GET /api/v1/counts/searches`: searches without results in the last twelve full months.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SoughtList {
-    /// The searches, the most frequent first. Those that find something today are left out.
+    /// The searches, most frequent first. Searches that now have results are omitted.
     pub searches: Vec<Sought>,
 }
 
-/// A search that finds nothing.
+/// A search without results.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Sought {
-    /// The words.
+    /// The search terms.
     pub words: String,
-    /// On how many days they were asked for, added up over nodes.
+    /// The number of days on which the search was made, summed over nodes.
     pub days: u64,
-    /// At how many agencies' nodes at least.
+    /// The number of agencies whose nodes counted the search, as a lower bound.
     pub counted_by: u64,
-    /// The last month in which they were.
+    /// The latest month in which the search was made.
     pub month: String,
 }
 
-/// `GET /api/v1/counts/days`: what this node has counted, also what its agency has not signed
-/// yet.
+/// `GET /api/v1/counts/days`: this node's daily usage counts, including those that its agency has
+/// not signed yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DayList {
-    /// The days on which there was something to count, the oldest first: those of a year.
+    /// The days with any activity in the past year, oldest first.
     pub days: Vec<DayUses>,
 }
 
-/// What one node counted on a day.
+/// One node's usage counts for one day.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DayUses {
-    /// The day in UTC, as in `2026-12-23`.
+    /// The date in UTC, such as `2026-12-23`.
     pub date: String,
-    /// How often data were used.
+    /// The usage counts.
     #[serde(flatten)]
     pub uses: Uses,
-    /// How many searches found nothing.
+    /// The number of searches without results.
     pub in_vain: u64,
 }

@@ -1,4 +1,4 @@
-//! What the catalogues offer.
+//! API types for searching, reading and publishing datasets.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,30 +8,30 @@ use crate::id::{AgencyId, EntityId, RecordId};
 use crate::record::Position;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/datasets`: what a search found.
+/// `GET /api/v1/datasets`: one page of search results.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SearchPage {
-    /// How many were found in all.
+    /// The total number of results.
     pub total: u64,
-    /// How many of them have all the words; they come first, where hits are in the order
-    /// of how well they fit. Left out where all have.
+    /// The number of results that match all search terms. They come first when sorting by
+    /// relevance. Absent if every result matches all terms.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub with_all_words: Option<u64>,
-    /// The hits of this page.
+    /// The results on this page.
     pub datasets: Vec<DatasetSummary>,
-    /// How the hits divide, per facet. Only on the first page.
+    /// The result counts for each facet. Only returned on the first page.
     pub facets: Vec<Facet>,
-    /// What to pass as `after` for the next page, if there is one.
+    /// The cursor to pass as `after` for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<String>,
-    /// What was searched for instead, where the words as typed find nothing: with
-    /// the misspelt ones replaced by the nearest that are there.
+    /// The spelling-corrected query that was used because the original had no results. Misspelt
+    /// terms are replaced by the closest terms in the index.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub corrected: Option<String>,
 }
 
-/// How hits divide by one property.
+/// The result counts for the values of one property.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Facet {
@@ -47,29 +47,29 @@ pub struct Facet {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FacetValue {
-    /// What to pass as the query parameter.
+    /// The value to pass in the query parameter.
     pub value: String,
-    /// What to show people.
+    /// The display label.
     pub label: String,
-    /// How many hits have it.
+    /// The number of results with this value.
     pub count: u64,
 }
 
-/// In which order hits come.
+/// The sort order of search results.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Sort {
-    /// Best match first; without words, the last changed first.
+    /// Best match first. Without search terms, most recently modified first.
     #[default]
     Relevance,
-    /// The last changed first.
+    /// Most recently modified first.
     Modified,
     /// By title.
     Title,
 }
 
-/// What kind of entry in a catalogue something is.
+/// The kind of a catalogue entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -82,11 +82,11 @@ pub enum DatasetKind {
     DatasetSeries,
     /// A `dcat:Catalog`.
     Catalogue,
-    /// What somebody knows about data.
+    /// A note about data.
     Note,
 }
 
-/// A hit: enough to decide whether to open it.
+/// A summary of a catalogue entry, as shown in search results.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetSummary {
@@ -94,108 +94,108 @@ pub struct DatasetSummary {
     pub id: EntityId,
     /// The IRI its agency gave it.
     pub iri: String,
-    /// What it is.
+    /// The kind of entry.
     pub kind: DatasetKind,
     /// Its titles.
     pub title: Vec<Text>,
     /// Its descriptions, each shortened to 500 characters.
     pub description: Vec<Text>,
-    /// Its keywords; in hits at most 30.
+    /// Its keywords. Search results include at most 30.
     pub keyword: Vec<Text>,
     /// The agency that publishes it.
     pub agency: AgencyId,
     /// That agency's name.
     pub agency_name: String,
-    /// The formats it can be had in, normalised: `CSV`, `GeoJSON`.
+    /// The formats it is available in, normalised, such as `CSV` or `GeoJSON`.
     pub formats: Vec<String>,
-    /// Its licences, normalised: `CC-BY-4.0`, or as published where unknown.
+    /// Its licences, normalised, such as `CC-BY-4.0`. Unknown licences appear as published.
     pub licences: Vec<String>,
-    /// Its themes, by the codes of the EU vocabulary: `ENVI`.
+    /// Its themes, as codes from the EU vocabulary, such as `ENVI`.
     pub themes: Vec<String>,
-    /// The columns of the tables that its agency shares with it; at most 100.
+    /// The column names of its shared tables, at most 100.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub columns: Vec<String>,
-    /// Who publishes it, where that is another than the agency, which passes it on.
+    /// The original publishers, if the agency publishes the entry on behalf of others.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub publisher: Vec<String>,
-    /// When it was last changed, or issued, as it says itself; empty where it does not say.
+    /// The modification date in its metadata, or else the issue date. Empty if it has neither.
     pub modified: String,
-    /// Whether the record's signature was checked and holds. Always true in
-    /// what a node serves; stated so that a client can rely on it.
+    /// Whether the record's signature has been verified. A node only serves verified records, so
+    /// this is always true. It is included so that clients can rely on it.
     pub verified: bool,
-    /// How we know.
+    /// The origin of the record.
     pub provenance: Provenance,
 }
 
-/// Who says so, and how we know.
+/// The origin of a record: its signature, and the agency's latest confirmation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Provenance {
     /// The id of the signed record: the BLAKE3 hash of its exact bytes.
     pub record: RecordId,
-    /// Where it stands in the agency's sequence.
+    /// The record's position in the agency's sequence.
     pub position: Position,
     /// The key that signed it: an Ed25519 public key in hexadecimal.
     pub key: String,
-    /// When the agency says it signed.
+    /// When the record was signed, according to the agency.
     pub issued_at: Timestamp,
-    /// Whether the signature was checked by the strict rule and holds.
+    /// Whether the signature passed strict verification.
     pub signature_valid: bool,
     /// When the agency last confirmed its catalogue.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub confirmed_at: Option<Timestamp>,
-    /// Whether the agency is overdue to confirm it.
+    /// Whether the agency's next confirmation is overdue.
     pub stale: bool,
 }
 
-/// `GET /api/v1/datasets/{id}`: one dataset and who vouches for it.
+/// `GET /api/v1/datasets/{id}`: one dataset and its provenance.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetView {
-    /// What the hit list shows, with descriptions in full.
+    /// The fields of a search result, with full descriptions.
     #[serde(flatten)]
     pub summary: DatasetSummary,
-    /// What DCAT says about it, values as published.
+    /// The DCAT properties, with values as published.
     pub resource: Resource,
-    /// How many RDF triples the record carries; the whole is served as RDF.
+    /// The number of RDF triples in the record. The complete record is available as RDF.
     pub triples: u64,
-    /// What else in the index belongs to it, at most 50 of each kind.
+    /// Related entries in the index, at most 50 of each kind.
     pub related: Vec<Related>,
-    /// The files that its agency shares over the federation, beside what it describes.
+    /// The data files that the agency shares through the federation, in addition to the metadata.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub files: Vec<DataFile>,
-    /// The records this node saw of it before, the newest first, at most 20.
-    /// Nodes that came later have seen fewer.
+    /// Earlier versions of the record that this node has seen, newest first, at most 20. Nodes that
+    /// joined later have seen fewer.
     pub earlier: Vec<EarlierVersion>,
 }
 
-/// Another entry that belongs to one.
+/// A related catalogue entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Related {
-    /// How.
+    /// The type of relation.
     pub relation: Relation,
     /// Its id.
     pub id: EntityId,
-    /// What it is.
+    /// The kind of entry.
     pub kind: DatasetKind,
     /// Its titles.
     pub title: Vec<Text>,
 }
 
-/// How an entry belongs to another.
+/// The relation of another entry to this one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Relation {
-    /// It is the series that this is in (`dcat:inSeries`).
+    /// The other entry is the series that contains this one (`dcat:inSeries`).
     Series,
-    /// It is in this series.
+    /// The other entry is part of this series.
     Member,
-    /// It is a service that serves this (`dcat:servesDataset`,
+    /// The other entry is a service that serves this one (`dcat:servesDataset`,
     /// `dcat:accessService`).
     Service,
-    /// It is served by this service.
+    /// The other entry is served by this service.
     Served,
 }
 
@@ -205,14 +205,14 @@ pub enum Relation {
 pub struct EarlierVersion {
     /// The id of the signed record.
     pub record: RecordId,
-    /// Where it stood in the agency's sequence.
+    /// The record's position in the agency's sequence.
     pub position: Position,
-    /// When the agency says it signed.
+    /// When the record was signed, according to the agency.
     pub issued_at: Timestamp,
 }
 
-/// `GET /api/v1/datasets/{id}/proof`: all one needs to check the record's
-/// signature without this software.
+/// `GET /api/v1/datasets/{id}/proof`: everything needed to verify the record's signature without
+/// Dela.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Proof {
@@ -222,10 +222,10 @@ pub struct Proof {
     pub external_aad: String,
     /// The Ed25519 public key, in hexadecimal.
     pub key: String,
-    /// The agency whose key it is.
+    /// The agency that owns the key.
     pub agency: AgencyId,
-    /// The agency's key statements, the inception first, each a `COSE_Sign1` in
-    /// hexadecimal: the agency's id is the hash of the first.
+    /// The agency's key statements, each a `COSE_Sign1` in hexadecimal. The first is the inception,
+    /// whose hash is the agency's id.
     pub statements: Vec<String>,
     /// The agency's head, which commits to the record, in hexadecimal.
     pub head: String,
@@ -233,14 +233,15 @@ pub struct Proof {
     pub record: RecordId,
 }
 
-/// `POST /api/v1/datasets` as JSON: a dataset from a form or from flags.
+/// `POST /api/v1/datasets` as JSON: a simple dataset description, as entered in a form or with
+/// command-line flags.
 ///
-/// Whoever has DCAT sends that instead, as Turtle, RDF/XML or JSON-LD.
+/// To publish existing DCAT, send it as Turtle, RDF/XML or JSON-LD instead.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewDataset {
-    /// Its IRI; one is made from the agency and the title if none is given.
+    /// The dataset's IRI. By default it is derived from the agency and the title.
     #[serde(default)]
     pub iri: Option<String>,
     /// Its titles; at least one.
@@ -257,31 +258,31 @@ pub struct NewDataset {
     /// `CC-BY-4.0`) or an IRI.
     #[serde(default)]
     pub licence: Option<String>,
-    /// The name of whom to ask.
+    /// The name of the contact point.
     #[serde(default)]
     pub contact_name: Option<String>,
-    /// The e-mail address of whom to ask.
+    /// The email address of the contact point.
     #[serde(default)]
     pub contact_email: Option<String>,
-    /// A page about it.
+    /// The URL of a web page about the dataset.
     #[serde(default)]
     pub landing_page: Option<String>,
-    /// Where it can be had.
+    /// The dataset's distributions.
     #[serde(default)]
     pub distribution: Vec<NewDistribution>,
 }
 
-/// One form in which a [`NewDataset`] can be had.
+/// A distribution of a [`NewDataset`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewDistribution {
-    /// The address at which it can be had or asked for.
+    /// The URL at which the data can be accessed or requested.
     pub access_url: String,
-    /// The address of the file itself, if there is one.
+    /// The direct download URL of the file, if there is one.
     #[serde(default)]
     pub download_url: Option<String>,
-    /// Its format, a media type or a short name: `text/csv`, `CSV`.
+    /// The format, as a media type or a short name, such as `text/csv` or `CSV`.
     #[serde(default)]
     pub format: Option<String>,
     /// Its title.

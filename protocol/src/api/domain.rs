@@ -1,29 +1,29 @@
-//! Whether the domain that an agency names says so too.
+//! API types for domain verification, which checks that an agency controls the domain it claims.
 
 use serde::{Deserialize, Serialize};
 
 use crate::time::Timestamp;
 
-/// `POST /api/v1/federation/domains`: whose domain is to be asked.
+/// `POST /api/v1/federation/domains`: the agency whose domain to verify.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct WhoseDomain {
-    /// A member or an agency that applies, or the beginning of its id.
+    /// The id of a member or applicant, or a prefix of it.
     pub agency: String,
 }
 
-/// What a domain said, when this node last asked it.
+/// The result of this node's latest verification of a domain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DomainCheck {
     /// The domain.
     pub domain: String,
-    /// When it was asked.
+    /// When the domain was checked.
     pub at: Timestamp,
-    /// What `https://<domain>/.well-known/dela.json` said.
+    /// The result of fetching `https://<domain>/.well-known/dela.json`.
     pub web: DomainAnswer,
-    /// What the text at `_dela.<domain>` said.
+    /// The result of looking up the DNS TXT record at `_dela.<domain>`.
     pub dns: DomainAnswer,
 }
 
@@ -34,42 +34,42 @@ impl DomainCheck {
     }
 }
 
-/// What a domain said in one place.
+/// The result of one domain verification method.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DomainAnswer {
-    /// How it came out.
+    /// The outcome of the check.
     pub outcome: DomainOutcome,
-    /// What was found instead; empty where it is confirmed.
+    /// Details of a failed check. Empty if the domain is confirmed.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
 }
 
-/// How a question to a domain came out.
+/// The outcome of a domain check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum DomainOutcome {
-    /// The domain says that the agency is its own.
+    /// The domain lists the agency.
     Confirmed,
-    /// It names other agencies only.
+    /// The domain lists only other agencies.
     Other,
-    /// It says nothing.
+    /// The domain publishes no proof.
     Missing,
-    /// Nobody could be asked, or the answer cannot be used.
+    /// The lookup failed, or the response was unusable.
     Failed,
 }
 
-/// `GET /.well-known/dela.json`: which agencies are those of a domain (RFC 8615).
+/// `GET /.well-known/dela.json`: the agencies that a domain vouches for (RFC 8615).
 ///
-/// A node serves the one of its own agency; where the domain leads elsewhere, the
-/// document is put there.
+/// A node serves this document for its own agency. If the domain points to another server, copy the
+/// document to that server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DomainProof {
     /// The ids of the agencies.
     pub agencies: Vec<String>,
-    /// The text that says the same in the DNS, at `_dela.<domain>`.
+    /// The equivalent DNS TXT record, to publish at `_dela.<domain>`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub text: String,
 }

@@ -1,4 +1,4 @@
-//! What happens, as it happens.
+//! API types for the stream of change events.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,19 +6,19 @@ use super::DatasetKind;
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
 
-/// One server-sent event of `GET /api/v1/events`; its `id` is the cursor to
-/// resume after.
+/// A server-sent event from `GET /api/v1/events`. The event's `id` is the cursor for resuming the
+/// stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Event {
-    /// Its number at this node, growing; not the same at other nodes.
+    /// The event's sequence number. It increases on this node, and differs between nodes.
     pub number: u64,
-    /// When this node took the change in.
+    /// When this node applied the change.
     pub at: Timestamp,
-    /// What happened.
+    /// The kind of change.
     pub event: EventKind,
-    /// Whether it is new here: the log of changes, as far as it reaches back, has
-    /// nothing earlier about it.
+    /// Whether the entry is new on this node, meaning that the retained change log has no earlier
+    /// event for it.
     #[serde(default)]
     pub created: bool,
     /// The agency whose catalogue changed.
@@ -27,23 +27,23 @@ pub struct Event {
     pub agency_name: String,
     /// The dataset.
     pub id: EntityId,
-    /// Its IRI, where known.
+    /// Its IRI, if known.
     pub iri: String,
-    /// Its title, where known.
+    /// Its title, if known.
     pub title: String,
 }
 
-/// `GET /api/v1/events/latest`: what happened last.
+/// `GET /api/v1/events/latest`: the most recent events.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventList {
-    /// The events, the newest first; of each dataset only its newest.
+    /// The events, newest first. Only the latest event for each dataset is included.
     pub events: Vec<Event>,
-    /// The number of the newest change: follow events after it.
+    /// The sequence number of the latest change. Follow the event stream from this number.
     pub through: u64,
 }
 
-/// What happened to a dataset.
+/// The kind of change to a dataset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]

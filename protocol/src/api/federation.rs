@@ -1,4 +1,4 @@
-//! How the federation is, as one node sees it.
+//! API types for one node's view of the federation.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,49 +6,49 @@ use super::status::FederationStatus;
 use crate::id::Digest;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/federation`: how the federation is, as this node sees it.
+/// `GET /api/v1/federation`: the state of the federation, as seen by this node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FederationReport {
-    /// Which federation.
+    /// The federation.
     pub federation: FederationStatus,
-    /// The digest of all heads: nodes with the same root hold the same index, but for
-    /// the records of agencies that one of them blocks.
+    /// The digest of all heads. Nodes with the same root have the same index, except for the
+    /// records of agencies that one of them blocks.
     pub root: Digest,
-    /// How many agencies there are.
+    /// The number of agencies.
     pub agencies: u64,
-    /// How many datasets they offer.
+    /// The number of datasets that they publish.
     pub datasets: u64,
-    /// How many live records of any kind there are.
+    /// The number of live records, of any kind.
     pub records: u64,
-    /// How many agencies are in which state.
+    /// The number of agencies in each state.
     pub states: AgencyStates,
-    /// How many agencies ever contradicted themselves, also where they have
-    /// ended it since.
+    /// The number of agencies that have ever signed conflicting heads, including forks that have
+    /// ended.
     pub forks: u64,
-    /// How many nodes are connected.
+    /// The number of connected peers.
     pub peers: u64,
-    /// How many of them said at last count that they hold the same index.
+    /// The number of connected peers that reported the same index at the last comparison.
     pub peers_same_root: u64,
-    /// How many nodes are known, connected or not.
+    /// The number of known nodes, connected or not.
     pub nodes: u64,
-    /// When the newest change came in, if there was one.
+    /// When the latest change arrived, if there has been one.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub changed_at: Option<Timestamp>,
 }
 
-/// How many agencies are in which state.
+/// The number of agencies in each replication state.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyStates {
-    /// Complete by the agency's own signed digest, and confirmed in time.
+    /// Agencies whose catalogue matches their signed digest and was confirmed on time.
     pub complete: u64,
-    /// More has been announced than is here yet.
+    /// Agencies that have announced records that this node has not fetched yet.
     pub catching_up: u64,
-    /// Complete, and overdue to confirm.
+    /// Agencies whose catalogue is complete, but whose confirmation is overdue.
     pub stale: u64,
-    /// Announced, and nobody delivers it.
+    /// Agencies whose announced records no peer delivers.
     pub withheld: u64,
-    /// Contradicts itself.
+    /// Agencies that have signed conflicting heads.
     pub conflicting: u64,
 }

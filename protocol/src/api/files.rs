@@ -1,4 +1,4 @@
-//! Files that agencies share beside the descriptions of their datasets.
+//! API types for the data files that agencies share with their datasets.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,19 +6,19 @@ use super::check::Finding;
 use crate::edition::Edition;
 use crate::id::{EntityId, FileId};
 
-/// `POST /api/v1/datasets/{id}/files`: what a file has become.
+/// `POST /api/v1/datasets/{id}/files`: the result of uploading a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EditionReport {
-    /// The dataset that it belongs to.
+    /// The dataset that the file belongs to.
     pub dataset: EntityId,
-    /// Its name.
+    /// The file name.
     pub name: String,
-    /// Whether its bytes are others than before; where they are not, nothing was signed.
+    /// Whether the content differs from the previous edition. If it does not, nothing was signed.
     pub is_new: bool,
-    /// What is published of it.
+    /// The published edition.
     pub edition: Edition,
-    /// Why it is not shown as a table, where it is not.
+    /// The reason that the file cannot be shown as a table, if it cannot.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub no_table: Option<String>,
 }

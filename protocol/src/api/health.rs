@@ -1,17 +1,17 @@
-//! What an operator should know of a node, and do.
+//! API types for a node's health checks.
 
 use serde::{Deserialize, Serialize};
 
 use super::Extended;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/health`: how the node is in each part that somebody has to look after.
+/// `GET /api/v1/health`: the results of the node's health checks.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HealthReport {
-    /// When it was looked at.
+    /// When the checks ran.
     pub examined_at: Timestamp,
-    /// The parts, in the order of [`HealthPart::ALL`].
+    /// The result of each check, in the order of [`HealthPart::ALL`].
     pub parts: Vec<PartHealth>,
 }
 
@@ -57,9 +57,9 @@ pub struct HealthCheck {
     pub part: String,
     /// Its result.
     pub state: HealthState,
-    /// What was found.
+    /// A description of the result.
     pub message: String,
-    /// What to do, if anything.
+    /// The recommended action, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub hint: Option<String>,
 }
@@ -71,49 +71,49 @@ impl HealthCheck {
     }
 }
 
-/// How one part is.
+/// The result of one health check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PartHealth {
-    /// Which part.
+    /// The part of the node that was checked.
     pub part: HealthPart,
-    /// How it is.
+    /// The result.
     pub state: HealthState,
-    /// What was found.
+    /// A description of the result.
     pub message: String,
-    /// What to do, where there is something.
+    /// The recommended action, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub hint: Option<String>,
 }
 
-/// A part of a node that somebody has to look after.
+/// A part of the node that has a health check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum HealthPart {
-    /// Whether it does what it is there for.
+    /// Whether the node is working normally.
     Service,
-    /// Its clock, against those of its peers.
+    /// The node's clock, compared with its peers' clocks.
     Clock,
-    /// The disk of its data folder.
+    /// The disk that holds the data folder.
     Disk,
-    /// The nodes it is connected to.
+    /// The connected peers.
     Peers,
-    /// Whether others can connect to it.
+    /// Whether other nodes can connect to this one.
     Reach,
-    /// Whether others hold what its agency has published.
+    /// Whether other nodes have replicated this agency's records.
     Copies,
-    /// The sources it keeps in step with.
+    /// The harvest sources.
     Sources,
     /// The agency's keys.
     Keys,
-    /// The backup of what nobody else has.
+    /// The backup of the data that exists only on this node.
     Backup,
-    /// The version of the software, beside those of its peers.
+    /// The software version, compared with the peers' versions.
     Version,
-    /// What waits for the agency's vote.
+    /// Motions that await this agency's vote.
     Council,
-    /// What the agency is asked, and has not answered.
+    /// Questions to this agency that it has not answered.
     Questions,
 }
 
@@ -153,17 +153,17 @@ impl HealthPart {
     }
 }
 
-/// How a part is, from good to bad.
+/// The result of a health check, from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum HealthState {
-    /// Nothing is to be done.
+    /// No action is needed.
     Good,
-    /// The node cannot know; the hint says how to find out.
+    /// The node cannot determine the result. The hint explains how to check.
     Unknown,
-    /// Somebody should look at it, some day soon.
+    /// The problem needs attention soon.
     Warning,
-    /// Somebody should look at it now.
+    /// The problem needs attention now.
     Bad,
 }

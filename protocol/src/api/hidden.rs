@@ -1,11 +1,11 @@
-//! Single entries that the operator of a node hides at that node.
+//! API types for moderation: entries that an operator hides on their own node.
 
 use serde::{Deserialize, Serialize};
 
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
 
-/// `GET /api/v1/hidden`: the entries that this node does not show, and why.
+/// `GET /api/v1/hidden`: the entries that this node hides, with the reasons.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -14,7 +14,7 @@ pub struct HiddenList {
     pub hidden: Vec<HiddenEntry>,
 }
 
-/// An entry that a node holds and passes on, and does not show.
+/// An entry that this node stores and replicates, but does not show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HiddenEntry {
@@ -24,19 +24,19 @@ pub struct HiddenEntry {
     pub agency: AgencyId,
     /// Its IRI.
     pub iri: String,
-    /// Its title, when it was hidden; may be empty.
+    /// Its title at the time it was hidden. May be empty.
     pub title: String,
-    /// Why it is hidden, for whoever asks for it.
+    /// The reason for hiding it, which is shown to anyone who requests the entry.
     pub reason: String,
-    /// Since when.
+    /// When it was hidden.
     pub at: Timestamp,
 }
 
-/// `PUT /api/v1/hidden/{id}`: why an entry is to be hidden.
+/// `PUT /api/v1/hidden/{id}`: a request to hide an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewHidden {
-    /// The reason; everybody reads it who asks for the entry.
+    /// The reason for hiding the entry, which is shown to anyone who requests it.
     pub reason: String,
 }

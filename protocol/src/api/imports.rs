@@ -1,4 +1,4 @@
-//! Publishing: what an import or a change did.
+//! API types for the results of importing a catalogue or publishing a dataset.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,46 +8,46 @@ use crate::record::Position;
 
 use super::check::Finding;
 
-/// `POST /api/v1/imports`: what making the agency's catalogue equal to a file
-/// did, or would do.
+/// `POST /api/v1/imports`: the changes that an import made, or would make, so that the agency's
+/// catalogue matches a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportReport {
-    /// Whether this was a dry run, so that nothing was changed.
+    /// Whether this was a dry run, which changes nothing.
     pub dry_run: bool,
-    /// The format the file was read as: `turtle`, `rdf-xml`, `json-ld`, ...
+    /// The format that the file was parsed as, such as `turtle`, `rdf-xml` or `json-ld`.
     pub format: String,
-    /// How many triples the file holds.
+    /// The number of triples in the file.
     pub triples: u64,
-    /// How many datasets the file describes.
+    /// The number of datasets in the file.
     pub datasets: u64,
-    /// How many data services.
+    /// The number of data services in the file.
     pub data_services: u64,
-    /// How many dataset series.
+    /// The number of dataset series in the file.
     pub dataset_series: u64,
-    /// How many catalogues.
+    /// The number of catalogues in the file.
     pub catalogues: u64,
-    /// How many distributions, carried inside their datasets.
+    /// The number of distributions in the file. They are stored as part of their datasets.
     pub distributions: u64,
-    /// How many of these lead to files or tables that the node could read and share, and does
-    /// not: `PUT /api/v1/links` lets it.
+    /// The number of distributions that link to files or tables that the node could download and
+    /// share, but does not. `PUT /api/v1/links` enables this.
     #[serde(default)]
     pub unread_links: u64,
-    /// How many records are new.
+    /// The number of new records.
     pub created: u64,
-    /// How many records have changed.
+    /// The number of changed records.
     pub changed: u64,
-    /// How many records are withdrawn, because the file no longer has them.
+    /// The number of records withdrawn because the file no longer contains them.
     pub withdrawn: u64,
-    /// How many records stayed as they were.
+    /// The number of unchanged records.
     pub unchanged: u64,
     /// The changes, at most 1,000 of them.
     pub changes: Vec<Change>,
-    /// What of the file could not be carried, and why.
+    /// The parts of the file that could not be imported, with the reasons.
     pub not_carried: NotCarried,
-    /// What should be mended in the file, at most 1,000 findings.
+    /// The problems to fix in the file, at most 1,000.
     pub warnings: Vec<Finding>,
-    /// Where the agency's catalogue stands now.
+    /// The position of the agency's catalogue after the import.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub position: Option<Position>,
 }
@@ -56,9 +56,9 @@ pub struct ImportReport {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Change {
-    /// What happens to it.
+    /// The kind of change.
     pub change: ChangeKind,
-    /// What it is.
+    /// The kind of entry.
     pub kind: DatasetKind,
     /// Its id in the federation.
     pub id: EntityId,
@@ -68,30 +68,30 @@ pub struct Change {
     pub title: String,
 }
 
-/// What happens to a record.
+/// The kind of change to a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
-    /// It was not there before.
+    /// The record is new.
     Created,
-    /// Its description differs.
+    /// The record's description changed.
     Changed,
-    /// It is no longer offered.
+    /// The record is no longer published.
     Withdrawn,
 }
 
-/// What of a file could not be carried in records.
+/// The parts of a file that could not be stored in records.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NotCarried {
-    /// How many triples.
+    /// The number of omitted triples.
     pub triples: u64,
-    /// Which subjects they are about, at most 100, with the reason.
+    /// The subjects of those triples, each with the reason, at most 100.
     pub subjects: Vec<String>,
 }
 
-/// What publishing or withdrawing one dataset did.
+/// The result of publishing or withdrawing one dataset.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PublishReport {
@@ -101,10 +101,10 @@ pub struct PublishReport {
     pub iri: String,
     /// Its title.
     pub title: String,
-    /// What happened; `None` if it was so already.
+    /// The change that was made, if any. There is none if the dataset was already up to date.
     pub change: Option<ChangeKind>,
-    /// What should be mended.
+    /// The problems to fix.
     pub warnings: Vec<Finding>,
-    /// Where the agency's catalogue stands now.
+    /// The position of the agency's catalogue after the change.
     pub position: Position,
 }

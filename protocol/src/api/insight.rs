@@ -1,143 +1,141 @@
-//! How much there is, how open it is, and how it was before.
+//! API types for catalogue statistics: size, openness and history.
 
 use serde::{Deserialize, Serialize};
 
 use super::quality::{HighValueReport, HistoryPoint, Ratings};
 use crate::id::AgencyId;
 
-/// `GET /api/v1/insight`: what there is, counted, of one agency or of all. All
-/// counts but those of the history are of what can be searched now.
+/// `GET /api/v1/insight`: statistics for one agency or for all agencies. Except for `history`, all
+/// figures describe the current search index.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct InsightReport {
-    /// Whose; absent for all agencies.
+    /// The agency. Absent for all agencies.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency: Option<AgencyId>,
     /// The agency's name.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency_name: Option<String>,
-    /// How many agencies are counted: 1 where one was asked for.
+    /// The number of agencies counted. It is 1 when a single agency is requested.
     pub agencies: u64,
-    /// How many datasets there are.
+    /// The number of datasets.
     pub datasets: u64,
-    /// How many distributions they have.
+    /// The number of distributions in those datasets.
     pub distributions: u64,
-    /// How many data services there are.
+    /// The number of data services.
     pub data_services: u64,
-    /// How many dataset series there are.
+    /// The number of dataset series.
     pub dataset_series: u64,
-    /// How many datasets can be had under a licence that asks for no more than
-    /// to be named as the source.
+    /// The number of datasets available under a licence that requires at most attribution.
     pub open_licence: u64,
-    /// How many datasets say no licence.
+    /// The number of datasets that state no licence.
     pub without_licence: u64,
-    /// How many datasets have a distribution in a format that programs read.
+    /// The number of datasets with a distribution in a machine-readable format.
     pub machine_readable: u64,
-    /// How many datasets say no format.
+    /// The number of datasets that state no format.
     pub without_format: u64,
-    /// How many datasets have which licence, the most frequent first. A dataset
-    /// with several counts in each.
+    /// The number of datasets per licence, most frequent first. A dataset with several licences is
+    /// counted under each.
     pub licences: Breakdown,
-    /// The same of formats.
+    /// The number of datasets per format, counted in the same way.
     pub formats: Breakdown,
-    /// The same of themes, in the language asked for.
+    /// The number of datasets per theme, counted in the same way. Labels are in the requested
+    /// language.
     pub themes: Breakdown,
-    /// High-value data.
+    /// Statistics on high-value datasets.
     pub high_value: HighValueReport,
-    /// The points for certain by the EU's method, between 0 and `points_max`.
+    /// The confirmed score under the EU's Metadata Quality Assessment, from 0 to `points_max`.
     pub points: f64,
-    /// All points there are: 405.
+    /// The maximum score, 405.
     pub points_max: u32,
-    /// How many datasets have each rating.
+    /// The number of datasets with each rating.
     pub ratings: Ratings,
-    /// How many datasets were last changed in which year, by their own word, or
-    /// else by when their record was signed; the earliest first.
+    /// The number of datasets by year of last modification, earliest year first. The year comes
+    /// from the metadata, or else from the time the record was signed.
     pub changed_in: Vec<YearCount>,
-    /// How it was: one row for each day on which something changed, the oldest
-    /// first.
+    /// The history, with one row for each day on which something changed, oldest first.
     pub history: Vec<HistoryPoint>,
 }
 
-/// How datasets divide by the values of one property.
+/// The number of datasets for each value of one property.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Breakdown {
-    /// How many different values there are, also those beyond the ones listed.
+    /// The number of distinct values, including those that are not listed.
     pub distinct: u64,
-    /// The values, the most frequent first; at most 100.
+    /// The values, most frequent first, at most 100.
     pub values: Vec<ValueCount>,
 }
 
-/// How many datasets have a value.
+/// The number of datasets with one value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ValueCount {
-    /// The value, as the search filters by it: `CC-BY-4.0`, `CSV`, `ENVI`.
+    /// The value as used in search filters, such as `CC-BY-4.0`, `CSV` or `ENVI`.
     pub value: String,
-    /// What people call it.
+    /// The display label.
     pub label: String,
-    /// How many datasets have it.
+    /// The number of datasets with this value.
     pub datasets: u64,
 }
 
-/// How many datasets belong to a year.
+/// The number of datasets for one year.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct YearCount {
-    /// The year, in UTC; 1970 and what lies before, or cannot be read, is left
-    /// out, and so is what lies ahead.
+    /// The year, in UTC. Years up to and including 1970, future years and unparsable dates are
+    /// omitted.
     pub year: u32,
-    /// How many datasets.
+    /// The number of datasets.
     pub datasets: u64,
 }
 
-/// `GET /api/v1/insight/agencies`: the same counts of each agency, side by side.
+/// `GET /api/v1/insight/agencies`: statistics for each agency, for comparison.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyInsightList {
-    /// How many agencies there are in all.
+    /// The total number of agencies.
     pub total: u64,
-    /// The agencies of this page.
+    /// The agencies on this page.
     pub agencies: Vec<AgencyInsight>,
-    /// What to pass as `after` for the next page, if there is one.
+    /// The cursor to pass as `after` for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<String>,
 }
 
-/// What one agency offers, counted.
+/// Statistics for one agency.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AgencyInsight {
-    /// Its id.
+    /// The agency's id.
     pub id: AgencyId,
-    /// Its name.
+    /// The agency's name.
     pub name: String,
-    /// How many datasets it offers.
+    /// The number of datasets.
     pub datasets: u64,
-    /// How many distributions they have.
+    /// The number of distributions in those datasets.
     pub distributions: u64,
-    /// How many data services it offers.
+    /// The number of data services.
     pub data_services: u64,
-    /// How many of its datasets can be had under an open licence.
+    /// The number of datasets available under an open licence.
     pub open_licence: u64,
-    /// How many say no licence.
+    /// The number of datasets that state no licence.
     pub without_licence: u64,
-    /// How many have a format that programs read.
+    /// The number of datasets with a machine-readable format.
     pub machine_readable: u64,
-    /// How many are high-value data.
+    /// The number of high-value datasets.
     pub high_value: u64,
-    /// The points for certain by the EU's method.
+    /// The confirmed score under the EU's Metadata Quality Assessment.
     pub points: f64,
-    /// How many records were new in the last 30 days, as far as this node has
-    /// counted.
+    /// The number of records created in the last 30 days, as observed by this node.
     pub created: u64,
-    /// How many were described anew.
+    /// The number of records changed in the same period.
     pub changed: u64,
-    /// How many were withdrawn.
+    /// The number of records withdrawn in the same period.
     pub withdrawn: u64,
 }
 
-/// In which order agencies are listed side by side; equal ones by name.
+/// The sort order of agency statistics. Ties are sorted by name.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -147,10 +145,10 @@ pub enum InsightSort {
     Datasets,
     /// By name.
     Name,
-    /// Most points first.
+    /// Highest score first.
     Points,
-    /// Most high-value data first.
+    /// Most high-value datasets first.
     HighValue,
-    /// Most changes in the last 30 days first, of whatever kind.
+    /// Most changes of any kind in the last 30 days first.
     Changes,
 }

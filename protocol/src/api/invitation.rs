@@ -1,26 +1,25 @@
-//! Which federation a node takes part in: founding one, inviting others to it,
-//! and joining another.
+//! API types for founding a federation, inviting others to it and joining one.
 
 use serde::{Deserialize, Serialize};
 
-/// `GET /api/v1/federation/invitation`: how others find this node's federation.
+/// `GET /api/v1/federation/invitation`: an invitation with which others can find this node's
+/// federation.
 ///
-/// It is no secret and admits nobody.
+/// An invitation is not secret and does not grant membership.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct InvitationText {
-    /// The invitation: `dela:` with the federation, its name and addresses.
+    /// The invitation: `dela:` followed by the federation, its name and peer addresses.
     pub invitation: String,
-    /// The federation: the id of one with a charter, or the name of an open one.
+    /// The id of a federation with a charter, or the name of an open federation.
     pub federation: String,
-    /// Its name.
+    /// The name of the federation.
     pub name: String,
-    /// The nodes at which to begin: multiaddresses, those that reach furthest
-    /// first.
+    /// The multiaddresses of the bootstrap peers, most widely reachable first.
     pub peers: Vec<String>,
 }
 
-/// `POST /api/v1/federation/join`: to which federation the node is to move.
+/// `POST /api/v1/federation/join`: a request to move the node to another federation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -29,27 +28,27 @@ pub struct Join {
     pub invitation: String,
 }
 
-/// `POST /api/v1/federation/found`: a federation to be founded, into which the
-/// node moves.
+/// `POST /api/v1/federation/found`: a request to found a federation and move the node to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewFederation {
-    /// Its name.
+    /// The name of the federation.
     pub name: String,
-    /// What it is for, or the address of a page that says so.
+    /// The purpose of the federation, or the URL of a page that describes it.
     #[serde(default)]
     pub purpose: String,
-    /// The cards of the other founders, as text; none to begin alone.
+    /// The agency cards of the other founders, as text. Leave empty to be the only founder.
     #[serde(default)]
     pub cards: Vec<String>,
-    /// How many seats it takes to admit a member; more than half, if not given.
+    /// The number of votes needed to admit a member. Defaults to more than half of the seats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admit: Option<u16>,
-    /// How many to suspend or revoke one; two thirds, if not given.
+    /// The number of votes needed to suspend a member or revoke a membership. Defaults to two
+    /// thirds of the seats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoke: Option<u16>,
-    /// How many to change the charter; two thirds, if not given.
+    /// The number of votes needed to amend the charter. Defaults to two thirds of the seats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amend: Option<u16>,
     /// Whether only members may read.
@@ -72,14 +71,13 @@ impl NewFederation {
     }
 }
 
-/// The node moves: it starts anew at once, and takes part in another federation
-/// when it is there again. What its agency has published goes with it.
+/// Confirmation that the node is moving to another federation. It restarts immediately and comes
+/// back in the new federation. The agency's published catalogue moves with it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Moving {
-    /// The federation it leaves: the id of one with a charter, or the name of an
-    /// open one.
+    /// The federation that the node leaves: its id if it has a charter, or its name if it is open.
     pub from: String,
-    /// The federation it moves to.
+    /// The federation that the node moves to.
     pub to: String,
 }

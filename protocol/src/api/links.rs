@@ -1,91 +1,91 @@
-//! Links: what an agency's node finds at the addresses of its own distributions.
+//! API types for the link checker, which fetches the URLs of the agency's own distributions.
 
 use serde::{Deserialize, Serialize};
 
 use crate::id::EntityId;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/links`: the links of the agency's datasets.
+/// `GET /api/v1/links`: the links in the agency's datasets.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct LinkList {
-    /// Whether the node reads them, and shares the files that it finds.
+    /// Whether the node checks the links and shares the files that it downloads.
     pub is_on: bool,
-    /// How many bytes these files take on its disk.
+    /// The disk space used by those files, in bytes.
     pub bytes: u64,
-    /// How many they may take.
+    /// The maximum disk space for those files, in bytes.
     pub bytes_max: u64,
-    /// The links: those of which something is to be told first.
+    /// The links. Those that need attention come first.
     pub links: Vec<Link>,
 }
 
-/// `PUT /api/v1/links`: whether they are to be read.
+/// `PUT /api/v1/links`: a request to turn link checking on or off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct LinksChange {
-    /// `true` has all of them read now, also where they were before.
+    /// Whether to check links. `true` checks all links now, even if checking was already on.
     pub is_on: bool,
 }
 
-/// An address of a distribution.
+/// The URL of a distribution, and the result of checking it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Link {
-    /// The address.
+    /// The URL.
     pub address: String,
-    /// The dataset that it belongs to.
+    /// The dataset that the link belongs to.
     pub dataset: EntityId,
-    /// The title of that.
+    /// The title of that dataset.
     pub title: String,
-    /// What was found there.
+    /// The result of the check.
     pub state: LinkState,
-    /// Since when it does not answer, where it does not.
+    /// When the link started failing, if it is failing.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub failing_since: Option<Timestamp>,
-    /// Why it is so, in words, where there is more to say.
+    /// A human-readable explanation of the state, if there is one.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub reason: Option<String>,
-    /// When it was last asked.
+    /// When the link was last checked.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub asked_at: Option<Timestamp>,
-    /// When it is asked again.
+    /// When the link will next be checked.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next_at: Option<Timestamp>,
-    /// Under which name the file is shared that was read there, if one is.
+    /// The name under which the downloaded file is shared, if it is shared.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub file_name: Option<String>,
-    /// When the bytes were read that are shared.
+    /// When the shared content was downloaded.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub shared_at: Option<Timestamp>,
 }
 
-/// What was found at a link.
+/// The result of checking a link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum LinkState {
-    /// Nothing, in three tries or more over two days or more.
+    /// The link is broken: it failed at least three times over at least two days.
     Gone,
-    /// A file with what a person should see before it is shared, such as personal identity
-    /// numbers. It is not shared.
+    /// The file is not shared because it needs review, for example because it contains personal
+    /// identity numbers.
     Sensitive,
-    /// Nothing, the last time.
+    /// The latest check failed.
     Failing,
-    /// It is not asked, or what it has cannot be shared: `reason` says why.
+    /// The URL is not fetched, or its content cannot be shared. See `reason`.
     Refused,
-    /// A file for which the room is used up that links have.
+    /// The file is not shared because the disk space for linked files is used up.
     NoRoom,
-    /// A file that is larger than those that are shared.
+    /// The file exceeds the size limit for shared files.
     TooLarge,
-    /// A file. Somebody shares another under its name, or has taken it back.
+    /// A user has uploaded another file with the same name, or has removed this one.
     ByHand,
-    /// A file or a table, which is shared.
+    /// The link leads to a file or table, which is shared.
     Shared,
-    /// A web page, or something else that is no file.
+    /// The link leads to a web page or other content that is not a data file.
     Page,
-    /// A service, which is not asked.
+    /// The link leads to a service, which is not checked.
     Service,
-    /// It was not asked yet.
+    /// The link has not been checked yet.
     New,
 }

@@ -1,52 +1,51 @@
-//! Which other nodes there are.
+//! API types for the address book of known nodes.
 
 use serde::{Deserialize, Serialize};
 
 use crate::id::{AgencyId, NodeId};
 use crate::time::Timestamp;
 
-/// `GET /api/v1/nodes`: the address book, all nodes this node knows of.
+/// `GET /api/v1/nodes`: the address book, which lists all nodes known to this node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NodeList {
-    /// The nodes, by id.
+    /// The nodes, sorted by id.
     pub nodes: Vec<KnownNode>,
 }
 
-/// One node of the address book.
+/// A node in the address book.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct KnownNode {
-    /// Its name on the network.
+    /// The node's id.
     pub node: NodeId,
-    /// Its libp2p peer id, as multiaddresses have it.
+    /// The node's libp2p peer id, as used in multiaddresses.
     pub peer_id: String,
-    /// Where it is dialled: where it was met, then where it says it is. None,
-    /// where it can only dial out.
+    /// The addresses to dial: first those at which the node was reached, then those that it
+    /// advertises. Empty if it only makes outbound connections.
     pub addresses: Vec<String>,
-    /// The agency it says it publishes for.
+    /// The agency that the node claims to publish for.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency: Option<AgencyId>,
     /// Whether it is one of the configured peers.
     pub configured: bool,
     /// Whether it is connected.
     pub connected: bool,
-    /// When it last answered where this node dialled it.
+    /// When this node last dialled it successfully.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub reached_at: Option<Timestamp>,
-    /// When it last did not.
+    /// When dialling it last failed.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub failed_at: Option<Timestamp>,
-    /// How often it did not, since a connection to it last lasted.
+    /// The number of failed dials since the last stable connection.
     pub failures: u32,
-    /// From when on it may be dialled; not given for one that is connected or
-    /// cannot be dialled.
+    /// The earliest time of the next dial. Absent if the node is connected or cannot be dialled.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next_try_at: Option<Timestamp>,
-    /// When it signed its record.
+    /// When the node signed its node record.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub issued_at: Option<Timestamp>,
-    /// When its record ends.
+    /// When its node record expires.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub expires_at: Option<Timestamp>,
 }

@@ -1,4 +1,4 @@
-//! What people know about data: notes, what was said to them, and what became of them.
+//! API types for notes about data, their answers and their status.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,142 +8,145 @@ use crate::id::{AgencyId, EntityId};
 use crate::note::{Benefit, Note, NoteKind, RequestState};
 use crate::time::Timestamp;
 
-/// `GET /api/v1/notes`: notes, the last signed first, or what fits the words best.
+/// `GET /api/v1/notes`: a page of notes, most recently signed first, or best match first when
+/// searching.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NoteList {
-    /// How many there are in all. Left out where they are narrowed by what became of them:
-    /// that is only known of those that were looked at.
+    /// The total number of notes. Absent when filtering by state, because the state is only
+    /// computed for the notes that were examined.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub total: Option<u64>,
-    /// The notes of this page. Narrowed by what became of them, a page can have fewer than
-    /// were asked for while more follow.
+    /// The notes on this page. When filtering by state, a page may be shorter than requested even
+    /// though more pages follow.
     pub notes: Vec<NoteSummary>,
-    /// What to pass as `after` for the next page, if there is one.
+    /// The cursor to pass as `after` for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<String>,
 }
 
-/// A note, who signed it, and what became of it.
+/// A note, with its signer and status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NoteSummary {
     /// Its id in the federation.
     pub id: EntityId,
-    /// What it says. In lists each text is shortened to 500 characters.
+    /// The content of the note. In lists, each text is shortened to 500 characters.
     pub note: Note,
     /// The agency that signed it.
     pub agency: AgencyId,
     /// That agency's name.
     pub agency_name: String,
-    /// When the agency says it signed.
+    /// When the note was signed, according to the agency.
     pub signed_at: Timestamp,
-    /// What it is about, as far as that is known here; at most 10.
+    /// The subjects of the note, as far as this node knows them, at most 10.
     pub subjects: Vec<Subject>,
-    /// The datasets that it names as an answer, as far as they are known here; at most 10.
+    /// The datasets that the note gives as an answer, as far as this node knows them, at most 10.
     pub answered_with: Vec<Subject>,
-    /// How many answers there are to a request or a question.
+    /// The number of answers to a request or question.
     pub answer_count: u64,
-    /// How many have signed a request of their own to say that they wait for the same.
+    /// The number of others who have joined the request by signing their own request for the same
+    /// data.
     pub joined_count: u64,
-    /// What becomes of a request, as the agency that it is put to said last. Where it is put
-    /// to nobody by name, whoever shares such data answers it, and nobody declines for others.
+    /// The status of a request, from the latest answer of the agency that it is addressed to. If it
+    /// is addressed to no particular agency, any agency that shares such data can answer it, but
+    /// none can decline it on behalf of the others.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub state: Option<RequestState>,
 }
 
-/// `GET /api/v1/notes/{id}`: one note, with what was said to it.
+/// `GET /api/v1/notes/{id}`: one note and the responses to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NoteView {
-    /// What lists show, with texts in full.
+    /// The fields of a list entry, with full texts.
     #[serde(flatten)]
     pub summary: NoteSummary,
-    /// The answers to it, the first signed first; at most the last 100.
+    /// The latest 100 answers at most, oldest first.
     pub answers: Vec<NoteSummary>,
-    /// The requests of those who wait for the same; at most the last 100.
+    /// The requests that joined this one, at most the latest 100.
     pub joined: Vec<NoteSummary>,
 }
 
-/// Something that a note names.
+/// Something that a note refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Subject {
     /// Its IRI.
     pub iri: String,
-    /// What it is.
+    /// The kind of subject.
     pub kind: SubjectKind,
-    /// By what the API knows it: the id of an entry, a note or an agency, the code of a
-    /// theme; nothing where it is not known here.
+    /// Its identifier in the API: the id of an entry, note or agency, or the code of a theme.
+    /// Absent if this node does not know the subject.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub id: Option<String>,
-    /// What it is called.
+    /// Its title in each language.
     pub title: Vec<Text>,
-    /// Whose it is: the agency itself, or the one that published it.
+    /// The agency that published the subject, or the agency itself if the subject is an agency.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency: Option<AgencyId>,
 }
 
-/// What a note can be about.
+/// The kind of a note's subject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum SubjectKind {
-    /// A dataset, or another entry of a catalogue.
+    /// A dataset or other catalogue entry.
     Dataset,
     /// An agency.
     Agency,
-    /// A theme of the EU's vocabulary.
+    /// A theme from the EU vocabulary.
     Theme,
     /// Another note.
     Note,
-    /// Something that is not known here.
+    /// A subject that this node does not know.
     Unknown,
 }
 
-/// `POST /api/v1/notes`: something that the node's agency says about data.
+/// `POST /api/v1/notes`: a note for this node's agency to publish.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewNote {
-    /// What it is.
+    /// The kind of note.
     pub kind: NoteKind,
-    /// The IRI of a note of the agency that this replaces; a new one has an IRI made from what
-    /// it says.
+    /// The IRI of one of the agency's notes to replace. A new note gets an IRI derived from its
+    /// content.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub iri: Option<String>,
-    /// Its titles; an answer needs none.
+    /// The title in each language. Optional for an answer.
     #[serde(default)]
     pub title: Vec<Text>,
-    /// What it says.
+    /// The text in each language.
     #[serde(default)]
     pub text: Vec<Text>,
-    /// What it is about: the IRI or the id of a dataset, a note or an agency, or the code of a
-    /// theme. Whose data they are, and their themes, are added.
+    /// The subjects: IRIs or ids of datasets, notes or agencies, or theme codes. The agencies and
+    /// themes of the datasets are added automatically.
     #[serde(default)]
     pub about: Vec<String>,
-    /// Who it comes from, where that is not the agency.
+    /// The author, if not the agency itself.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub creator: Option<String>,
-    /// Where more can be read, or the thing itself is.
+    /// URLs of further information, or of the thing that the note describes.
     #[serde(default)]
     pub page: Vec<String>,
-    /// What a use has brought.
+    /// The benefit that a use of data has brought.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub benefit: Option<Benefit>,
-    /// What it cost, in money or time.
+    /// The cost, in money or time.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub cost: Option<String>,
-    /// In an answer: what becomes of the request.
+    /// For an answer, the new status of the request.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub state: Option<RequestState>,
-    /// In an answer: the datasets that have what was asked for, by IRI or id.
+    /// For an answer, the IRIs or ids of the datasets that contain the requested data.
     #[serde(default)]
     pub dataset: Vec<String>,
-    /// Where the code of a tool is.
+    /// The URL of a tool's source code repository.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub code_repository: Option<String>,
-    /// The licence of a tool, by a short name or an IRI.
+    /// The licence of a tool, as a short name or an IRI.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub licence: Option<String>,
 }
@@ -169,21 +172,22 @@ impl NewNote {
     }
 }
 
-/// What became of a [`NewNote`], and what there is already.
+/// The result of publishing a [`NewNote`], with similar existing notes and datasets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NoteReport {
     /// Its id in the federation.
     pub id: EntityId,
-    /// The note as it is signed, or would be.
+    /// The note as it was signed, or would be signed.
     pub note: Note,
-    /// What changed, or would; nothing where the agency has said so already.
+    /// The change that was made, or would be made. Absent if the agency has already published the
+    /// same note.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub change: Option<ChangeKind>,
-    /// Notes of the same kind that may say the same; at most 3.
+    /// Notes of the same kind that may be duplicates, at most 3.
     #[serde(default)]
     pub similar: Vec<NoteSummary>,
-    /// Datasets that may have what a request or a question is about; at most 3.
+    /// Datasets that may answer the request or question, at most 3.
     #[serde(default)]
     pub datasets: Vec<DatasetSummary>,
 }

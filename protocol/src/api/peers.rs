@@ -1,4 +1,4 @@
-//! Whom the node knows.
+//! API types for connected and banned peers.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,92 +9,92 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PeerList {
-    /// The peers, by id.
+    /// The connected peers, sorted by id.
     pub peers: Vec<Peer>,
-    /// Nodes that were cut off since the start, the newest first.
+    /// The nodes that have been banned since this node started, newest first.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub cut_off: Vec<CutOff>,
 }
 
-/// One connected node.
+/// A connected peer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Peer {
-    /// Its name on the network.
+    /// The peer's node id.
     pub node: NodeId,
-    /// Its libp2p peer id, as multiaddresses have it.
+    /// The peer's libp2p peer id, as used in multiaddresses.
     pub peer_id: String,
     /// The address of the connection.
     pub address: String,
-    /// Whether we dialled it.
+    /// Whether this node opened the connection.
     pub outbound: bool,
-    /// What it says it runs.
+    /// The software and version that the peer reports.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub software: Option<String>,
     /// When the connection was made.
     pub connected_at: Timestamp,
-    /// When it last told us, truthfully, what it holds.
+    /// When the peer last gave a valid report of its contents during reconciliation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub reconciled_at: Option<Timestamp>,
-    /// Whether it then held the same as we.
+    /// Whether the peer had the same index as this node at that time.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub same_root: Option<bool>,
-    /// When it last knew the newest that this node's agency had published by then.
+    /// When the peer was last seen to know the latest publication of this node's agency.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub knew_own_at: Option<Timestamp>,
-    /// How many bytes came from it over this connection, of whatever kind.
+    /// The total number of bytes received over this connection.
     pub bytes_received: u64,
-    /// How many bytes were sent to it over this connection, of whatever kind.
+    /// The total number of bytes sent over this connection.
     pub bytes_sent: u64,
-    /// How many records came from it.
+    /// The number of records received from the peer.
     pub records_received: u64,
-    /// How many records were sent to it.
+    /// The number of records sent to the peer.
     pub records_sent: u64,
-    /// How many announcements it passed on to us first.
+    /// The number of announcements that this peer was the first to deliver.
     pub announcements: u64,
-    /// How many requests it made.
+    /// The number of requests received from the peer.
     pub requests: u64,
-    /// How much of what it sent was over a budget, if anything was.
+    /// The peer's traffic that exceeded a rate limit, if any did.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub throttled: Option<Throttled>,
-    /// How often it sent what it must not, as far as that is not forgiven: one
-    /// an hour is. The third cuts it off.
+    /// The number of current strikes for protocol violations. One strike expires every hour, and
+    /// the third strike bans the peer.
     pub strikes: u32,
-    /// What its last strikes were for, the newest last; also those forgiven.
+    /// The latest strikes, including expired ones, newest last.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub last_strikes: Vec<Strike>,
 }
 
-/// How a peer was throttled. That is no misconduct: what is over a budget is
-/// not looked at, and comes another way or later.
+/// The rate limiting applied to a peer. Exceeding a rate limit is not a protocol violation: the
+/// excess is ignored, and arrives later or from another peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Throttled {
-    /// How many announcements, requests and answers were not looked at.
+    /// The number of announcements, requests and responses that were ignored.
     pub count: u64,
-    /// Since when it is throttled, if it is now.
+    /// When throttling started, if the peer is currently throttled.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub since: Option<Timestamp>,
 }
 
-/// Something a peer sent that no honest node sends.
+/// A protocol violation: a message that no honest node would send.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Strike {
-    /// When.
+    /// When the violation occurred.
     pub at: Timestamp,
-    /// What it was.
+    /// A description of the violation.
     pub reason: String,
 }
 
-/// A node that was cut off: it cannot connect any more.
+/// A banned node, which can no longer connect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CutOff {
-    /// Its name on the network.
+    /// The node's id.
     pub node: NodeId,
-    /// When.
+    /// When the node was banned.
     pub at: Timestamp,
-    /// What it did, the newest last.
+    /// The node's violations, newest last.
     pub strikes: Vec<Strike>,
 }

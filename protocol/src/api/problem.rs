@@ -1,4 +1,4 @@
-//! How an error is told.
+//! The body of an API error response (problem details, RFC 9457).
 
 use serde::{Deserialize, Serialize};
 
@@ -8,23 +8,22 @@ use super::check::Finding;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Problem {
-    /// The kind of problem, stable, for programs: `/problems/not-found`.
+    /// The stable, machine-readable problem type, such as `/problems/not-found`.
     #[serde(rename = "type")]
     pub problem_type: String,
-    /// The kind of problem, for people.
+    /// A human-readable summary of the problem type.
     pub title: String,
     /// The HTTP status code.
     pub status: u16,
-    /// What happened this time.
+    /// A description of this occurrence of the problem.
     pub detail: String,
-    /// What to do about it.
+    /// How to fix the problem.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub hint: Option<String>,
-    /// The line of the sent file where it happened, counted from 1.
+    /// The line of the submitted file on which the problem occurred. The first line is 1.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub line: Option<u64>,
-    /// The first of the errors that a strict import or publication was refused
-    /// for, at most 10.
+    /// The first errors that caused a strict import or publication to be rejected, at most 10.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub findings: Vec<Finding>,
 }

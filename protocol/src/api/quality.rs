@@ -1,50 +1,47 @@
-//! How good descriptions are, counted as the EU's portal does.
+//! API types for metadata quality scores, calculated with the method of the EU's data portal.
 
 use serde::{Deserialize, Serialize};
 
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
 
-/// What the descriptions of an agency, or of the whole federation, score by the
-/// Metadata Quality Assessment (MQA) of data.europa.eu. Points are between 0
-/// and `points_max`; each indicator counts by the share that meets it.
+/// The metadata quality score of one agency or of the whole federation, under the Metadata Quality
+/// Assessment (MQA) of data.europa.eu. Scores range from 0 to `points_max`. Each indicator
+/// contributes in proportion to the share of items that meet it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct QualityReport {
-    /// Whose; absent for all agencies.
+    /// The agency. Absent for all agencies.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency: Option<AgencyId>,
     /// The agency's name.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agency_name: Option<String>,
-    /// How many datasets there are.
+    /// The number of datasets.
     pub datasets: u64,
-    /// How many distributions they have.
+    /// The number of distributions in those datasets.
     pub distributions: u64,
-    /// The points that are certain.
+    /// The confirmed score.
     pub points: f64,
-    /// The points that may come beside: nobody has asked whether addresses
-    /// answer.
+    /// Additional points that depend on URLs whose availability has not been checked.
     pub points_unchecked: f64,
-    /// All points there are: 405.
+    /// The maximum score, 405.
     pub points_max: u32,
-    /// What the certain points are called: `bad`, `sufficient`, `good` or
-    /// `excellent`.
+    /// The rating of the confirmed score: `bad`, `sufficient`, `good` or `excellent`.
     pub rating: String,
-    /// How many datasets have each rating.
+    /// The number of datasets with each rating.
     pub ratings: Ratings,
-    /// The points by dimension.
+    /// The score for each dimension.
     pub dimensions: Vec<DimensionScore>,
-    /// Each indicator.
+    /// The result for each indicator.
     pub indicators: Vec<IndicatorShare>,
-    /// What is high-value data by law, and what is missing there.
+    /// The datasets that are high-value by law, and how far they meet its requirements.
     pub high_value: HighValueReport,
-    /// How it was before: one row for each day on which something changed, the
-    /// oldest first.
+    /// The history, with one row for each day on which something changed, oldest first.
     pub trend: Vec<HistoryPoint>,
 }
 
-/// How many datasets have each rating.
+/// The number of datasets with each rating.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Ratings {
@@ -58,47 +55,47 @@ pub struct Ratings {
     pub bad: u64,
 }
 
-/// The points of one dimension.
+/// The score for one dimension.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DimensionScore {
     /// `findability`, `accessibility`, `interoperability`, `reusability` or
     /// `contextuality`.
     pub name: String,
-    /// The points that are certain.
+    /// The confirmed score.
     pub points: f64,
-    /// The points that may come beside.
+    /// Additional points that depend on checks that have not been made.
     pub points_unchecked: f64,
-    /// All points of the dimension.
+    /// The maximum score for the dimension.
     pub points_max: u32,
 }
 
-/// How many meet an indicator, and what it gives.
+/// The number of items that meet an indicator, and the resulting points.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct IndicatorShare {
-    /// Its name: `keyword_usage`.
+    /// The indicator's name, such as `keyword_usage`.
     pub name: String,
-    /// What it belongs to.
+    /// The dimension that the indicator belongs to.
     pub dimension: String,
-    /// What it is called, in the language asked for.
+    /// The display label, in the requested language.
     pub label: String,
-    /// Whether datasets or distributions are counted: `dataset`, `distribution`.
+    /// The kind of item that is counted: `dataset` or `distribution`.
     pub of: String,
-    /// How many meet it; of one that is not checked, how many could.
+    /// The number of items that meet the indicator or, if it is not checked, that could meet it.
     pub met: u64,
-    /// How many there are.
+    /// The total number of items.
     pub total: u64,
-    /// Whether the node knows; if not, the points are not certain.
+    /// Whether the node has checked the indicator. If not, its points are unconfirmed.
     pub checked: bool,
-    /// Of how many it does not know, where it knows of others. Their points may come beside.
+    /// The number of unchecked items, if only some were checked. They may earn additional points.
     #[serde(skip_serializing_if = "is_zero", default)]
     pub untested: u64,
-    /// What it gives now.
+    /// The current points for the indicator.
     pub points: f64,
-    /// What it gives when all meet it.
+    /// The points awarded when all items meet the indicator.
     pub points_max: u32,
-    /// What to do, in the language asked for.
+    /// How to meet the indicator, in the requested language.
     pub remedy: String,
 }
 
@@ -126,95 +123,95 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// High-value data by Commission Implementing Regulation (EU) 2023/138.
+/// Statistics on high-value datasets under Commission Implementing Regulation (EU) 2023/138.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HighValueReport {
-    /// How many datasets are said to fall under the law.
+    /// The number of datasets marked as falling under the regulation.
     pub datasets: u64,
-    /// How many of them have a category of the law.
+    /// The number of those datasets that have one of the regulation's categories.
     pub with_category: u64,
-    /// How many have a distribution that is said to fall under it too.
+    /// The number that have a distribution that is also marked as falling under the regulation.
     pub with_distribution: u64,
-    /// How many can be had under a licence as open as the law demands.
+    /// The number that are available under a licence as open as the regulation requires.
     pub with_open_licence: u64,
-    /// How many can be downloaded in bulk.
+    /// The number that are available as a bulk download.
     pub with_download: u64,
-    /// How many datasets there are of each category.
+    /// The number of datasets in each category.
     pub categories: Vec<HighValueCategory>,
 }
 
-/// One category of high-value data.
+/// A category of high-value datasets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HighValueCategory {
     /// Its IRI.
     pub iri: String,
-    /// What it is called, in the language asked for.
+    /// The display label, in the requested language.
     pub label: String,
-    /// How many datasets have it.
+    /// The number of datasets in the category.
     pub datasets: u64,
 }
 
-/// How it was at the end of a day, and what changed on it. Counts that a node of
-/// an earlier version did not make are absent.
+/// The totals at the end of a day, and the changes during that day. Figures are absent if the
+/// node's version at the time did not record them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryPoint {
-    /// The day, in UTC: `2026-05-31`.
+    /// The date in UTC, such as `2026-05-31`.
     pub date: String,
-    /// How many datasets there were.
+    /// The number of datasets.
     pub datasets: u64,
-    /// How many distributions they had.
+    /// The number of distributions in those datasets.
     pub distributions: u64,
-    /// The points that were certain.
+    /// The confirmed quality score.
     pub points: f64,
-    /// How many datasets were high-value data.
+    /// The number of high-value datasets.
     pub high_value: u64,
-    /// How many datasets could be had under an open licence.
+    /// The number of datasets available under an open licence.
     pub open_licence: u64,
-    /// How many datasets said no licence.
+    /// The number of datasets that stated no licence.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub without_licence: Option<u64>,
-    /// How many datasets had a format that programs read.
+    /// The number of datasets with a machine-readable format.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub machine_readable: Option<u64>,
-    /// How many agencies there were; only of the federation.
+    /// The number of agencies. Only present in the history of the whole federation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agencies: Option<u64>,
-    /// How many live records of any kind there were; absent while the catalogue
-    /// was not here in full.
+    /// The number of live records, of any kind. Absent if the catalogue was incomplete on this
+    /// node.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub records: Option<u64>,
-    /// How many records were new on that day. What an agency had before this node
-    /// met it is not new.
+    /// The number of records created that day. Records that an agency had before this node first
+    /// saw it are not counted.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub created: Option<u64>,
-    /// How many were described anew.
+    /// The number of records changed that day.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub changed: Option<u64>,
-    /// How many were withdrawn.
+    /// The number of records withdrawn that day.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub withdrawn: Option<u64>,
 }
 
-/// What one dataset scores.
+/// The metadata quality score of one dataset.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetQuality {
-    /// Which.
+    /// The dataset's id.
     pub id: EntityId,
     /// When its record was signed.
     pub issued_at: Timestamp,
-    /// The points that are certain.
+    /// The confirmed score.
     pub points: u32,
-    /// The points that may come beside.
+    /// Additional points that depend on checks that have not been made.
     pub points_unchecked: u32,
-    /// All points there are: 405.
+    /// The maximum score, 405.
     pub points_max: u32,
-    /// What the certain points are called.
+    /// The rating of the confirmed score.
     pub rating: String,
-    /// Each indicator, in the order of the method.
+    /// The result for each indicator, in the order of the MQA method.
     pub indicators: Vec<DatasetIndicator>,
 }
 
@@ -222,17 +219,17 @@ pub struct DatasetQuality {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DatasetIndicator {
-    /// Its name: `keyword_usage`.
+    /// The indicator's name, such as `keyword_usage`.
     pub name: String,
-    /// What it belongs to.
+    /// The dimension that the indicator belongs to.
     pub dimension: String,
-    /// What it is called, in the language asked for.
+    /// The display label, in the requested language.
     pub label: String,
-    /// Whether it is met.
+    /// Whether the indicator is met.
     pub outcome: IndicatorOutcome,
-    /// What it is worth.
+    /// The points that the indicator is worth.
     pub points: u32,
-    /// What to do where it is missed, in the language asked for.
+    /// How to meet the indicator if it is missed, in the requested language.
     pub remedy: String,
 }
 
@@ -241,10 +238,10 @@ pub struct DatasetIndicator {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum IndicatorOutcome {
-    /// It is.
+    /// The indicator is met.
     Met,
-    /// It is not.
+    /// The indicator is not met.
     Missed,
-    /// It may be; nobody has asked.
+    /// The indicator has not been checked.
     Unchecked,
 }

@@ -1,4 +1,4 @@
-//! Sources: addresses with which a node keeps its agency's catalogue in step.
+//! API types for harvest sources: remote catalogues that a node syncs its agency's catalogue with.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,48 +6,48 @@ use super::check::Finding;
 use super::imports::ImportReport;
 use crate::time::Timestamp;
 
-/// `POST /api/v1/sources`: a source to keep in step with.
+/// `POST /api/v1/sources`: a source to harvest.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewSource {
-    /// Its address, `http` or `https`.
+    /// The source's `http` or `https` URL.
     pub address: String,
-    /// What is there; found out from what it answers if not given.
+    /// The kind of source. By default it is detected from the response.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub kind: Option<SourceKind>,
-    /// How often to ask, in minutes; 360 if not given.
+    /// The harvest interval, in minutes. Defaults to 360.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub every_minutes: Option<u32>,
-    /// For how long what vanished from the source stays published, in hours; 72
-    /// if not given.
+    /// The grace period, in hours, during which entries that disappear from the source stay
+    /// published. Defaults to 72.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub grace_hours: Option<u32>,
-    /// Whether an answer with errors by the rules of DCAT-AP-SE is refused whole;
-    /// not if not given.
+    /// Whether to reject the whole harvest if it has DCAT-AP-SE validation errors. Defaults to
+    /// false.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub strict: Option<bool>,
 }
 
-/// `PATCH /api/v1/sources/{id}`: what is to be different. What is not given
-/// stays.
+/// `PATCH /api/v1/sources/{id}`: changes to a source's settings. Omitted fields keep their values.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SourceChange {
-    /// What is there.
+    /// The kind of source.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub kind: Option<SourceKind>,
-    /// How often to ask, in minutes.
+    /// The harvest interval, in minutes.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub every_minutes: Option<u32>,
-    /// For how long what vanished stays published, in hours.
+    /// The grace period, in hours, during which entries that disappear from the source stay
+    /// published.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub grace_hours: Option<u32>,
-    /// Whether an answer with errors by the rules of DCAT-AP-SE is refused whole.
+    /// Whether to reject the whole harvest if it has DCAT-AP-SE validation errors.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub strict: Option<bool>,
-    /// Whether it is asked only by hand.
+    /// Whether scheduled harvests are paused. A paused source can still be run manually.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub paused: Option<bool>,
 }
@@ -60,66 +60,67 @@ pub struct SourceList {
     pub sources: Vec<Source>,
 }
 
-/// One source, and how it is.
+/// A harvest source and its status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Source {
-    /// Its id: eight hexadecimal digits, made from its address.
+    /// The source's id: eight hexadecimal digits derived from its URL.
     pub id: String,
-    /// Its address.
+    /// The source's URL.
     pub address: String,
-    /// What is there.
+    /// The kind of source.
     pub kind: SourceKind,
-    /// How often it is asked, in minutes.
+    /// The harvest interval, in minutes.
     pub every_minutes: u32,
-    /// For how long what vanished stays published, in hours.
+    /// The grace period, in hours, during which entries that disappear from the source stay
+    /// published.
     pub grace_hours: u32,
-    /// Whether an answer with errors by the rules of DCAT-AP-SE is refused whole.
+    /// Whether the whole harvest is rejected if it has DCAT-AP-SE validation errors.
     #[serde(default)]
     pub strict: bool,
-    /// Whether it is asked only by hand.
+    /// Whether scheduled harvests are paused. A paused source can still be run manually.
     pub paused: bool,
-    /// When it was added.
+    /// When the source was added.
     pub added_at: Timestamp,
-    /// How it is.
+    /// The status of the source.
     pub state: SourceState,
-    /// How many published records it keeps.
+    /// The number of published records that this source maintains.
     pub records: u64,
-    /// Since when it is being asked, if it is just now.
+    /// When the current run started, if one is in progress.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub running_since: Option<Timestamp>,
-    /// When it was last asked.
+    /// When a harvest was last attempted.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub attempted_at: Option<Timestamp>,
-    /// When it last answered with a catalogue that could be read.
+    /// When the source last returned a readable catalogue.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub succeeded_at: Option<Timestamp>,
-    /// When it is asked next; absent while it is paused.
+    /// When the next run is due. Absent while the source is paused.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next_run_at: Option<Timestamp>,
-    /// Why the last run failed; absent when it did not.
+    /// The error from the last run. Absent if it did not fail.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub error: Option<SourceError>,
-    /// How many runs in a row have failed.
+    /// The number of consecutive failed runs.
     pub failures: u32,
-    /// What vanished from the source and is still published.
+    /// The records that have disappeared from the source but are still published.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub waiting: Option<Waiting>,
-    /// The last runs, the newest first, at most 20.
+    /// The latest runs, newest first, at most 20.
     pub runs: Vec<SourceRun>,
 }
 
-/// What is at the address of a source.
+/// The kind of catalogue at a source's URL.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum SourceKind {
-    /// Whatever it answers.
+    /// Detect the kind from the response.
     #[default]
     Auto,
-    /// DCAT as RDF, in one document or in pages.
+    /// DCAT as RDF, in a single document or paginated.
     Rdf,
-    /// A `data.json` of DCAT-US 1.1.
+    /// A DCAT-US 1.1 `data.json` file.
     DcatUs,
     /// A CKAN site.
     Ckan,
@@ -127,78 +128,78 @@ pub enum SourceKind {
     DcatApFeed,
 }
 
-/// How a source is.
+/// The status of a source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum SourceState {
-    /// It has not been asked yet.
+    /// The source has not been harvested yet.
     New,
-    /// The catalogue is in step with it.
+    /// The catalogue is in sync with the source.
     InStep,
-    /// Something vanished from it, and is withdrawn when the time of grace is
-    /// over, unless it comes back.
+    /// Some entries have disappeared from the source. They will be withdrawn after the grace period
+    /// unless they reappear.
     Waiting,
-    /// So much vanished that it may be a mistake: somebody should look.
+    /// So many entries have disappeared that the source may be faulty. It needs review.
     Suspicious,
     /// The last run failed.
     Failing,
-    /// It was read and has errors, which were not to be taken in: what it had
-    /// before stays published.
+    /// The last harvest was rejected because of validation errors. The previously harvested records
+    /// stay published.
     Refused,
-    /// It is asked only by hand.
+    /// The source only runs when started manually.
     Paused,
 }
 
-/// Why a run failed.
+/// The reason that a run failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceError {
-    /// What happened.
+    /// A description of the error.
     pub reason: String,
-    /// What to do.
+    /// How to fix the error.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub hint: Option<String>,
-    /// In which line of the document, where known.
+    /// The line of the document on which the error occurred, if known.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub line: Option<u64>,
-    /// The first of the errors that a strict source was refused for, at most 10.
+    /// The first errors that caused a strict source to be rejected, at most 10.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub findings: Vec<Finding>,
 }
 
-/// What vanished from a source and is still published.
+/// Records that have disappeared from a source but are still published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Waiting {
-    /// How many records.
+    /// The number of records.
     pub records: u64,
-    /// How many of them are datasets.
+    /// The number of those records that are datasets.
     pub datasets: u64,
-    /// Since when the first of them is missing.
+    /// When the first of them disappeared.
     pub since: Timestamp,
-    /// When the first of them is withdrawn, if it stays away until then; absent
-    /// where that takes somebody's word.
+    /// When the first of them will be withdrawn unless it reappears. Absent if the withdrawal needs
+    /// manual confirmation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub withdrawn_after: Option<Timestamp>,
-    /// Why it may be a mistake, where it may.
+    /// The reason to suspect a fault in the source, if there is one.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub suspicion: Option<Suspicion>,
-    /// How many new records of the same answer wait with them.
+    /// The number of new records from the same harvest that are held back with them.
     pub held_back: u64,
 }
 
-/// Why an answer may be a mistake of the source.
+/// A reason to suspect that a source returned a faulty catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Suspicion {
-    /// It has nothing at all.
+    /// The catalogue is empty.
     Emptied,
-    /// It lost a fifth or more of its datasets at once.
+    /// At least a fifth of the datasets disappeared at once.
     Shrunk,
-    /// It lost as much, and has as much that is new: another catalogue, or all
-    /// identities changed.
+    /// At least a fifth of the datasets disappeared and as many new ones appeared. Either it is a
+    /// different catalogue, or all identifiers have changed.
     Replaced,
 }
 
@@ -206,64 +207,64 @@ pub enum Suspicion {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceRun {
-    /// When it began.
+    /// When the run started.
     pub started_at: Timestamp,
-    /// How long it took, in milliseconds.
+    /// The duration, in milliseconds.
     pub took_ms: u64,
-    /// How it ended.
+    /// The outcome of the run.
     pub outcome: Outcome,
-    /// How many records it created.
+    /// The number of records created.
     pub created: u64,
-    /// How many it changed.
+    /// The number of records changed.
     pub changed: u64,
-    /// How many it withdrew.
+    /// The number of records withdrawn.
     pub withdrawn: u64,
-    /// How many stayed as they were.
+    /// The number of unchanged records.
     pub unchanged: u64,
-    /// How many were left to an older source that has them too.
+    /// The number of records skipped because an older source also provides them.
     pub left: u64,
-    /// Why it failed.
+    /// The error, if the run failed.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub error: Option<SourceError>,
 }
 
-/// How a run of a source ended.
+/// The outcome of a harvest run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// The source said that nothing has changed since.
+    /// The source reported no changes since the previous harvest.
     NotModified,
-    /// It was read and taken in.
+    /// The catalogue was fetched and imported.
     TakenIn,
-    /// It could not be read, or not be taken in; nothing was changed.
+    /// The catalogue could not be fetched or imported. Nothing was changed.
     Failed,
 }
 
-/// `POST /api/v1/sources/{id}/run`: what a run did, or would do.
+/// `POST /api/v1/sources/{id}/run`: the changes that a run made, or would make.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceReport {
-    /// The run; also why it failed.
+    /// The run, including its error if it failed.
     pub run: SourceRun,
-    /// What was read and changed; absent where nothing was read.
+    /// The import report. Absent if no catalogue was read.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub report: Option<ImportReport>,
     /// The source after the run.
     pub source: Source,
 }
 
-/// How many sources there are, and how they are.
+/// The number of sources, in total and by problem.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourcesStatus {
-    /// How many.
+    /// The total number of sources.
     pub total: u64,
-    /// How many could not be read the last time.
+    /// The number of sources that could not be read in their last run.
     pub failing: u64,
-    /// How many were refused the last time for their errors.
+    /// The number of sources whose last harvest was rejected because of validation errors.
     #[serde(default)]
     pub refused: u64,
-    /// How many wait for somebody to say whether so much is really gone.
+    /// The number of sources waiting for an operator to confirm a large withdrawal.
     pub suspicious: u64,
 }

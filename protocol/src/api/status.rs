@@ -1,4 +1,4 @@
-//! How the node is.
+//! API types for a node's status and alerts.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,108 +7,108 @@ use crate::id::{AgencyId, Digest, FederationId, NodeId};
 use crate::record::Position;
 use crate::time::Timestamp;
 
-/// `GET /api/v1/status`: how the node is.
+/// `GET /api/v1/status`: the status of the node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Status {
     /// The version of the software.
     pub version: String,
-    /// What the node is doing.
+    /// The state of the node.
     pub state: NodeState,
-    /// Why it is in that state, where there is more to say.
+    /// An explanation of the state, if there is one.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub reason: Option<String>,
-    /// How far the way back to the agency's own catalogue is, while the node may
-    /// not publish.
+    /// The progress of recovering the agency's own catalogue. Present while the node may not
+    /// publish.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub recovery: Option<RecoveryStatus>,
-    /// What keeps it from doing all that it should; nothing where all is well.
+    /// The active alerts. Empty if the node has no problems.
     #[serde(default)]
     pub troubles: Vec<Trouble>,
-    /// The federation it belongs to.
+    /// The federation that the node belongs to.
     pub federation: FederationStatus,
-    /// Its name on the network.
+    /// The node's id.
     pub node: NodeId,
-    /// The addresses at which peers reach it, as multiaddresses with its peer
-    /// id, to be given to another node as `--peer`.
+    /// The multiaddresses at which peers can reach the node, including its peer id. Pass one to
+    /// another node with `--peer`.
     pub addresses: Vec<String>,
-    /// The agency it publishes for.
+    /// The agency that the node publishes for.
     pub agency: AgencyId,
-    /// The agency's name, as its profile says.
+    /// The name from the agency's profile.
     pub agency_name: String,
-    /// The digest of all heads: equal roots mean equal indexes.
+    /// The digest of all heads. Nodes with equal roots have equal indexes.
     pub root: Digest,
-    /// How many agencies the index holds.
+    /// The number of agencies in the index.
     pub agencies: u64,
-    /// How many live datasets the index holds, over all agencies.
+    /// The number of live datasets in the index, across all agencies.
     pub datasets: u64,
-    /// How many live records of any kind the index holds.
+    /// The number of live records in the index, of any kind.
     pub records: u64,
-    /// How many peers are connected.
+    /// The number of connected peers.
     pub peers: u64,
-    /// How many agencies have announced more than the index holds yet.
+    /// The number of agencies that have announced records that are not in the index yet.
     pub behind: u64,
-    /// How many changes the search has yet to take in.
+    /// The number of changes waiting to be applied to the search index.
     pub search_behind: u64,
-    /// Where the agency's own catalogue stands, if it has published.
+    /// The position of the agency's own catalogue, if it has published anything.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub position: Option<Position>,
-    /// The sources with which the agency's catalogue is kept in step.
+    /// A summary of the agency's harvest sources.
     #[serde(default)]
     pub sources: SourcesStatus,
     /// When the node started.
     pub started_at: Timestamp,
-    /// When its data folder was last backed up, if it was.
+    /// When the data folder was last backed up, if ever.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub backed_up_at: Option<Timestamp>,
 }
 
-/// What a node is doing.
+/// The state of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum NodeState {
-    /// It holds all that was announced, and answers.
+    /// The node has all announced records and is serving requests.
     Ready,
-    /// It answers, and is fetching what other agencies announced.
+    /// The node is serving requests while it fetches records that other agencies have announced.
     CatchingUp,
-    /// It has started again, and waits for a peer to confirm that its own
-    /// catalogue is whole before it publishes. It answers.
+    /// The node has restarted and is serving requests. It will not publish until a peer confirms
+    /// that its own catalogue is complete.
     Confirming,
-    /// It waits for its own catalogue: to come back from its peers, or to be
-    /// published where the node has come from another federation. It does not
-    /// publish until then, and answers nothing that would lack it.
+    /// The node is waiting for its own catalogue to be restored from peers, or to be republished
+    /// after a move from another federation. Until then it does not publish, and it rejects
+    /// requests whose responses would be incomplete without that catalogue.
     Recovering,
-    /// It answers, and cannot take part in full: its troubles say why.
+    /// The node is serving requests but cannot participate fully. See `troubles` for the reasons.
     Impaired,
 }
 
-/// Something that keeps a node from doing all that it should, until somebody mends it.
+/// An alert: a problem that impairs the node until an operator fixes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Trouble {
-    /// What it is about.
+    /// The kind of alert.
     pub kind: TroubleKind,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// What to do.
+    /// How to fix the problem.
     pub hint: String,
-    /// Since when the node has known.
+    /// When the node detected the problem.
     pub since: Timestamp,
 }
 
-/// What a trouble is about.
+/// The kind of an alert.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum TroubleKind {
-    /// The clock is off against those of most peers.
+    /// The node's clock disagrees with the clocks of most peers.
     Clock,
-    /// The disk has no room for what others publish.
+    /// The disk is too full to store other agencies' records.
     Disk,
-    /// A second node runs with this node's identity.
+    /// Another node is running with this node's identity.
     Identity,
-    /// There is no room for more agencies.
+    /// The node has reached its limit on the number of agencies.
     Agencies,
 }
 
@@ -127,19 +127,19 @@ impl TroubleKind {
     }
 }
 
-/// How far the way back to the agency's own catalogue is.
+/// The progress of recovering the agency's own catalogue from peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RecoveryStatus {
-    /// How many peers have said what they know of it.
+    /// The number of peers that have reported their state of the catalogue.
     pub answers: u64,
-    /// Where it stands as far as it is here in full.
+    /// The position up to which this node has the complete catalogue.
     pub held: Position,
     /// The newest position that is known to have been signed.
     pub newest: Position,
-    /// How many records of it are here.
+    /// The number of the catalogue's records on this node.
     pub records: u64,
-    /// How many there are, by the newest head that is known.
+    /// The number of records in the catalogue, according to the newest known head.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub records_wanted: Option<u64>,
 }
@@ -148,8 +148,8 @@ pub struct RecoveryStatus {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FederationStatus {
-    /// Its id, over which every signature is made.
+    /// The federation id, which every signature covers.
     pub id: FederationId,
-    /// Its name.
+    /// The name of the federation.
     pub name: String,
 }

@@ -1,4 +1,4 @@
-//! Who may do what at a node: tokens with a name and a role, and what was done with them.
+//! API types for access control: named API tokens, their roles and the audit log.
 
 use core::fmt;
 use core::str::FromStr;
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::Timestamp;
 
-/// `GET /api/v1/token-file`: where on this machine the node keeps the operator's own token.
+/// `GET /api/v1/token-file`: the location of the operator's token on the node's machine.
 ///
-/// Only answered to clients on the node's own machine. It is no secret: who may
-/// read the file, its permissions say.
+/// Only clients on that machine get a response. The path is not secret, because file permissions
+/// control who can read the token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TokenFile {
@@ -18,16 +18,17 @@ pub struct TokenFile {
     pub path: String,
 }
 
-/// What a token lets do. Each role may also do what those before it may.
+/// The role of a token. Each role includes the permissions of the roles before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// See what is not for everybody: how the node is, sources, links.
+    /// Read non-public information, such as the node's health, sources and links.
     Read,
-    /// Change what the agency publishes.
+    /// Change the agency's published data.
     Publish,
-    /// Everything else: votes, keys, moving, blocking, hiding, tokens.
+    /// Do everything else: vote, manage keys and tokens, change federation, block agencies and hide
+    /// entries.
     Govern,
 }
 
@@ -55,94 +56,96 @@ impl FromStr for Role {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        Self::ALL.into_iter().find(|role| role.name() == text).ok_or("read, publish or govern")
+        Self::ALL
+            .into_iter()
+            .find(|role| role.name() == text)
+            .ok_or("expected read, publish or govern")
     }
 }
 
-/// `POST /api/v1/tokens`: a token to be made.
+/// `POST /api/v1/tokens`: a request to create a token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewToken {
-    /// Who or what it is for: one name for each person and each program.
+    /// The name of the token's user. Use a separate name for each person and each program.
     pub name: String,
-    /// What it lets do.
+    /// The token's role.
     pub role: Role,
-    /// The last day on which it opens anything, in UTC: `2027-03-31`. Without it the token has
-    /// no end.
+    /// The last day on which the token is valid, in UTC, such as `2027-03-31`. If omitted, the
+    /// token never expires.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub until: Option<String>,
 }
 
-/// A token with a name, without the secret in it.
+/// A named token, without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NamedToken {
-    /// Who or what it is for.
+    /// The name of the person or program that uses the token.
     pub name: String,
-    /// What it lets do.
+    /// The token's role.
     pub role: Role,
-    /// When it was made.
+    /// When the token was created.
     pub made_at: Timestamp,
-    /// The last day on which it opens anything, in UTC; empty where it has no end.
+    /// The last day on which the token is valid, in UTC. Not set if the token never expires.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub until: Option<String>,
-    /// Whether that day is over.
+    /// Whether the token has expired.
     pub has_ended: bool,
 }
 
-/// A token that was just made.
+/// A newly created token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MadeToken {
-    /// What is sent as `Authorization: Bearer TOKEN`. It is told here and never again.
+    /// The secret to send as `Authorization: Bearer TOKEN`. It is returned only once.
     pub token: String,
-    /// What is known of it from now on.
+    /// The token's details, as they appear in the token list.
     pub named: NamedToken,
 }
 
-/// `GET /api/v1/tokens`: the tokens with a name. The operator's own, in the data folder, is
-/// none of them.
+/// `GET /api/v1/tokens`: the named tokens. The operator's token in the data folder is not included.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TokenList {
-    /// The tokens, by name.
+    /// The tokens, sorted by name.
     pub tokens: Vec<NamedToken>,
 }
 
-/// `GET /api/v1/trace`: what was done with tokens, the last first.
+/// `GET /api/v1/trace`: the audit log of actions performed with tokens, newest first.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Trace {
     /// The entries of the audit log.
     pub deeds: Vec<Deed>,
-    /// What to send as `after` for those before; empty where there are none.
+    /// The cursor to pass as `after` for older entries. Not set if there are none.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub next: Option<u64>,
 }
 
-/// Something that somebody did, or was refused.
+/// An audit log entry: an action that was performed or denied.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Deed {
-    /// Counted from 1: a number that is missing was taken out.
+    /// The sequence number, starting at 1. A gap means that an entry was removed.
     pub number: u64,
-    /// When it ended.
+    /// When the action finished.
     pub at: Timestamp,
     /// The name of the token, or `operator` for the one in the data folder.
     pub who: String,
-    /// The method: `DELETE`.
+    /// The HTTP method, such as `DELETE`.
     pub method: String,
-    /// The path, with the names of parameters in the place of what they were:
-    /// `/api/v1/datasets/{id}`. What begins with `/share` was done on the page.
+    /// The route, with parameter names in place of their values, such as `/api/v1/datasets/{id}`.
+    /// Routes that start with `/share` are actions in the web UI.
     pub path: String,
-    /// What it was done to, as far as it has a name.
+    /// The target of the action, if it has a name.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub about: Option<String>,
-    /// Whether it was only asked what would follow.
+    /// Whether the request was a dry run.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
     pub dry_run: bool,
-    /// The status of the answer; empty where the client went away before there was one.
+    /// The HTTP status of the response. Not set if the client disconnected before the response.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub status: Option<u16>,
 }

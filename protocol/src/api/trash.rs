@@ -40,7 +40,7 @@ pub struct TrashedFile {
     pub editions: Vec<FileId>,
     /// The size of all editions together.
     pub bytes: u64,
-    /// The first columns of its first table, to recognise it by.
+    /// The first columns of its first table, to help identify the file.
     pub columns: Vec<String>,
     /// Why it is in the trash: `withdrawn` (its dataset), `restricted` (its dataset is not
     /// public) or `unlisted` (the catalogue has no record of it). Later versions may add reasons.
