@@ -1,4 +1,4 @@
-//! Fuzzes what [`dela_catalogue::fuzz::dataset`] says must hold.
+//! Fuzz target for the properties checked by [`dela_catalogue::fuzz::dataset`].
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {

@@ -1,4 +1,4 @@
-//! Fuzzes what [`dela_node::fuzz::export`] says must hold.
+//! Fuzz target for the properties checked by [`dela_node::fuzz::export`].
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {

@@ -1,4 +1,4 @@
-//! Fuzzes what [`dela_protocol::fuzz::id`] says must hold.
+//! Fuzz target for the properties checked by [`dela_protocol::fuzz::id`].
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {

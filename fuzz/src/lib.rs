@@ -1,8 +1,8 @@
-//! The memory a target may take, counted by the allocator: what a parser
-//! reserves and gives back again is seen by nobody else.
+//! The memory limit for fuzz targets. It is measured in the allocator, which is the only place that
+//! sees memory that a parser reserves and then frees.
 //!
-//! Invariant: a target that takes more than [`BYTES_FREE`] and
-//! [`BYTES_PER_BYTE`] for each byte of its input ends the fuzzer.
+//! Invariant: the fuzzer aborts if a target uses more than [`BYTES_FREE`] plus [`BYTES_PER_BYTE`]
+//! for each byte of input.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};

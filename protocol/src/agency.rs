@@ -1,23 +1,21 @@
-//! Who an agency is: the statements about its keys, the inception first.
+//! Agency identity: the chain of key statements, which starts with the inception and records each
+//! key rotation and recovery.
 //!
-//! Invariants: an agency's id is the hash of its inception statement, not of a
-//! key, and the statements hold in every federation: an agency that moves from
-//! one to another stays who it is, and only what it says is said in one. Each
-//! statement commits to the key that comes next and names the keys that can
-//! recover the agency. The key after it is either the one it committed to, where
-//! the key before it and the new one both sign for that, or one that enough of its
-//! recovery keys agree on. A thief of any one key can so state nothing: neither
-//! what comes after it, nor anything else in the place where it was stated itself.
-//! Records and heads say by which key, counted from 0, they are signed.
+//! Invariants: an agency's id is the hash of its inception statement, not of a key. Key statements
+//! are valid in every federation, so an agency keeps its identity when it moves; only the data that
+//! it signs is tied to one federation. Each statement commits to the next key and lists the
+//! recovery keys. The next key is either the committed one, in which case both the old and the new
+//! key sign the statement, or one that enough recovery keys agree on. A thief with any single key
+//! therefore cannot make a statement: neither the next one, nor a replacement for the one that
+//! introduced that key. Records and heads identify their signing key by its index, starting at 0.
 //!
-//! Whoever has stolen two keys in a row can state another one at the same place.
-//! All nodes that know both lines of statements prefer the same
-//! ([`Agency::preferred`]): recovery before rotation, so that the recovery keys
-//! have the last word. What a statement says counts in that, not its signatures:
-//! who signs the same once more changes nothing.
+//! A thief with two consecutive keys can make a rival statement at the same place in the chain. All
+//! nodes that know both chains prefer the same one ([`Agency::preferred`]). Recovery beats
+//! rotation, so the recovery keys always prevail. The choice depends on the content of a statement
+//! and not on its signatures, so signing the same statement again changes nothing.
 //!
-//! The commitment to the next key is the pre-rotation of KERI (Smith, "Key Event
-//! Receipt Infrastructure", arXiv:1907.02143).
+//! The commitment to the next key is the pre-rotation of KERI (Smith, "Key Event Receipt
+//! Infrastructure", arXiv:1907.02143).
 
 use core::cmp::Ordering;
 

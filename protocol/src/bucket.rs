@@ -1,8 +1,8 @@
-//! A bucket of tokens: how much of something is allowed at once and over time.
+//! A token bucket for rate limits, with a burst size and a refill rate.
 //!
-//! Invariant: what was taken since any moment is never more than the burst and
-//! what flowed in since; and no debt lasts longer than one period, so whoever
-//! is over a budget once is not shut out for good.
+//! Invariant: the amount taken since any moment never exceeds the burst plus the refill since then.
+//! A debt never lasts longer than one period, so exceeding a limit once does not cause a permanent
+//! lockout.
 
 use core::time::Duration;
 

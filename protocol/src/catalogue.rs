@@ -1,7 +1,7 @@
-//! What a replica knows of one agency's catalogue, beside the records.
+//! A replica's metadata about one agency's catalogue, stored separately from the records.
 //!
-//! Invariant: the running digest and the counts are those of exactly the
-//! records that the store holds for the agency; they change in the same commit.
+//! Invariant: the running digest and the counts match exactly the agency's records in the store,
+//! because they change in the same commit.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteArray, ByteBuf};

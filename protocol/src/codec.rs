@@ -1,11 +1,10 @@
-//! Deterministic CBOR (RFC 8949, section 4.2): the only user of the CBOR crate.
+//! Deterministic CBOR (RFC 8949, section 4.2). This is the only module that uses the CBOR crate.
 //!
-//! Invariant: every value has exactly one encoding, and [`decode`] refuses the
-//! others. What we encode is arrays, integers, texts, byte strings and null
-//! (never floats, maps with entries or indefinite lengths), so the encoder is
-//! deterministic as it stands; and what we decode is encoded again and
-//! compared, which catches whatever the crate's decoder is lenient about. What is
-//! read too often for that is read with [`Items`], which knows no other form. See
+//! Invariant: every value has exactly one encoding, and [`decode`] rejects all others. Only arrays,
+//! integers, text strings, byte strings and null are encoded (never floats, non-empty maps or
+//! indefinite lengths), so the encoder is already deterministic. Decoded values are re-encoded and
+//! compared with the input, which catches any leniency in the crate's decoder. Hot paths that
+//! cannot afford this use [`Items`], which only accepts the deterministic form. See
 //! docs/decisions/0003-cbor-and-signed-bytes.md.
 
 use std::io::{self, Write};

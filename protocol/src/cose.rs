@@ -1,14 +1,12 @@
-//! `COSE_Sign1` (RFC 9052, section 4.2) with EdDSA: how everything is signed.
+//! `COSE_Sign1` (RFC 9052, section 4.2) with EdDSA: the signature envelope for all signed objects.
 //!
-//! Invariant: a signature covers what it is about. The external additional
-//! data is the name of the object's type and version followed by the federation
-//! id, so a record can be passed off neither as a head nor into another
-//! federation; neither costs a byte on the wire.
+//! Invariant: signatures are domain-separated. The external additional data is the name of the
+//! object's type and version followed by the federation id, so a record cannot be passed off as a
+//! head or replayed in another federation. This adds no bytes on the wire.
 //!
-//! There is one form: tag 18, the protected header `{1: -8}` (EdDSA), an empty
-//! unprotected header, payload and signature in place. Any COSE library
-//! verifies it (scripts/interop checks that with one); any other form is
-//! refused.
+//! Only one form is accepted: tag 18, the protected header `{1: -8}` (EdDSA), an empty unprotected
+//! header, and an embedded payload and signature. Any COSE library can verify it, which
+//! scripts/interop checks with one such library.
 
 use std::collections::BTreeMap;
 

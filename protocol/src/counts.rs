@@ -1,10 +1,10 @@
-//! Counts: how often data were opened and taken at an agency's node in a month.
+//! Usage counts: monthly totals of views, downloads and table queries on an agency's node.
 //!
-//! Every agency signs what its own node has counted, of all datasets that are shown there, also
-//! those of others. Added up over a federation they say how much a dataset is used at least. They
-//! are sums; nothing in them tells of a person.
+//! Each agency signs the counts from its own node, for all datasets shown there, including those of
+//! other agencies. Summed over a federation, they give a lower bound on the usage of a dataset.
+//! They are totals and contain no personal data.
 //!
-//! Invariant: what was read counts each dataset and each search once, in the order of their bytes.
+//! Invariant: a decoded value lists each dataset and each search once, in byte order.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,15 +40,15 @@ pub struct DatasetCounts {
     pub uses: Uses,
 }
 
-/// In what ways data were used, and how often.
+/// Usage counts by type of use.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Uses {
-    /// How often its page was opened.
+    /// The number of page views.
     pub opened: u64,
-    /// How many files were fetched.
+    /// The number of file downloads.
     pub files: u64,
-    /// How often its tables were asked.
+    /// The number of table queries.
     pub tables: u64,
 }
 

@@ -1,12 +1,10 @@
-//! The typed view of a description, in DCAT's own words.
+//! A typed DCAT view of a record's description.
 //!
-//! The description is what was signed; this is what can be read from it by a
-//! program that knows DCAT 3, DCAT-AP and DCAT-AP-SE. Values are as published:
-//! nothing is normalised here, and what this view does not know stays in the
+//! The description is the signed data. This view extracts the properties defined by DCAT 3, DCAT-AP
+//! and DCAT-AP-SE. Values are not normalised, and unknown properties remain only in the
 //! description.
 //!
-//! Invariant: reading never fails. A property with a value of the wrong form is
-//! read as far as it makes sense or left out.
+//! Invariant: reading never fails. A malformed value is read as far as possible, or omitted.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,13 +12,13 @@ use crate::description::{Description, Literal, LiteralKind, Node, Object};
 
 pub mod term;
 
-/// A text in a language, as published.
+/// A text with an optional language, as published.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Text {
     /// The text itself.
     pub text: String,
-    /// Its language tag (BCP 47), where one was given.
+    /// The language tag (BCP 47), if one was given.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub language: Option<String>,
 }
@@ -56,14 +54,14 @@ pub struct Resource {
     pub modified: Option<String>,
     /// `dcterms:accessRights`.
     pub access_rights: Vec<String>,
-    /// `dcterms:license`, when it is said of the resource itself.
+    /// `dcterms:license`, if it is stated on the resource itself.
     pub license: Vec<String>,
     /// `dcterms:accrualPeriodicity`.
     pub accrual_periodicity: Vec<String>,
-    /// `dcterms:spatial`: IRIs, or names where there is no IRI.
+    /// `dcterms:spatial`: IRIs, or names for places without an IRI.
     pub spatial: Vec<String>,
-    /// `dcat:bbox`, `dcat:centroid` and `locn:geometry` of the places of
-    /// `dcterms:spatial`, as written: WKT, GeoJSON or GML.
+    /// `dcat:bbox`, `dcat:centroid` and `locn:geometry` of the places in `dcterms:spatial`, as
+    /// written: WKT, GeoJSON or GML.
     pub geometry: Vec<String>,
     /// `dcterms:temporal`.
     pub temporal: Vec<Period>,
@@ -71,21 +69,21 @@ pub struct Resource {
     pub language: Vec<String>,
     /// `dcterms:conformsTo`.
     pub conforms_to: Vec<String>,
-    /// `dcatap:hvdCategory`: which categories of high-value data it belongs to.
+    /// `dcatap:hvdCategory`: the high-value dataset categories that the resource belongs to.
     pub hvd_category: Vec<String>,
     /// `dcat:inSeries`.
     pub in_series: Vec<String>,
-    /// `dcat:servesDataset`, of a data service.
+    /// `dcat:servesDataset`, for a data service.
     pub serves_dataset: Vec<String>,
-    /// `dcat:endpointURL`, of a data service.
+    /// `dcat:endpointURL`, for a data service.
     pub endpoint_url: Vec<String>,
-    /// `dcat:endpointDescription`, of a data service.
+    /// `dcat:endpointDescription`, for a data service.
     pub endpoint_description: Vec<String>,
-    /// `dcat:distribution`, of a dataset.
+    /// `dcat:distribution`, for a dataset.
     pub distribution: Vec<Distribution>,
 }
 
-/// A `dcat:Distribution`: one form in which a dataset can be had.
+/// A `dcat:Distribution`: one representation of a dataset, such as a downloadable file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Distribution {
@@ -100,9 +98,9 @@ pub struct Distribution {
     pub access_url: Vec<String>,
     /// `dcat:downloadURL`.
     pub download_url: Vec<String>,
-    /// `dcterms:format`, an IRI of the EU vocabulary of file types or a text.
+    /// `dcterms:format`: an IRI from the EU vocabulary of file types, or free text.
     pub format: Vec<String>,
-    /// `dcat:mediaType`, an IANA media type as IRI or text.
+    /// `dcat:mediaType`: an IANA media type, as an IRI or as text.
     pub media_type: Vec<String>,
     /// `dcterms:license`.
     pub license: Vec<String>,
@@ -121,7 +119,7 @@ pub struct Distribution {
     pub page: Vec<String>,
 }
 
-/// A `foaf:Agent`: an organisation that publishes.
+/// A `foaf:Agent`: a publishing organisation.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Agent {
@@ -137,7 +135,7 @@ pub struct Agent {
     pub homepage: Vec<String>,
 }
 
-/// A `vcard:Kind`: whom to ask.
+/// A `vcard:Kind`: a contact point.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Contact {

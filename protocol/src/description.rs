@@ -1,18 +1,16 @@
-//! The description in a record: an RDF graph about one entity, carried whole.
+//! The description in a record: a complete RDF graph about one entity.
 //!
-//! A description is a small graph: the entity and everything that is reached
-//! from it (distributions, agents, contacts, places, periods, checksums), with
-//! every property, also those nobody here has heard of.
+//! A description is a small graph that contains the entity and everything reachable from it
+//! (distributions, agents, contacts, places, periods, checksums). It keeps every property,
+//! including unknown ones.
 //!
-//! Invariant: equal graphs have equal bytes. Subjects, properties and objects
-//! are sorted and occur once, the entity comes first, and whoever makes a
-//! description numbers its blank nodes canonically (the importers use
-//! RDFC-1.0). An unchanged dataset is therefore recognised by comparing bytes.
+//! Invariant: equal graphs have equal bytes. Subjects, properties and objects are sorted and
+//! deduplicated, the entity comes first, and the caller numbers blank nodes canonically (the
+//! importers use RDFC-1.0). An unchanged dataset can therefore be detected by comparing bytes.
 //!
-//! In CBOR a description is an array of subjects `[name, properties]`, each
-//! property is `[predicate, objects]`; an IRI is a text, a blank node an
-//! unsigned integer, and a literal an array `[text]`, `[text, language]` or
-//! `[text, null, datatype]`.
+//! In CBOR, a description is an array of subjects `[name, properties]`, and each property is
+//! `[predicate, objects]`. An IRI is a text string, a blank node is an unsigned integer, and a
+//! literal is an array `[text]`, `[text, language]` or `[text, null, datatype]`.
 
 use std::borrow::Cow;
 
@@ -97,22 +95,22 @@ pub struct Description {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DescriptionError {
     /// No triple has the entity as its subject.
-    #[error("nothing is said about {0}")]
+    #[error("no triple has {0} as its subject")]
     NothingAbout(String),
     /// More triples than a description may have.
-    #[error("{triples} triples, where at most {TRIPLES_MAX} are allowed")]
+    #[error("the description has {triples} triples, but the limit is {TRIPLES_MAX}")]
     TooManyTriples {
         /// The number of triples offered.
         triples: usize,
     },
     /// An IRI, language tag or datatype beyond the bound.
-    #[error("an IRI or language tag of {bytes} bytes, where at most {IRI_BYTES_MAX} are allowed")]
+    #[error("an IRI or language tag is {bytes} bytes long, but the limit is {IRI_BYTES_MAX}")]
     TooLongName {
         /// Its length.
         bytes: usize,
     },
     /// More bytes than a record has room for.
-    #[error("a description of {bytes} bytes, where a record has room for {DESCRIPTION_BYTES_MAX}")]
+    #[error("the description is {bytes} bytes long, but the limit is {DESCRIPTION_BYTES_MAX}")]
     TooLarge {
         /// Its encoded length.
         bytes: usize,

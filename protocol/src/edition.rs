@@ -1,12 +1,12 @@
-//! The files of a dataset: what an agency says that their bytes are, and were.
+//! Editions: the signed version history of a dataset's files.
 //!
-//! An edition is one state of a file, named by its hash, with what stands in it: so every
-//! node shows the first rows of a table, signed by its agency, without asking anybody. One
-//! record has the editions of all files of a dataset. Its entity follows from the dataset's,
-//! so that it is found without an index and the dataset's own record stays word for word.
+//! An edition is one version of a file, identified by its hash. It includes an outline of the
+//! content, so every node can show the agency-signed first rows of a table without fetching the
+//! file. One record holds the editions of all files of a dataset. Its entity is derived from the
+//! dataset's, so it can be found without an index, and the dataset's own record stays unchanged.
 //!
-//! Invariant: what was read has files, each with an edition, and each under a name that is
-//! one in every system.
+//! Invariant: a decoded value contains files, each with at least one edition and with a name that
+//! is valid on every operating system.
 
 use serde::{Deserialize, Serialize};
 
@@ -25,60 +25,60 @@ pub struct Editions {
     pub files: Vec<DataFile>,
 }
 
-/// A file of a dataset through time.
+/// A dataset's file, with its version history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DataFile {
-    /// Its name, which stays when its bytes change: `prover.csv`.
+    /// The file name, such as `prover.csv`. It stays the same when the content changes.
     pub name: String,
-    /// Its editions, the newest first.
+    /// The file's editions, newest first.
     pub editions: Vec<Edition>,
 }
 
-/// What a file was at a time.
+/// One version of a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Edition {
-    /// The BLAKE3 hash of its bytes, which names them.
+    /// The BLAKE3 hash of the content, which identifies the edition.
     pub file: FileId,
-    /// Their SHA-256 hash.
+    /// The SHA-256 hash of the content.
     pub sha256: Sha256,
-    /// How many they are.
+    /// The size in bytes.
     pub bytes: u64,
-    /// What they are: `text/csv`.
+    /// The media type, such as `text/csv`.
     pub media_type: String,
-    /// When the agency says that it was put here.
+    /// When the edition was published, according to the agency.
     pub issued_at: Timestamp,
-    /// The tables in it, as far as it has any; only of the newest edition.
+    /// The tables in the file, if any. Only present for the newest edition.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub tables: Vec<TableOutline>,
 }
 
-/// What stands in a table, in short.
+/// A summary of a table.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TableOutline {
-    /// Its title, or the name of its sheet; may be empty.
+    /// The table's title, or the name of its sheet. May be empty.
     pub title: String,
-    /// How many rows it has below its header.
+    /// The number of rows, excluding the header.
     pub rows: u64,
-    /// Its columns.
+    /// The table's columns.
     pub columns: Vec<ColumnOutline>,
-    /// Its first rows; long values are cut, and end in `…`.
+    /// The first rows. Long values are truncated and end in `…`.
     pub first_rows: Vec<Vec<String>>,
 }
 
-/// What stands in a column.
+/// A summary of a table column.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ColumnOutline {
-    /// Its name, as filters and sorting have it.
+    /// The column name, as used for filtering and sorting.
     pub name: String,
-    /// What its values are: `text`, `number`, `date`, `boolean`, `code` or `geometry`.
+    /// The data type: `text`, `number`, `date`, `boolean`, `code` or `geometry`.
     pub kind: String,
-    /// In what its numbers are given; may be empty.
+    /// The unit of numeric values. May be empty.
     pub unit: String,
-    /// What the file says of it; may be empty.
+    /// The column's description in the file. May be empty.
     pub description: String,
 }
 

@@ -1,27 +1,26 @@
-//! A federation: who belongs to it, by whose decision.
+//! Federation membership, computed from the council's signed decisions.
 //!
-//! Its [charter] names a council. Seats of the council move [decisions](decision)
-//! and vote on them, and every node counts the votes by itself: there is no
-//! office that could be asked, stopped or bribed.
+//! The [charter] defines a council. Its seats propose [decisions](decision) and vote on them, and
+//! every node counts the votes itself. There is no central authority that could be queried, shut
+//! down or bribed.
 //!
 //! # Invariants
 //!
-//! - The same acts evaluate to the same everywhere, in whatever order they came:
-//!   no clock, no order and no majority of nodes decides anything.
-//! - The chain of charters begins with the one whose hash is the federation's
-//!   name, and each takes effect by enough votes of the council before it and of
-//!   its own. A charter that took effect is not replaced by a rival for its
-//!   place: to bring about a rival, more than a third of the seats must vote
-//!   twice, or somebody must have the keys of a council that was replaced.
-//! - A decision holds if enough seats of the council it was put to have voted for
-//!   it, and the charter that replaced that council, if one has, carries it on. So
-//!   whoever has the keys of a former council can decide nothing any more.
-//! - Of what was decided about a member the highest generation counts, and in it
-//!   a revocation before a suspension before an admission.
-//! - An agency resigns by one vote, its own, for taking back the card by which it is a
-//!   member. Nobody can prevent that or do it for it, and only a new card, which it
-//!   alone can sign, makes it a member again. Its seat on the council, and what that
-//!   moved and voted for, is a matter of the charter and stays.
+//! - The same acts give the same result on every node, in any order of arrival. The result does not
+//!   depend on clocks, ordering or a majority of nodes.
+//! - The chain of charters starts with the charter whose hash is the federation id. Each charter
+//!   takes effect with enough votes from both the previous council and its own. A charter in effect
+//!   is never replaced by a rival with the same number. Creating a rival requires more than a third
+//!   of the seats to vote twice, or the keys of a replaced council.
+//! - A decision is in force if enough seats of its council voted for it and, if that council has
+//!   been replaced, the next charter carries it over. The keys of a former council therefore cannot
+//!   decide anything.
+//! - Among the decisions about a member, the highest generation wins. Within a generation,
+//!   revocation beats suspension, which beats admission.
+//! - An agency resigns with a single vote, its own, to retract the card under which it is a member.
+//!   Nobody else can prevent this or do it on its behalf. Only a new card, which only the agency
+//!   can sign, makes it a member again. Its council seat, with that seat's motions and votes, is
+//!   governed by the charter and is not affected.
 
 mod act;
 pub mod card;

@@ -1,11 +1,11 @@
-//! A fork: the proof that an agency contradicted itself.
+//! Fork proofs: evidence that an agency signed conflicting heads (equivocation).
 //!
-//! An honest agency signs one head after another, each naming the one before.
-//! Two heads for one place, or two that follow the same one, were never signed
-//! by it: its keys are in use at two places, or were put back with old data.
+//! An honest agency signs heads in sequence, each referring to the previous one. It never signs two
+//! heads for the same position or with the same predecessor. If such heads exist, its keys are in
+//! use in two places or were restored together with old data.
 //!
-//! Invariant: the proof stands for itself. Both heads are signed by the agency,
-//! so whoever passes it on needs no trust.
+//! Invariant: the proof is self-contained. The agency signed both heads, so the peer that forwards
+//! them does not have to be trusted.
 
 use crate::agency::Agency;
 use crate::head::{Head, HeadError, Rank};

@@ -1,16 +1,13 @@
-//! What must hold for any bytes that a stranger sends: one function for each
-//! decoder.
+//! Fuzz harnesses: one function per decoder, which checks its properties on untrusted input.
 //!
-//! They stand here, behind the feature `fuzz`, and not in the folder `fuzz/`,
-//! because two call them: the fuzzers there, built by another workspace with
-//! other flags, and the tests of this crate, which run every file of the corpus
-//! through the same function on any toolchain. Here they also reach what is not
-//! public: the codec and COSE.
+//! They live here, behind the `fuzz` feature, instead of in the `fuzz/` folder because they have
+//! two callers. The fuzzers in that folder are built in another workspace with other flags, and
+//! this crate's tests run every corpus file through the same functions on any toolchain. From here
+//! they can also reach the private codec and COSE modules.
 //!
-//! Invariant: a function panics only when its decoder breaks a promise: that it
-//! returns, that each value has one form, that what it read is within
-//! [limits](crate::limits), that a signature holds for one key, one type and one
-//! federation.
+//! Invariant: a harness panics only if its decoder breaks a guarantee. The decoder must return,
+//! each value must have one encoding, decoded values must be within [limits](crate::limits), and a
+//! signature must be valid for only one key, one type and one federation.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -1,9 +1,8 @@
-//! A head: an agency's signed commitment to its whole live set.
+//! Heads: an agency's signed commitment to its entire live set.
 //!
-//! Invariant: whoever holds a head can tell whether what he holds of the agency
-//! is complete and current. The digest commits to every live record, the
-//! position orders heads, `previous` chains them, and `heartbeat_by` promises
-//! when the next one comes.
+//! Invariant: a head is enough to determine whether a copy of the agency's catalogue is complete
+//! and current. The digest commits to every live record, the position orders heads, `previous`
+//! chains them, and `heartbeat_by` is the deadline for the next one.
 
 use serde::{Deserialize, Serialize};
 

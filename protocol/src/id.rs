@@ -1,9 +1,8 @@
-//! Names of things: every identifier is a newtype over bytes, written in
-//! lower-case hexadecimal, and says in its type what it names.
+//! Identifier types. Each is a distinct newtype over bytes, written in lower-case hexadecimal.
 //!
-//! Invariant: an identifier is either handed in whole or derived by BLAKE3 with
-//! a context of its own, so no identifier of one type can be passed off as
-//! another. A file alone has the plain hash of its bytes, which other tools can check.
+//! Invariant: an identifier is either supplied as is or derived with BLAKE3 under its own context
+//! string, so one type of identifier cannot be passed off as another. The exception is a file id,
+//! which is the plain hash of the content so that other tools can check it.
 
 use core::fmt;
 use core::str::FromStr;

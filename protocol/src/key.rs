@@ -1,9 +1,8 @@
-//! Ed25519 keys: the only user of the signature crate.
+//! Ed25519 keys and signatures. This is the only module that uses the signature crate.
 //!
-//! Invariant: `verify_strict` is the one rule by which a signature is accepted,
-//! on every path. Batch verification accepts signatures that single
-//! verification refuses, so two nodes could disagree about the same record; see
-//! docs/decisions/0003-cbor-and-signed-bytes.md.
+//! Invariant: every code path accepts signatures only through `verify_strict`. Batch verification
+//! accepts some signatures that single verification rejects, so two nodes could disagree about the
+//! same record. See docs/decisions/0003-cbor-and-signed-bytes.md.
 
 use core::fmt;
 

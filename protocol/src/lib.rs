@@ -1,30 +1,28 @@
 #![warn(clippy::wildcard_enum_match_arm, clippy::indexing_slicing)]
-//! What Dela nodes must agree on: signed records, heads, replication, and the
-//! bodies of the HTTP API. Pure: no I/O, no clock, no randomness, no threads.
+//! The Dela protocol: signed records, heads, replication and the bodies of the HTTP API. The crate
+//! is pure: it uses no I/O, clock, randomness or threads.
 //!
-//! # The protocol on one page
+//! # Overview
 //!
-//! An [agency] is named by the hash of its inception statement. It
-//! publishes [records](record): each is a `COSE_Sign1` that carries the
-//! [description] of one entity (a dataset, say) whole, and has a
-//! position in the agency's single-writer sequence. After each change the
-//! agency signs a [head]: its commitment to everything it now offers, by
-//! a [digest](set_digest) whose cost does not grow with the set.
+//! An [agency] is identified by the hash of its inception statement. It publishes
+//! [records](record). Each record is a `COSE_Sign1` that carries the complete [description] of one
+//! entity, such as a dataset, and has a position in the agency's single-writer sequence. After each
+//! change the agency signs a [head], which commits to everything that it currently publishes
+//! through a [digest](set_digest) whose update cost does not grow with the set.
 //!
-//! A [replica] keeps the live records of all agencies in a
-//! [store]. New heads reach it by gossip, with their records while they
-//! are small; whatever it misses it finds by comparing one digest of all heads
-//! with a random peer, and fetches as "what has this agency signed since?"
-//! ([wire]). A [catalogue] is complete when the records held
-//! have exactly the digest its head commits to, whoever they came from.
+//! A [replica] keeps the live records of all agencies in a [store]. New heads arrive by gossip,
+//! together with their records if those are small. The replica detects missed updates by comparing
+//! a single digest of all heads with a random peer, and then requests the agency's records since
+//! its last known position ([wire]). A [catalogue] is complete when the stored records have exactly
+//! the digest that its head commits to, regardless of which peer sent them.
 //!
 //! # Invariants
 //!
-//! - Every signature covers the type of what is signed and the federation.
-//! - Signed bytes are kept, hashed and sent as they came.
-//! - Everything a stranger can send is bounded by [limits].
-//! - [`dcat`] reads, it never writes back: what was signed stays as published.
-//! - [`api`] is the contract with clients; nothing else here knows HTTP.
+//! - Every signature covers the type of the signed object and the federation.
+//! - Signed bytes are stored, hashed and forwarded exactly as received.
+//! - All untrusted input is subject to [limits].
+//! - [`dcat`] only reads and never writes back, so signed data stays as published.
+//! - [`api`] is the contract with clients. No other module depends on HTTP.
 
 pub mod agency;
 pub mod api;

@@ -1,10 +1,9 @@
-//! A node record: what a node says about itself, signed by the key of its
-//! transport, so that anybody can pass it on and nobody can change it.
+//! Node records for peer discovery: a node's description of itself, signed with its transport key
+//! so that any peer can forward it and none can alter it.
 //!
-//! Invariant: of the records a node signed, all nodes keep the same one: the
-//! newest, and of two signed for one moment that with the greater id. A record
-//! tells of one node only, the one whose key signed it, and ends: an address
-//! that nobody confirms any more is not passed on for ever.
+//! Invariant: all nodes keep the same record for a given node: the newest or, if two have the same
+//! timestamp, the one with the greater id. A record only describes the node that signed it. It
+//! expires, so an address that is no longer confirmed is not forwarded forever.
 
 use core::time::Duration;
 
@@ -24,16 +23,16 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NodeRecordError {
     /// Bytes that are not a node record.
-    #[error("a node record that cannot be read: {0}")]
+    #[error("cannot read the node record: {0}")]
     Codec(#[from] CodecError),
     /// A record that its node did not sign in this federation.
-    #[error("a node record whose {0}")]
+    #[error("invalid node record: {0}")]
     Signature(#[from] KeyError),
     /// A record that has ended.
-    #[error("a node record that ended at {0}")]
+    #[error("the node record expired at {0}")]
     Expired(Timestamp),
     /// A record that is signed further in the future than clocks differ.
-    #[error("a node record that was signed in the future, at {0}")]
+    #[error("the node record is dated in the future, at {0}")]
     Future(Timestamp),
 }
 
@@ -96,14 +95,14 @@ impl NodeRecord {
         let payload: Payload = codec::decode(&opened.payload, NODE_RECORD_BYTES_MAX)?;
         let Payload(version, _, _, addresses, issued_at, expires_at) = &payload;
         let refused = if *version != VERSION {
-            Some("a node record of another version")
+            Some("unsupported node record version")
         } else if addresses.len() > NODE_ADDRESSES_MAX {
-            Some("more addresses than a node may have")
+            Some("too many addresses")
         } else if addresses.iter().any(|address| address.len() > NODE_ADDRESS_BYTES_MAX) {
-            Some("an address longer than any is")
+            Some("an address is too long")
         } else if expires_at <= issued_at || expires_at.since(*issued_at) > NODE_RECORD_LIFETIME_MAX
         {
-            Some("a node record that ends before it begins, or too late")
+            Some("the expiry time is before the issue time or too far after it")
         } else {
             None
         };
@@ -241,16 +240,16 @@ mod tests {
             sign(&statement).unwrap_err().to_string()
         };
         let many = refused(|it| it.addresses = vec!["/x".to_owned(); NODE_ADDRESSES_MAX + 1]);
-        assert!(many.contains("more addresses"), "{many}");
+        assert!(many.contains("too many addresses"), "{many}");
         let long = refused(|it| it.addresses = vec!["x".repeat(NODE_ADDRESS_BYTES_MAX + 1)]);
-        assert!(long.contains("longer than any"), "{long}");
+        assert!(long.contains("address is too long"), "{long}");
         let both = refused(|it| {
             it.addresses = vec!["x".repeat(NODE_ADDRESS_BYTES_MAX); NODE_ADDRESSES_MAX];
         });
         assert!(both.contains("at most 1024 are allowed"), "{both}");
         let late = refused(|it| it.expires_at = it.expires_at.after(Duration::from_millis(1)));
-        assert!(late.contains("too late"), "{late}");
-        assert!(refused(|it| it.expires_at = it.issued_at).contains("ends before"));
+        assert!(late.contains("too far after"), "{late}");
+        assert!(refused(|it| it.expires_at = it.issued_at).contains("before the issue"));
     }
 
     #[test]

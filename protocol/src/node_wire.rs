@@ -1,13 +1,11 @@
-//! How nodes tell each other which nodes there are: by comparing one digest of
-//! all node records, then those of buckets, then fetching what is newer.
+//! The peer discovery protocol. Nodes compare one digest of all node records, then the digests of
+//! buckets, and then fetch the newer records.
 //!
-//! A node only ever fetches; it never pushes. What comes was asked for, so the
-//! size and the number of what a stranger can make us read is ours to choose.
-//! A message is one byte that says its kind, followed by the CBOR of its fields.
+//! Nodes only pull and never push. All incoming records were requested, so the receiver controls
+//! how much untrusted data it reads. A message is one type byte followed by the CBOR of its fields.
 //!
-//! Invariant: as in [`wire`](crate::wire), reading is bounded and checks no
-//! signature, and where two nodes hold the same records, nothing but two digests
-//! is sent.
+//! Invariant: as in [`wire`](crate::wire), decoding is subject to limits and verifies no
+//! signatures. Two nodes with the same records exchange only two digests.
 
 use core::cmp::Ordering;
 
@@ -144,7 +142,7 @@ impl NodesRequest {
                 at_most(known.len(), NODES_MAX)?;
                 Ok(Self::Newer { buckets: buckets.into_vec(), known })
             }
-            _ => Err(CodecError::Invalid("a request of a kind this version does not know")),
+            _ => Err(CodecError::Invalid("unknown request type")),
         }
     }
 }
@@ -171,7 +169,7 @@ impl NodesResponse {
                 let (buckets,): (ByteBuf,) = codec::decode(fields, NODE_MESSAGE_BYTES_MAX)?;
                 match buckets.as_chunks::<8>() {
                     (chunks, []) if chunks.len() == BUCKETS => Ok(Self::Buckets(chunks.to_vec())),
-                    _ => Err(CodecError::Invalid("another number of buckets than there are")),
+                    _ => Err(CodecError::Invalid("wrong number of buckets")),
                 }
             }
             3 => {
@@ -181,7 +179,7 @@ impl NodesResponse {
                 let records = records.into_iter().map(ByteBuf::into_vec).collect();
                 Ok(Self::Records { records, more })
             }
-            _ => Err(CodecError::Invalid("an answer of a kind this version does not know")),
+            _ => Err(CodecError::Invalid("unknown response type")),
         }
     }
 }
@@ -199,7 +197,7 @@ fn split(bytes: &[u8]) -> Result<(u8, &[u8]), CodecError> {
 
 fn at_most(count: usize, count_max: usize) -> Result<(), CodecError> {
     if count > count_max {
-        return Err(CodecError::Invalid("a list longer than its limit"));
+        return Err(CodecError::Invalid("a list exceeds its length limit"));
     }
     Ok(())
 }

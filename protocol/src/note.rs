@@ -1,12 +1,12 @@
-//! Notes: what people know about data, signed by the agency that says it.
+//! Notes: signed annotations in which agencies share knowledge about data.
 //!
-//! A note tells of a use, asks for data, asks or answers a question, tells what was learnt, or
-//! names a tool. Its record carries a [`Description`] like a dataset's does, in the words of the
-//! Web Annotation Vocabulary: what it is, is its one motivation, and what it is about, its
-//! targets. So it is exported, compared and withdrawn as all else, and who knows annotations can
-//! read it.
+//! A note reports a use, requests data, asks or answers a question, shares a lesson or describes a
+//! tool. Like a dataset's record, its record carries a [`Description`], here in the Web Annotation
+//! Vocabulary: the kind of note is the annotation's single motivation, and its subjects are the
+//! targets. Notes are therefore exported, compared and withdrawn like any other record, and any
+//! client that understands web annotations can read them.
 //!
-//! Invariant: a note that was described reads back as it was.
+//! Invariant: a note survives a round trip through its description unchanged.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,45 +14,45 @@ use crate::dcat::{Text, term};
 use crate::description::{Description, DescriptionError, Node, Object, Triple};
 use crate::record::{RecordKind, Statement};
 
-/// What an agency, or somebody it speaks for, has to say about data.
+/// A note about data, written by an agency or published on someone else's behalf.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Note {
     /// The IRI its agency gave it.
     pub iri: String,
-    /// What it is.
+    /// The kind of note.
     pub kind: NoteKind,
-    /// What it is about: the IRIs of datasets, agencies, themes or other notes.
+    /// The subjects of the note: IRIs of datasets, agencies, themes or other notes.
     #[serde(default)]
     pub about: Vec<String>,
-    /// Its title.
+    /// The title in each language.
     #[serde(default)]
     pub title: Vec<Text>,
-    /// What it says.
+    /// The text in each language.
     #[serde(default)]
     pub text: Vec<Text>,
-    /// Who it comes from, where that is not the agency: `Havsviks Tidning`.
+    /// The author, if not the agency itself, such as `Havsviks Tidning`.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub creator: Option<String>,
-    /// The day when it was first written, as in `2026-12-23`.
+    /// The date on which the note was first written, such as `2026-12-23`.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub created: Option<String>,
-    /// Where more can be read, or the thing itself is.
+    /// URLs of further information, or of the thing that the note describes.
     #[serde(default)]
     pub page: Vec<String>,
-    /// What a use has brought.
+    /// The benefit that a use of data has brought.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub benefit: Option<Benefit>,
-    /// What it cost, in money or time, as people say it.
+    /// The cost in money or time, as free text.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub cost: Option<String>,
-    /// What becomes of a request: said in an answer to it.
+    /// For an answer, the new status of the request.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub state: Option<RequestState>,
-    /// The datasets that answer a request: their IRIs.
+    /// The IRIs of the datasets that answer a request.
     #[serde(default)]
     pub dataset: Vec<String>,
-    /// Where the code of a tool is.
+    /// The URL of a tool's source code repository.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub code_repository: Option<String>,
     /// The licence of a tool.
@@ -60,52 +60,52 @@ pub struct Note {
     pub license: Option<String>,
 }
 
-/// What a note is.
+/// The kind of a note.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum NoteKind {
-    /// Something that was made with data: an application, an article, a decision.
+    /// A use of data, such as an application, an article or a decision.
     Use,
-    /// Somebody lacks data.
+    /// A request for data.
     Request,
-    /// Somebody wants to know something.
+    /// A question.
     Question,
-    /// What is said to a request or a question.
+    /// An answer to a request or a question.
     Answer,
-    /// What was tried, and what came of it.
+    /// A lesson learnt: something that was tried, and its outcome.
     Lesson,
     /// Code that others can use.
     Tool,
 }
 
-/// What becomes of a request for data.
+/// The status of a request for data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum RequestState {
-    /// Somebody looks into it.
+    /// The request is being reviewed.
     Seen,
     /// The data will be published.
     Planned,
-    /// The data are published.
+    /// The data has been published.
     Published,
-    /// The data will not be published; the answer says why.
+    /// The data will not be published. The answer gives the reason.
     Declined,
 }
 
-/// What a use has brought, in figures.
+/// The quantified benefit of a use of data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Benefit {
-    /// How much, as its agency writes it: `1200`.
+    /// The amount, as written by the agency, such as `1200`.
     pub value: String,
-    /// Of what: `timmar`.
+    /// The unit, such as `timmar` (hours).
     pub unit: String,
-    /// In which time: `2026`.
+    /// The period that the amount covers, such as `2026`.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub period: Option<String>,
-    /// How that is known.
+    /// How the benefit was measured.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub measured: Option<String>,
 }

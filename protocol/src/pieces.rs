@@ -1,10 +1,10 @@
-//! Files between nodes, piece by piece.
+//! Verified file transfer between nodes, in pieces.
 //!
-//! BLAKE3 is a tree, so the hashes of pieces of 1 MiB, its leaves, fold into the hash that
-//! names a file. Who knows that name can check the leaves of a stranger, and then each piece
-//! by its leaf, from whomever it comes and in any order.
+//! BLAKE3 is a Merkle tree, so the hashes of the 1 MiB pieces (the leaves) combine into the hash
+//! that identifies the file. With that hash a node can verify the leaves from an untrusted peer,
+//! and then verify each piece against its leaf, from any peer and in any order.
 //!
-//! Invariant: no byte is kept that was not checked against the name of its file.
+//! Invariant: no byte is stored before it has been verified against the file's hash.
 
 use blake3::hazmat::{ChainingValue, HasherExt as _, Mode};
 use blake3::hazmat::{merge_subtrees_non_root, merge_subtrees_root};

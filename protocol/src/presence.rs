@@ -1,10 +1,10 @@
-//! What nodes tell each other of themselves that none can see alone: what time it is,
-//! and whether two of them have one identity.
+//! Presence messages, which detect two problems that a node cannot see alone: clock skew, and two
+//! nodes that share one identity.
 //!
-//! Both sides say the same, the one as a question and the other as its answer. It is
-//! the word of one peer: [`Clock`] believes what most say.
+//! The request and the response have the same format. A single peer's report is not trusted, so
+//! [`Clock`] follows the majority.
 //!
-//! Invariant: [`Lives`] remembers so many nodes and no more.
+//! Invariant: [`Lives`] tracks a limited number of nodes.
 
 use core::fmt;
 use core::time::Duration;

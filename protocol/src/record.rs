@@ -1,9 +1,8 @@
-//! A record: one signed statement of an agency about one entity.
+//! Records: an agency's signed statements, each about one entity.
 //!
-//! Invariant: the exact signed bytes are kept, hashed and sent as they came.
-//! Nothing is ever encoded again to be verified, and what replication must know
-//! (who, what, where in the sequence) stands outside the body, so that records
-//! of kinds this version does not know are kept and forwarded like all others.
+//! Invariant: the signed bytes are stored, hashed and forwarded exactly as received, and are never
+//! re-encoded for verification. The fields that replication needs (agency, entity and position) are
+//! outside the body, so records of unknown kinds are stored and forwarded like any others.
 
 use std::sync::{Arc, OnceLock};
 
@@ -21,18 +20,18 @@ use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
 use crate::time::Timestamp;
 
-/// Where a record stands in its agency's sequence.
+/// A record's position in its agency's sequence.
 ///
-/// Ordered by epoch, then by sequence number. An honest agency only ever moves
-/// forward, and gives no two records the same position.
+/// Positions are ordered by epoch, then by sequence number. An honest agency only moves
+/// forward, and never gives two records the same position.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Position {
-    /// Grows by one each time the agency recovers from the loss of its data.
+    /// The epoch, which increases by one each time the agency recovers from data loss.
     pub epoch: u32,
-    /// Grows with everything the agency signs; the first is 1.
+    /// The sequence number, which starts at 1 and increases with everything the agency signs.
     pub seq: u64,
 }
 

@@ -1,28 +1,32 @@
-//! The replica: the state machine that keeps one node's index equal to all
-//! others.
+//! The replica: the replication state machine that keeps a node's index in sync with all others.
 //!
-//! [`Replica::handle`] is told what happened and returns what is to be done; it
-//! has no clock, no chance and no network of its own, so the node, the tests
-//! and the simulator drive the same code. Each concern has its file: `announce`
-//! judges gossip, `reconcile` compares with a peer, `promise` asks it for a few
-//! changes without asking for their head, `heads` takes
-//! note of what is shown, `room` keeps strangers from taking all there is for
-//! agencies, `chase` fetches what is missing, `repair` mends a set whose digest
-//! does not agree, `serve` answers peers, `publish` signs for our own agency,
-//! `gate` keeps that from happening before our own catalogue is known to be whole,
-//! `verify` has the records' own signatures checked, `membership` keeps to what the
-//! federation's council has decided, and `policy` to what the operator of this node
-//! has.
+//! [`Replica::handle`] takes an input event and returns the actions to perform. It has no clock,
+//! randomness or network of its own, so the node, the tests and the simulator all drive the same
+//! code. Each concern has its own module:
+//!
+//! - `announce` validates gossip.
+//! - `reconcile` compares state with a peer.
+//! - `prefetch` requests small changes without requesting their head first.
+//! - `heads` tracks the heads that peers present.
+//! - `agency_slots` stops untrusted peers from using up the capacity for agencies.
+//! - `peer_budget` applies rate limits and strikes to peers, and `quota` limits agencies.
+//! - `fetch` downloads missing records.
+//! - `repair` fixes a set whose digest does not match.
+//! - `serve` responds to peers.
+//! - `publish` signs for this node's agency.
+//! - `gate` blocks signing until that agency's catalogue is known to be complete.
+//! - `verify` schedules the verification of record signatures.
+//! - `membership` enforces the council's decisions, and `policy` enforces the operator's.
 //!
 //! # Invariants
 //!
-//! - A head is taken as an agency's head only while the store holds exactly the
-//!   records it commits to, and never again a lower one.
-//! - The digest of a signed head decides what belongs to a set, and a record's
-//!   own signature whether it is shown; both are the same at every replica,
-//!   whichever path a record came.
-//! - Nothing is signed for a position that was not reserved on disk before, and
-//!   nothing leaves before it is flushed.
+//! - A head is an agency's current head only while the store has exactly the records that it
+//!   commits to, and it is never replaced by a lower one.
+//! - The digest in a signed head determines which records belong to a set, and a record's own
+//!   signature determines whether it is shown. Both give the same result on every replica, however
+//!   the record arrived.
+//! - A position is reserved on disk before anything is signed for it, and nothing is sent before it
+//!   is flushed.
 
 mod account;
 mod announce;

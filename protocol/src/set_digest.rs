@@ -1,14 +1,13 @@
-//! The digest of a set that costs the same whatever the size of the set.
+//! An incremental (homomorphic) set hash whose update cost does not depend on the size of the set.
 //!
-//! `LtHash16` with 1,024 lanes: each element is expanded to 1,024 numbers of 16
-//! bits, and the state is their sum, lane by lane. Adding and removing one
-//! element takes about a microsecond; two sets have the same state only if they
-//! are the same set (Lewi, Kim, Maykov and Weis, "Securing Update Propagation
-//! with Homomorphic Hashing", <https://eprint.iacr.org/2019/227>).
+//! It is `LtHash16` with 1,024 lanes: each element is expanded to 1,024 16-bit numbers, and the
+//! state is their lane-wise sum. Adding or removing an element takes about a microsecond. Two sets
+//! have the same state only if they are equal (Lewi, Kim, Maykov and Weis, "Securing Update
+//! Propagation with Homomorphic Hashing", <https://eprint.iacr.org/2019/227>).
 //!
-//! Invariant: an element is in the set once or not at all. LtHash digests
-//! multisets, and adding one element 65,536 times would return to the start;
-//! the store's map from entity to position keeps that from happening.
+//! Invariant: an element is in the set at most once. LtHash hashes multisets, and adding one
+//! element 65,536 times would wrap around to the initial state. The store's map from entity to
+//! position prevents this.
 
 use core::fmt;
 

@@ -1,22 +1,18 @@
-//! The simulator: many replicas, some of them dishonest, one virtual clock, and
-//! a network and disks that fail in every way they do, all from one seed.
+//! The deterministic simulator: many replicas, some of them dishonest, with a virtual clock and
+//! fault injection for the network and disks, all driven by one seed.
 //!
-//! A run has two phases: chaos, in which agencies publish while everything goes
-//! wrong, and healing, in which nothing goes wrong any more, except that the
-//! dishonest go on lying, and all honest replicas must come to hold the same.
-//! The same seed gives the same run, to the byte.
+//! A run has two phases. During chaos, agencies publish while faults are injected. During healing,
+//! faults stop but dishonest nodes keep lying, and all honest replicas must converge. The same seed
+//! reproduces the same run byte for byte.
 //!
-//! Invariants, checked on every step of every honest replica: it takes in
-//! nothing that its agency did not sign in this federation, it never goes back
-//! to an older head, it shows nothing again that was gone, it calls no set
-//! complete that its agency did not sign, and it blames nobody honest. No two
-//! records of an honest agency are ever signed for one position. At the end
-//! every honest replica offers exactly what was acknowledged to each honest
-//! publisher.
+//! These invariants are checked at every step of every honest replica. It accepts nothing that the
+//! agency did not sign in this federation, never returns to an older head, never shows a removed
+//! record again, never reports a set as complete that the agency did not sign, and never blames an
+//! honest peer. An honest agency never signs two records for one position. At the end, every honest
+//! replica serves exactly the data that was acknowledged to each honest publisher.
 //!
-//! In a run with a charter ([`Simulation::chartered`]) the federation has a council
-//! that admits, suspends and revokes meanwhile, and what is not admitted is never
-//! held, served or passed on.
+//! In a run with a charter ([`Simulation::chartered`]), a council also admits, suspends and revokes
+//! members. Data from agencies that are not admitted is never stored, served or forwarded.
 
 mod belonging;
 mod charter;

@@ -1,8 +1,7 @@
-//! What a replica needs kept: the port to the disk.
+//! The storage trait through which a replica persists its state.
 //!
-//! Invariant: a [`Batch`] is taken in whole or not at all, and what was flushed
-//! survives. The same suite of checks ([`conformance`]) runs against every
-//! store.
+//! Invariant: a [`Batch`] is applied atomically, and flushed data is durable. The same test suite
+//! ([`conformance`]) runs against every store.
 
 use crate::catalogue::Catalogue;
 use crate::id::{AgencyId, EntityId};

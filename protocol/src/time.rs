@@ -1,7 +1,7 @@
-//! Moments, as the outside world tells them: the core has no clock.
+//! Timestamps. The caller supplies them, because this crate never reads a clock.
 //!
-//! Invariant: in signed bytes and on the wire a moment is a number of
-//! milliseconds; for people and in JSON it is RFC 3339 in UTC.
+//! Invariant: a timestamp is a number of milliseconds in signed bytes and on the wire, and RFC 3339
+//! in UTC in JSON and for display.
 
 use core::fmt;
 use core::time::Duration;

@@ -1,14 +1,11 @@
-//! What nodes say to each other: announcements on gossip, requests and answers
-//! between two.
+//! The wire format of the replication protocol: gossip announcements, requests and responses.
 //!
-//! A message is one byte that says its kind, followed by the CBOR of its
-//! fields. Nodes agree on the version of all this by the name of the libp2p
-//! protocol ([`PROTOCOL`]).
+//! A message is one type byte followed by the CBOR of its fields. Nodes negotiate the version
+//! through the libp2p protocol name ([`PROTOCOL`]).
 //!
-//! Invariant: reading is bounded. Nothing longer than
-//! [`MESSAGE_BYTES_MAX`] is read, no list is
-//! longer than its limit, and a signed object is only carried here, as opaque
-//! bytes: reading a message checks no signature.
+//! Invariant: decoding is subject to limits. A message cannot exceed [`MESSAGE_BYTES_MAX`], and a
+//! list cannot exceed its own limit. Signed objects are carried as opaque bytes, so decoding
+//! verifies no signatures.
 
 use core::fmt;
 use core::marker::PhantomData;

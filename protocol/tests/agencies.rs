@@ -1,5 +1,5 @@
-//! Fictional agencies with fixed keys, and a scribe that signs whatever a story
-//! needs, also what no honest agency would.
+//! Test fixtures: fictional agencies with fixed keys, and a scribe that signs anything a test
+//! needs, including objects that no honest agency would sign.
 
 use core::time::Duration;
 

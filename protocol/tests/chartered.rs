@@ -1,6 +1,6 @@
-//! The simulations of [`convergence`](super::convergence) in a federation with a
-//! charter: its council admits and puts out while everything goes wrong, and what it
-//! does not let in is held, served and passed on by nobody honest.
+//! The [`convergence`](super::convergence) simulations in a federation with a charter. The council
+//! admits and expels members while faults are injected, and no honest node stores, serves or
+//! forwards data that is not admitted.
 
 use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Faults, Lie, Simulation, Tally, Turn, Violation};

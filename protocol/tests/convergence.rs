@@ -1,7 +1,7 @@
-//! Simulations by seeds: first chaos, then healing, then all honest replicas
-//! hold the same, whatever a third of the peers say.
+//! Seeded convergence simulations. After chaos and healing, all honest replicas have the same data
+//! even if a third of the peers lie.
 //!
-//! A seed that fails is printed with the command that runs it again.
+//! A failing seed is printed with the command that reproduces it.
 
 use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Fault, Faults, Lie, Simulation, Tally, Violation};

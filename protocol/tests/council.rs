@@ -1,5 +1,5 @@
-//! A council by seeds: whatever a minority of its seats does, all honest nodes
-//! come to hold the same members and charters, each by enough votes.
+//! Seeded council simulations. Regardless of how a minority of seats behaves, all honest nodes
+//! agree on the members and charters, each backed by enough votes.
 
 use dela_protocol::federation::Flaw;
 use dela_protocol::sim::council::{Deed, Failure, Simulation, Tally, Violation};

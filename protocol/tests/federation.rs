@@ -1,5 +1,5 @@
-//! What follows from the acts of a council: stories, and what holds for any order
-//! of acts and any change of their bytes.
+//! Tests of how council acts are evaluated: scenarios, and properties that hold for any order of
+//! acts and any mutation of their bytes.
 
 use std::collections::BTreeMap;
 

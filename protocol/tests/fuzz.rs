@@ -1,5 +1,4 @@
-//! The corpora of fuzz/ as tests: every file a fuzzer found worth keeping goes
-//! through what the fuzzer calls.
+//! Regression tests that run every file in the corpora of fuzz/ through its fuzz harness.
 
 use std::fs;
 use std::panic;

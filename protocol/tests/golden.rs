@@ -1,9 +1,8 @@
-//! Golden bytes: what is signed, sent and kept, byte for byte.
+//! Golden tests for the exact bytes of everything that is signed, sent or stored.
 //!
-//! Each file in `golden/` holds one object made from fixed keys, in hexadecimal.
-//! The object must encode to exactly the file, and the file must decode to
-//! exactly the object. Where a new object has no file yet, the test writes it
-//! and fails once.
+//! Each file in `golden/` contains one object built from fixed keys, in hexadecimal. The object
+//! must encode to exactly the file, and the file must decode to exactly the object. If a new object
+//! has no file yet, the test writes it and fails once.
 
 use std::fs;
 use std::path::PathBuf;

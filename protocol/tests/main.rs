@@ -1,4 +1,4 @@
-//! The protocol from outside: stories, seeds, properties and golden bytes.
+//! Integration tests of the protocol: scenarios, seeded simulations, properties and golden bytes.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

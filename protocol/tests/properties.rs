@@ -1,4 +1,4 @@
-//! What holds for any bytes, any order and any history.
+//! Property tests over arbitrary bytes, orderings and histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! Stories of a few replicas, told message by message.
+//! Scenario tests with a few replicas, run message by message.
 //!
-//! There is no chance and no clock here but the story's own: every message is
-//! delivered by hand, and time passes when the story says so.
+//! There is no randomness and no real clock. Each test delivers every message and advances time
+//! explicitly.
 
 mod budgets;
 mod fetching;

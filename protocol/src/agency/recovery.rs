@@ -1,9 +1,8 @@
-//! A recovery on its way from one holder of a recovery key to the next.
+//! Key recovery drafts, which the holders of recovery keys pass around to collect signatures.
 //!
-//! Invariant: a draft has with it all that its signers judge it by: the
-//! statements it follows from, so that it says by itself which agency it is of and
-//! who may sign. What was signed is the same bytes for all of them, and nothing is
-//! taken into a draft that is not signed by one of the agency's recovery keys.
+//! Invariant: a draft contains everything that its signers need to assess it. It includes the
+//! preceding key statements, which identify the agency and the keys that may sign. All signers sign
+//! the same bytes, and a draft only accepts signatures from the agency's recovery keys.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -18,19 +17,19 @@ use crate::limits::{RECOVERY_KEYS_MAX, STATEMENT_BYTES_MAX, STATEMENTS_MAX};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryError {
     /// The agency has named no recovery keys.
-    #[error("the agency had named no recovery keys, so nobody can recover it")]
+    #[error("the agency cannot be recovered because it has no recovery keys")]
     NoRecoveryKeys,
     /// A key that may not sign.
-    #[error("the key {0} is none of the agency's recovery keys")]
+    #[error("key {0} is not one of the agency's recovery keys")]
     NotAHolder(Box<PublicKey>),
     /// Drafts of two recoveries.
-    #[error("these are drafts of different recoveries")]
+    #[error("the drafts belong to different recoveries")]
     OtherDraft,
     /// Statements that do not hold, or too few signatures.
     #[error(transparent)]
     Agency(#[from] AgencyError),
     /// A draft that cannot be read.
-    #[error("a draft that cannot be read: {0}")]
+    #[error("cannot read the recovery draft: {0}")]
     Codec(#[from] CodecError),
 }
 
@@ -38,19 +37,19 @@ pub enum RecoveryError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryKeysError {
     /// More than an agency may name.
-    #[error("{keys} recovery keys, where at most {RECOVERY_KEYS_MAX} are allowed")]
+    #[error("too many recovery keys: got {keys}, but the limit is {RECOVERY_KEYS_MAX}")]
     TooMany {
         /// How many there are.
         keys: usize,
     },
     /// The same key twice.
-    #[error("the recovery key {0} is given twice: each holder counts once")]
+    #[error("recovery key {0} is given twice, but each key counts only once")]
     Twice(Box<PublicKey>),
     /// One that signs for the agency now, or is about to.
-    #[error("{0} is the agency's own key: whoever steals it could recover with it")]
+    #[error("{0} is the agency's own key, so a thief could use it for recovery too")]
     Own(Box<PublicKey>),
     /// A threshold that cannot be reached, or is none.
-    #[error("{threshold} of {keys} recovery keys: it takes at least 1 and at most all of them")]
+    #[error("recovery threshold {threshold} must be between 1 and the number of keys ({keys})")]
     Threshold {
         /// How many must agree.
         threshold: u8,
@@ -148,7 +147,7 @@ impl RecoveryDraft {
     /// Reads a draft, and verifies all that is in it.
     pub fn decode(bytes: &[u8]) -> Result<Self, RecoveryError> {
         if bytes.get(1).copied() != Some(DRAFT_VERSION) {
-            return Err(CodecError::Invalid("a draft of another version of Dela").into());
+            return Err(CodecError::Invalid("it was created by another version of Dela").into());
         }
         let DraftBytes(_, statements, name, payload, signed) =
             codec::decode(bytes, DRAFT_BYTES_MAX)?;

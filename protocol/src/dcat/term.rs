@@ -1,7 +1,7 @@
-//! The IRIs of the terms that are read here, by vocabulary.
+//! IRI constants for the RDF terms that this crate reads, grouped by vocabulary.
 //!
-//! Invariant: a term's name is its prefix and its local name. Where class and
-//! property differ only in case, the class has `CLASS` in its name.
+//! Invariant: a constant is named after the term's prefix and local name. If a class and a property
+//! differ only in case, the class has `CLASS` in its name.
 
 /// `type` of RDF.
 pub const RDF_TYPE: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#type";

@@ -1,7 +1,8 @@
-//! Reading a description: one walk over its bytes, for who checks it and for who wants it.
+//! The description parser: a single pass over the bytes, used for both validation and decoding.
 //!
-//! Invariant: bytes are accepted exactly if [`Description::new`](super::Description::new) makes a
-//! description that is written so. Nodes that disagreed about that would show different records.
+//! Invariant: bytes are accepted if and only if they are the encoding of a description that
+//! [`Description::new`](super::Description::new) can build. Nodes that disagreed on this would show
+//! different records.
 
 use std::borrow::Cow;
 

@@ -1,7 +1,7 @@
-//! Acts: what a council signs, as nodes pass it on and keep it.
+//! Acts: the signed objects of a council, in the form that nodes forward and store.
 //!
-//! Invariant: an act is named by what it says and who says it, so that nobody can
-//! say the same twice under two names.
+//! Invariant: an act's key is derived from its content and its signer, so the same act cannot
+//! appear under two keys.
 
 use super::FederationError;
 use super::charter::Charter;

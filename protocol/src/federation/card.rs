@@ -1,9 +1,9 @@
-//! A card: who an agency says it is, and with which keys it comes. It applies
-//! with one to a federation, and founds one with those of its colleagues.
+//! Agency cards: an agency's signed statement of its identity and keys. An agency uses its card to
+//! apply to a federation, or combines it with other agencies' cards to found one.
 //!
-//! Invariant: a card says for which federation it was made, or that it is for
-//! founding one. So nobody is admitted to a federation that it did not apply to. An
-//! agency that resigns takes its card back, and only a new one admits it again.
+//! Invariant: a card names the federation it was made for, or states that it is for founding one,
+//! so no agency can be admitted to a federation that it did not apply to. Resigning retracts the
+//! card, and readmission requires a new one.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;

@@ -1,8 +1,8 @@
-//! A certificate: an agency says that a node is its own. Nodes show it to each
-//! other when they meet, before anything else is said.
+//! Node certificates, with which an agency vouches for one of its nodes. Nodes exchange them on
+//! connecting, before any other message.
 //!
-//! Invariant: a certificate is worth nothing for another node, in another
-//! federation or after its time, so one that was overheard cannot be shown.
+//! Invariant: a certificate is invalid for any other node, in any other federation and after it
+//! expires, so an intercepted certificate cannot be replayed.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,14 +1,13 @@
-//! A charter: what a federation is, who sits on its council, and how many of
-//! them it takes.
+//! Charters, which define a federation, its council and the voting thresholds.
 //!
-//! A federation is named by the hash of its first charter, which therefore is
-//! all that a newcomer needs to be told. Each later one names the one before it
-//! and takes effect when enough of both councils agree, as a root of The Update
-//! Framework does (TUF specification, section 5.3).
+//! A federation's id is the hash of its first charter, so a new node needs nothing else as its
+//! trust anchor. Each later charter refers to its predecessor and takes effect when enough seats of
+//! both councils agree, like a root update in The Update Framework (TUF specification, section
+//! 5.3).
 //!
-//! Invariants: a charter takes effect only by votes. It names the decisions of
-//! the council before it that go on to hold; all others end. So a council, once
-//! replaced, can change nothing any more, whoever has its keys.
+//! Invariants: a charter only takes effect through votes. It lists the previous council's decisions
+//! that stay in force, and all others end. A replaced council therefore cannot change anything,
+//! even if its keys are compromised.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;

@@ -1,9 +1,9 @@
-//! What a council decides: motions, and the votes for and against them.
+//! Council decisions: motions, and the votes for and against them.
 //!
-//! Invariants: a motion is signed by a seat of the council it names, and so is
-//! each vote, but for that by which an agency resigns. Signatures cover the
-//! federation, so neither counts in another. A vote is about one subject and is
-//! never taken back: who has voted for something has, whatever he says later.
+//! Invariants: a motion is signed by a seat of the council that it names. So is each vote, except
+//! an agency's own vote to resign. Signatures cover the federation id, so they are invalid in other
+//! federations. A vote has one subject and cannot be retracted: a vote in favour stands regardless
+//! of any later vote.
 
 use core::fmt;
 
@@ -43,17 +43,17 @@ pub enum DecisionError {
     Signature(#[from] KeyError),
 }
 
-/// What becomes of the records of a member that is revoked.
+/// How the records of a revoked member are treated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Disposition {
-    /// They stay as they were at the head that is named: an agency that was
-    /// dissolved, or merged with another.
+    /// The records stay as they were at the pinned head. This suits an agency that was
+    /// dissolved or merged with another.
     Keep,
-    /// Nobody is shown them, and nodes keep them.
+    /// Nodes keep the records but do not show them.
     Hide,
-    /// All nodes delete them.
+    /// All nodes delete the records.
     Purge,
 }
 

@@ -1,7 +1,7 @@
-//! The acts of a federation in the order in which others are told of them.
+//! The order in which a federation's acts are listed for peers.
 //!
-//! Invariant: each comes after what it is about, and what has an effect before what
-//! waits for votes: wherever a list is cut, what has passed is in it.
+//! Invariant: each act comes after the act that it refers to, and acts in force come before those
+//! that await votes. A truncated list therefore contains the passed motions first.
 
 use super::act::{ActKey, shortened, vote_key};
 use super::decision::Motion;

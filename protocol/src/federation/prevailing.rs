@@ -1,9 +1,8 @@
-//! What counts of everything a council has decided about an agency, and of what the
-//! agency itself has said.
+//! Precedence rules that determine an agency's status from the council's decisions and the agency's
+//! own statements.
 //!
-//! Invariant: this is the one place that says so. Who is a member, and what the next
-//! charter has to carry on for everybody to stay what they are, are read off the same
-//! answer, so they cannot disagree.
+//! Invariant: these rules exist only here. Both membership and the decisions that the next charter
+//! must carry over to preserve it are derived from the same result, so they cannot disagree.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! How motions stand: who is for, who against, and how many it takes.
+//! Vote tallies: the votes for and against each motion, and the number needed to pass.
 
 use super::charter::{Charter, Seat};
 use super::decision::{Motion, Vote};

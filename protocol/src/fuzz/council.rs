@@ -1,12 +1,12 @@
-//! Cards, and a council whose seats and strangers sign anything.
+//! Fuzz harnesses for agency cards, and for a council whose seats and outsiders sign arbitrary
+//! acts.
 //!
-//! The bytes of [`act`] are read as a sequence of steps. Beside acts as they
-//! come, a step can let a key sign a motion or a vote of any content: no fuzzer
-//! guesses a signature, and what lies behind it is where the counting is.
+//! The input of [`act`] is interpreted as a sequence of steps. A step either submits raw bytes as
+//! an act, or has a key sign an arbitrary motion or vote. A fuzzer cannot guess a signature, so it
+//! would otherwise never reach the vote counting.
 //!
-//! Invariant: after every step a federation that is built from the acts of
-//! another evaluates as it does, names each act once, and keeps of no seat more
-//! motions that wait than it may.
+//! Invariant: after every step, a federation rebuilt from the acts of another evaluates to the same
+//! result, lists each act once, and keeps no more open motions per seat than the limit allows.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;

@@ -1,14 +1,13 @@
-//! A replica that is told anything: garbage, messages of the right form, and
-//! what agencies sign that keep no rule.
+//! A fuzz harness that feeds a replica garbage, well-formed messages, and data signed by agencies
+//! that break the rules.
 //!
-//! The bytes are read as a sequence of steps. Beside messages decoded from
-//! them, a step can let an agency sign a record or a head of any content, or
-//! make a message of what was signed: no fuzzer guesses a signature, and what
-//! lies behind it is where the state is.
+//! The input is interpreted as a sequence of steps. A step decodes a message from the input, has an
+//! agency sign an arbitrary record or head, or builds a message from signed objects. A fuzzer
+//! cannot guess a signature, so it would otherwise never reach the replica's state.
 //!
-//! Invariant: after every step the digest and the counts of each catalogue are
-//! those of the records in the store, what is complete has the digest its head
-//! commits to, and no head is ever replaced by a lower one.
+//! Invariant: after every step, each catalogue's digest and counts match the records in the store,
+//! each complete catalogue has the digest that its head commits to, and no head has been replaced
+//! by a lower one.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,17 +1,16 @@
-//! The account of each peer: what it sent, what it got, what it cost, and what
-//! it did that no honest node does.
+//! Per-peer rate limits, strikes and bans, with counters for each peer's traffic and cost.
 //!
-//! Two things are kept apart. Whoever asks or announces more than its budget is
-//! throttled: nothing is held against it, and it is heard again as time passes.
-//! Whoever sends what is provably wrong gets a strike; strikes are forgiven
-//! slowly, and three together cut the peer off.
+//! Overload and misconduct are handled separately. A peer that sends more requests or announcements
+//! than its budget allows is throttled. This carries no penalty, and the budget refills over time.
+//! A peer that sends provably invalid data gets a strike. Strikes expire slowly, and a peer with
+//! three at once is banned.
 //!
 //! # Invariants
 //!
-//! - Accounts are bounded, whoever connects: those of peers that left are kept
-//!   only while something is owed, and only so many.
-//! - Being over budget costs no strike.
-//! - Leaving and coming back pays no debt and forgives no strike.
+//! - The number of accounts is limited, however many peers connect. A limited number are kept for
+//!   disconnected peers, and only while they have debts or strikes.
+//! - Exceeding a budget never causes a strike.
+//! - Reconnecting does not clear debts or strikes.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, VecDeque};

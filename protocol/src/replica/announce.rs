@@ -1,4 +1,4 @@
-//! Judging what comes by gossip, and taking in what is complete in itself.
+//! Gossip validation. Announcements that are self-contained are applied directly.
 
 use super::chase::distinct;
 use super::heads::{Judgement, Way};

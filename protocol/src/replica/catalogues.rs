@@ -1,7 +1,7 @@
-//! What is known of each agency's catalogue, beside the records.
+//! The collection of catalogue metadata for all agencies, kept separately from the records.
 //!
-//! Invariant: whoever changes a catalogue says by which call whether it has to be
-//! saved; that it is, and that digests of heads are made anew, follows by itself.
+//! Invariant: the method used to change a catalogue determines whether it must be saved. Saving it
+//! and recomputing the digests of heads then happen automatically.
 
 use core::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};

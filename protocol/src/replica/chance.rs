@@ -1,4 +1,4 @@
-//! Chance from a seed: the core draws none of its own.
+//! A seeded, deterministic random number generator. The replica has no other source of randomness.
 
 use core::time::Duration;
 

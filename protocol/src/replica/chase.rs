@@ -1,10 +1,10 @@
-//! Fetching what an agency has announced and we do not hold: the changes since
-//! our cursor, page by page, from a peer that has them.
+//! Fetching of records that an agency has announced and this node lacks. The changes since the
+//! local cursor are requested page by page from a peer that has them, with a retry if that fails.
 //!
-//! Invariant: an ascending scan of the live records up to a head yields exactly
-//! the set of that head, even while the agency keeps writing: a record
-//! superseded before the scan reaches it appears again further on. So there is
-//! no session to keep; the cursor is all, and any peer can serve the next page.
+//! Invariant: an ascending scan of the live records up to a head yields exactly that head's set,
+//! even while the agency keeps writing, because a record that is superseded before the scan reaches
+//! it reappears later in the sequence. The cursor is therefore the only state. There is no session,
+//! and any peer can serve the next page.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

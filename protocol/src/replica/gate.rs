@@ -1,15 +1,14 @@
-//! The gate before our own signature: nothing is signed before our own catalogue
-//! is known to be whole.
+//! The publishing gate, which blocks signing until this node's own catalogue is known to be
+//! complete.
 //!
-//! A node can have its agency's key and not its data: the disk was lost, or an
-//! old backup was put back. What it would sign then contradicts what it signed
-//! before, and other peer systems never recover from that. So it first asks its
-//! peers for the newest head of its own, fetches its own catalogue back as that
-//! of any other agency, and goes on in a new epoch, which supersedes everything
-//! signed before.
+//! A node can have its agency's key without its data, after a disk loss or a restore from an old
+//! backup. Anything that it signed then would contradict its earlier signatures, which other
+//! peer-to-peer systems cannot recover from. So the node first requests its own newest head from
+//! its peers, fetches its catalogue like that of any other agency, and continues in a new epoch,
+//! which supersedes everything signed before.
 //!
-//! Invariant: while the gate is not open, nothing is signed. What only we held,
-//! and peers' newer catalogue does not supersede, is published again.
+//! Invariant: nothing is signed while the gate is closed. Records that only this node had are
+//! republished, unless the peers' newer catalogue supersedes them.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,10 +1,9 @@
-//! Taking note of heads, whoever shows them: which is newer, which contradict
-//! each other, and what is known in all.
+//! Head tracking: which head is newest, which heads conflict, and which are known overall,
+//! regardless of the peer that presented them.
 //!
-//! Invariants: a head is noted only after its signature was verified, and never
-//! again a lower one in its place. A head is known from then on, whether or not
-//! anybody delivers its records, and is told to whoever asks: one honest peer is
-//! enough to learn that there is more.
+//! Invariants: a head is recorded only after its signature has been verified, and is never replaced
+//! by a lower one. It stays known even if no peer delivers its records, and is sent to any peer
+//! that requests it. One honest peer is therefore enough to learn of newer data.
 
 use super::{Event, Output, Replica, Sabotage};
 use crate::agency::{Agency, AgencyError};

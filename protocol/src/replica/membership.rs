@@ -1,11 +1,11 @@
-//! Who belongs to the federation: nodes say whose they are when they meet, pass
-//! on what the council decides, and take in, serve and forward nothing of whom
-//! it has not admitted.
+//! Membership enforcement. Nodes present their agency's certificate on connecting and forward the
+//! council's acts. They do not accept, serve or forward data from agencies that the council has not
+//! admitted.
 //!
-//! Invariants: nothing is taken from, and nothing but the way in is told to, a
-//! node that no member has signed for, unless the charter lets it read. What the
-//! council decides about an agency is done to what is held of it before anything
-//! else is taken in. In an open federation nothing of this happens.
+//! Invariants: a node that no member has certified cannot supply data. Unless the charter lets
+//! guests read, it only receives the information needed to join. A council decision about an agency
+//! is applied to the stored data before anything else is accepted. None of this applies in an open
+//! federation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,25 +51,21 @@ type Kept = (Vec<Vec<u8>>, Option<FederationError>);
 #[derive(Debug, thiserror::Error)]
 pub enum ChangeKeyError<E> {
     /// This replica publishes for no agency.
-    #[error("this node publishes for no agency")]
+    #[error("this node does not publish for an agency")]
     NoAgency,
     /// Our own catalogue is not whole: the first head by the new key would leave
     /// out the rest.
-    #[error(
-        "the node holds less than its agency has published; wait until its catalogue has come back"
-    )]
+    #[error("the node lacks some of its agency's records; wait until they are restored from peers")]
     Recovering,
     /// No peer has confirmed yet that nothing newer of our own was signed, which
     /// that head would leave out.
-    #[error(
-        "the node has started again and has yet to hear from a peer that its catalogue is whole"
-    )]
+    #[error("the node has restarted and no peer has confirmed yet that its catalogue is complete")]
     Unconfirmed,
     /// The statement does not follow from the agency's statements.
-    #[error("the new key is refused: {0}")]
+    #[error("the new key was rejected: {0}")]
     Statement(#[from] AgencyError),
     /// The key is not the one of the statement.
-    #[error("the key is not the one that the statement names")]
+    #[error("the key does not match the key statement")]
     OtherKey,
     /// The store failed.
     #[error(transparent)]

@@ -1,15 +1,14 @@
-//! What the operator of this node has decided for this node alone: which
-//! agencies it blocks, and in an open federation which alone it takes.
+//! The operator's local block list and, in an open federation, allow list. They apply only to this
+//! node.
 //!
-//! Of a blocked agency nothing but its newest head is kept. That is told on, and
-//! counts in what nodes compare as if its records were here: so nodes that block
-//! different agencies still see at once whether they agree about all others, and
-//! a blocking node is no reason for rounds without end.
+//! Only the newest head of a blocked agency is kept. That head is forwarded, and counts in
+//! reconciliation as if its records were stored. Nodes that block different agencies can therefore
+//! still see immediately whether they agree on all others, and a blocking node does not cause
+//! endless reconciliation rounds.
 //!
-//! Invariants: a policy is stricter than what the council has decided, never
-//! looser. Of a blocked agency no record is held, asked for, taken in, served or
-//! passed on, and its node gets no more than a stranger that may not read. Our
-//! own agency is never blocked.
+//! Invariants: a policy can only be stricter than the council's decisions. A blocked agency's
+//! records are never stored, requested, accepted, served or forwarded, and its node gets no more
+//! than an outsider without read access. This node's own agency is never blocked.
 
 use std::collections::BTreeSet;
 
@@ -48,8 +47,8 @@ pub enum PolicyError<E> {
     /// Who belongs to a federation with a charter is decided by its council; a
     /// node can only block.
     #[error(
-        "a list of allowed agencies is for open federations; in this one the council decides who \
-         belongs: block those whose records you do not want"
+        "an allow list only applies to open federations, and here the council decides on \
+         membership; block the agencies whose records you do not want"
     )]
     CouncilDecides,
     /// Our own agency is to be blocked.

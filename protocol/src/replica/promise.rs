@@ -1,10 +1,12 @@
-//! Asking for a few changes at once, on a peer's word that there are some.
+//! Prefetching of small changes, based only on a peer's summary.
 //!
-//! A summary says that an agency has gone on a little. Its page brings the head anyway, and the
-//! agency's statements are known: to ask for the head first would have both sent for nothing.
+//! When a summary shows that an agency is slightly ahead, the page of changes is requested
+//! directly. The page includes the head, and the agency's key statements are already known, so
+//! requesting the head first would transfer both needlessly.
 //!
-//! Invariant: a summary is signed by nobody, so a promise begins no chase and holds up none. Where
-//! anything is not as promised, the peer is asked for its heads, as if it had promised nothing.
+//! Invariant: summaries are unsigned, so a prefetch never starts or delays a regular fetch. If the
+//! response does not match the summary, the replica requests the peer's heads as it would without a
+//! prefetch.
 
 use super::Replica;
 use super::reconcile::Asked;

@@ -1,8 +1,7 @@
-//! Signing for our own agency.
+//! Publishing: signing records and heads for this node's agency.
 //!
-//! The order is what makes a crash harmless: reserve the positions on disk,
-//! sign, commit records and head in one batch, flush, note the head as
-//! published, and only then let anything leave.
+//! The order of steps makes it crash-safe: reserve the positions on disk, sign, commit the records
+//! and head in one batch, flush, mark the head as published, and only then send anything.
 
 use std::collections::BTreeMap;
 

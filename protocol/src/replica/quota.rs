@@ -1,17 +1,16 @@
-//! What one agency may use of everybody's room and time.
+//! Per-agency quotas and rate limits on the storage and processing time that an agency can use.
 //!
-//! An agency over its quota is throttled and shown, whoever relays what it
-//! signed: its newest head stays noted as claimed, only it is not passed on by
-//! gossip, and is fetched when there is room again.
+//! An agency over its quota is throttled and shown as such, whichever peer relays its data. Its
+//! newest head stays recorded as claimed, but is not forwarded by gossip, and is fetched once the
+//! quota allows.
 //!
 //! # Invariants
 //!
-//! - What was begun is brought to its end: a catalogue is complete up to some
-//!   head before its agency has to wait.
-//! - Waiting ends by itself, except where the agency offers more than it may
-//!   have; then it ends with the head that offers less. While the disk has no room,
-//!   all others wait.
-//! - Our own agency is never throttled here.
+//! - A fetch in progress is always finished, so a catalogue is complete up to some head before its
+//!   agency has to wait.
+//! - Throttling ends automatically, unless the agency publishes more than its quota. In that case
+//!   it ends with a head that is within the quota. While the disk is full, all other agencies wait.
+//! - This node's own agency is never throttled here.
 
 use core::time::Duration;
 use std::collections::BTreeMap;
@@ -41,7 +40,7 @@ pub(super) const NEVER: Timestamp = Timestamp::from_millis(u64::MAX);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Quota {
     /// Its newest head offers more records than it may have.
-    #[error("it offers {offered} records; it may have {records_max}")]
+    #[error("the agency has {offered} records, but its quota is {records_max}")]
     Records {
         /// How many it offers.
         offered: u64,
@@ -49,16 +48,16 @@ pub enum Quota {
         records_max: u64,
     },
     /// Its newest head offers more bytes than one agency may have.
-    #[error("it offers {0} bytes of records; an agency may have {BYTES_PER_AGENCY_MAX}")]
+    #[error("the agency has {0} bytes of records, but the limit is {BYTES_PER_AGENCY_MAX}")]
     Bytes(u64),
     /// It signs heads faster than they are fetched.
-    #[error("it signs heads faster than one in two seconds; only the newest counts")]
+    #[error("the agency signs more than one head every two seconds; only the newest is fetched")]
     Heads,
     /// There is no room for what others publish, as [`Replica::set_short_of_room`] said.
-    #[error("the disk of this node has no room for more")]
+    #[error("this node is low on disk space")]
     Disk,
     /// It has changed or withdrawn more records than it may in a day.
-    #[error("it has changed more than {CHANGES_PER_AGENCY_A_DAY} records a day")]
+    #[error("the agency has changed more than {CHANGES_PER_AGENCY_A_DAY} records per day")]
     Changes,
 }
 

@@ -1,8 +1,8 @@
-//! Comparing what we hold with what a peer holds: one digest of all heads, then
-//! only what differs.
+//! Reconciliation (anti-entropy) with a peer: compare one digest of all heads, then exchange only
+//! the differences.
 //!
-//! A round pulls in one direction. A peer whose root differs from ours begins a
-//! round of its own, which ends at the buckets where we are only behind.
+//! A round pulls in one direction. A peer whose root differs starts its own round, which ends at
+//! the bucket comparison if this node is merely behind.
 
 use std::collections::BTreeSet;
 

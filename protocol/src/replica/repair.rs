@@ -1,10 +1,9 @@
-//! Mending a set whose digest does not agree, though all changes were fetched:
-//! compare which positions there are, then fetch what is missing and drop what
-//! is extra.
+//! Repair of a set whose digest does not match even though all changes were fetched. The replica
+//! compares positions with a peer, fetches missing records and drops extra ones.
 //!
-//! Invariant: a record goes only when the digest of the agency's own head
-//! proves that it must. A peer that leads us to another digest is to blame, and
-//! nothing it suggested is done.
+//! Invariant: a record is dropped only if the digest in the agency's own head proves that it must
+//! be. If a peer's data leads to a different digest, the peer is blamed and none of its suggested
+//! changes are applied.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,14 +1,15 @@
-//! Room for agencies, where anybody can be one.
+//! Agency slots: a per-network limit on new agencies, which protects open federations from Sybil
+//! attacks.
 //!
-//! In an open federation an agency costs nothing: a stranger signs thousands in a
-//! second. So those who come from one network can bring only so many of them together,
-//! and what is left is for all others.
+//! In an open federation an attacker can create thousands of agencies per second at no cost. The
+//! nodes on one network therefore share a limited number of slots, and the rest stay available to
+//! everyone else.
 //!
 //! Invariants:
-//! - What is held of an agency is never given up for another.
-//! - The first agency that a node brings is let in even if its network has had its share:
-//!   it is its own, and may have an address in common with an attacker.
-//! - A council decides who belongs where there is one, and no network has a share.
+//! - A stored agency is never evicted to make room for another.
+//! - The first agency that a node introduces is accepted even if its network has used its share.
+//!   That agency is the node's own, and the node may share an IP address with an attacker.
+//! - In a federation with a council, the council decides on membership and networks have no limit.
 
 use std::collections::BTreeMap;
 

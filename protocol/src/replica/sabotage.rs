@@ -1,8 +1,8 @@
-//! Known bugs, to be planted in a replica so that one can see whether the
-//! simulator finds them.
+//! Fault injection: known bugs that can be planted in a replica to test that the simulator finds
+//! them.
 //!
-//! Invariant: without the feature `sim` no bug can be planted, and what asks
-//! for one costs nothing: the answer is a constant.
+//! Invariant: without the `sim` feature no bug can be planted, and the checks for one compile to a
+//! constant.
 
 use super::Replica;
 

@@ -1,8 +1,7 @@
-//! Answering peers.
+//! Request handlers that serve peers.
 //!
-//! Invariant: only what is complete is served. While we are fetching an
-//! agency's catalogue ourselves we hold neither its old set nor its new one,
-//! and say so.
+//! Invariant: only complete catalogues are served. While this node is fetching an agency's
+//! catalogue it has neither the old set nor the new one, and responds that it is not ready.
 
 use super::{Event, Output, Replica, membership, reconcile};
 use crate::catalogue::Catalogue;

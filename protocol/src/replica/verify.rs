@@ -1,14 +1,13 @@
-//! Having the records' own signatures checked, apart from taking them in.
+//! Deferred verification of record signatures, separate from storing the records.
 //!
-//! A set is authentic once it has the digest its agency signed, at a
-//! thirtieth of what checking each record costs. So what comes in pages is
-//! taken in first, and checked record by record where there is time for it,
-//! by whoever drives the replica, on any thread. Until then it is not shown.
+//! A set is authentic once it matches the digest that its agency signed, and checking that costs a
+//! thirtieth as much as verifying each record. Records that arrive in pages are therefore stored
+//! first. The driver verifies them individually later, on any thread, and they are not shown until
+//! then.
 //!
-//! Invariant: what a record's own signature is worth does not depend on the path
-//! it came. One that does not hold is quarantined where the agency's head
-//! commits to it, so that all replicas hold the same set, and thrown away where
-//! none does.
+//! Invariant: the result of verifying a record does not depend on how it arrived. A record with an
+//! invalid signature is quarantined if the agency's head commits to it, so that all replicas have
+//! the same set. Otherwise it is discarded.
 
 use std::sync::Arc;
 

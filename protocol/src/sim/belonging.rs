@@ -1,6 +1,6 @@
-//! What must hold in a federation with a charter, beside all else: whatever an
-//! honest node holds, serves or passes on is of agencies that its council has let
-//! in, as far as it let them, signed with keys that were not replaced.
+//! Additional membership invariants for runs with a charter. An honest node only stores, serves or
+//! forwards data from admitted agencies, within the terms of their admission, and signed with keys
+//! that have not been replaced.
 
 use super::charter::Fate;
 use super::disk::Disk;

@@ -1,12 +1,10 @@
-//! A run in a federation with a charter: its council admits, suspends and revokes
-//! agencies while everything goes wrong, one leaves by itself, one replaces its key
-//! while a thief goes on with the old one, and some who are no members publish all
-//! the same.
+//! The scenario for runs with a charter. While faults are injected, the council admits, suspends
+//! and revokes agencies, one agency resigns, one rotates its key while a thief keeps using the old
+//! one, and some non-members publish anyway.
 //!
-//! The council itself is honest; what a dishonest one can do is the matter of
-//! [`council`](super::council). The dishonest nodes let everybody in: they take,
-//! serve and pass on what is not admitted, what was purged, and what stands after a
-//! pinned head.
+//! The council itself is honest; [`council`](super::council) simulates dishonest seats. Dishonest
+//! nodes ignore membership: they accept, serve and forward data that is not admitted, was purged,
+//! or comes after a pinned head.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,5 @@
-//! What must hold: on every step that nothing is forged, lost or goes back,
-//! after healing that all hold the same.
+//! The simulator's invariant checks: at every step nothing is forged, lost or rolled back, and
+//! after healing all replicas have converged.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,17 +1,17 @@
-//! A council alone: honest nodes that count its votes, and a minority of its
-//! seats that do all they can to make them count differently, all from one seed.
+//! The council simulator: honest nodes count votes while a dishonest minority of seats tries to
+//! make them disagree, all driven by one seed.
 //!
-//! A run has two phases, as that of the replicas: chaos, in which seats move and
-//! vote while messages are lost, doubled, overtaken and cut off, and healing, in
-//! which nodes exchange what the other lacks until nothing changes any more.
+//! Like the replica simulation, a run has two phases. During chaos, seats propose and vote while
+//! messages are lost, duplicated, reordered and partitioned. During healing, nodes exchange missing
+//! acts until nothing changes.
 //!
-//! Invariants, checked after every step on each honest node that changed: what
-//! is in force there was signed by enough seats, and of a replaced council only
-//! what its successor carries on; no two charters of one number are in force;
-//! nothing that an honest node passes on is refused by another; a restart changes
-//! nothing. At the end all evaluate the same, and as the ledger does, and so does
-//! a newcomer that gets everything in reverse. The ledger of who signed what
-//! counts by itself and asks no [`Federation`]. Who has resigned has signed that itself.
+//! These invariants are checked after every step on each honest node that changed. Every decision
+//! in force was signed by enough seats, and a replaced council's decisions are in force only if its
+//! successor carries them over. No two charters with the same number are in force. No honest node
+//! rejects an act that another forwards. A restart changes nothing. At the end all nodes reach the
+//! same result as the ledger, and so does a new node that receives all acts in reverse order. The
+//! ledger records every signature and counts votes independently of [`Federation`]. Every
+//! resignation was signed by the agency itself.
 
 mod ledger;
 mod people;

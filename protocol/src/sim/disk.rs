@@ -1,5 +1,5 @@
-//! The disk of a simulated node: a store in memory that can be full, and that
-//! tells the checks what was written.
+//! The simulated disk: an in-memory store that can become full and that reports its writes to the
+//! invariant checks.
 
 use core::cell::RefCell;
 use std::collections::BTreeSet;

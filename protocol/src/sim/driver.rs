@@ -1,5 +1,4 @@
-//! The driver of the simulated nodes: what happens becomes an input of a
-//! replica, and what it returns is carried out.
+//! The driver for simulated nodes, which turns events into replica inputs and executes the outputs.
 
 use core::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What goes wrong in a run, and when: all drawn from the seed.
+//! The fault schedule of a run, derived from the seed.
 
 use core::time::Duration;
 

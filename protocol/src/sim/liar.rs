@@ -1,7 +1,7 @@
-//! Dishonest peers: each runs a real replica and tampers with what it says.
+//! Dishonest (Byzantine) peers. Each runs a real replica and tampers with its messages.
 //!
-//! They work together: what one has seen, all can use. What they cannot do is
-//! sign for others.
+//! They collude, so all of them can use anything that one has seen. They cannot forge other
+//! agencies' signatures.
 
 #![expect(
     clippy::wildcard_enum_match_arm,

@@ -1,5 +1,4 @@
-//! What the dishonest have seen, all of them together: what they replay,
-//! resurrect and mix up.
+//! The shared pool of data that dishonest peers have seen, which they replay, resurrect and mix up.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The network: who is linked with whom, and what becomes of a message.
+//! The simulated network: links between nodes, and message delivery.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,5 @@
-//! A simulated node: its keys, its replica while it is up, its disk while it is
-//! not, its clock, and what it holds against others.
+//! A simulated node: its keys, its replica while it is up, its disk while it is down, its clock,
+//! and the misconduct that it has recorded for peers.
 
 use std::collections::{BTreeMap, BTreeSet};
 

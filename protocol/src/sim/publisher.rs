@@ -1,4 +1,5 @@
-//! The people who publish: what they state, and what is acknowledged to them.
+//! Simulated publishers: the statements that they submit and the acknowledgements that they
+//! receive.
 
 use std::collections::BTreeMap;
 

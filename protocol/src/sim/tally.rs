@@ -1,5 +1,5 @@
-//! What really happened in a run: how often each fault struck and each lie was
-//! told, so that nobody takes a run without them for proof.
+//! Counters for the faults and lies that actually occurred in a run, so that a run without them is
+//! not mistaken for evidence.
 
 use std::collections::BTreeMap;
 

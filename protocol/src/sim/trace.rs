@@ -1,4 +1,4 @@
-//! What happened in a run: its digest always, its lines where they are wanted.
+//! The event trace of a run. Its digest is always computed, and its lines are kept on request.
 
 use crate::id::Digest;
 use crate::time::Timestamp;

@@ -1,4 +1,4 @@
-//! What did not hold in a run.
+//! Invariant violations found in a run.
 
 use core::fmt;
 

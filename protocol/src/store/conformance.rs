@@ -1,11 +1,10 @@
-//! The checks every [`Store`] must pass, and the signed fixtures they use.
+//! The conformance suite that every [`Store`] must pass, and its signed fixtures.
 //!
-//! Invariant: the suite knows a store only by its trait, so whatever passes
-//! here can stand in for any other store, and a promise of the trait that no
-//! check here covers is not a promise.
+//! Invariant: the suite uses a store only through its trait, so any store that passes can replace
+//! any other. Behaviour that the suite does not cover is not guaranteed.
 //!
-//! Everything is deterministic: an agency is named by a number, and the same
-//! number gives the same keys, the same agency and the same records.
+//! Everything is deterministic: a fixture agency is identified by a number, and the same number
+//! gives the same keys, agency and records.
 
 use std::collections::BTreeSet;
 

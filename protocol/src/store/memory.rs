@@ -1,4 +1,4 @@
-//! A store in memory, which can forget what was not flushed.
+//! An in-memory store that can simulate the loss of unflushed writes.
 
 use core::convert::Infallible;
 use core::ops::Bound;

@@ -1,5 +1,4 @@
-//! What nodes say to each other about who belongs to the federation: who they
-//! are themselves, what its council has decided, and who applies.
+//! Wire messages for federation membership: node certificates, council acts and applications.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteArray, ByteBuf};

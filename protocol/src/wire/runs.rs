@@ -1,12 +1,12 @@
-//! Positions in few bytes: a live set is mostly runs of numbers that follow each
-//! other, so it is told as gaps and lengths.
+//! Run-length encoding of positions. A live set consists mostly of consecutive sequence numbers, so
+//! it is encoded as gaps and lengths.
 //!
-//! For each epoch, in order: how much greater than the one before, the number of
-//! runs, and for each run how many numbers are left out before it and how many
-//! are in it. All as unsigned LEB128, seven bits a byte.
+//! Each epoch, in ascending order, is encoded as its difference from the previous epoch, the number
+//! of runs, and the gap before and the length of each run. All numbers are unsigned LEB128, with
+//! seven bits per byte.
 //!
-//! Invariant: a list of positions has one encoding, and reading stops at the
-//! bound whatever lengths the bytes claim.
+//! Invariant: a list of positions has exactly one encoding, and decoding stops at the limit
+//! regardless of the lengths that the input claims.
 
 use crate::codec::CodecError;
 use crate::record::Position;

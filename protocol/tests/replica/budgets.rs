@@ -1,5 +1,4 @@
-//! Peers and agencies that take more than their share, and peers that send what
-//! they must not.
+//! Tests of rate limits and quotas for peers and agencies, and of strikes for invalid data.
 
 use core::time::Duration;
 

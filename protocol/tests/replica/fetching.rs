@@ -1,4 +1,4 @@
-//! Fetching what was announced.
+//! Tests of fetching announced records.
 
 use core::time::Duration;
 

@@ -1,5 +1,5 @@
-//! The gate before our own signature: after a start, a loss, an old backup put
-//! back, and while somebody else signs with our key.
+//! Tests of the publishing gate: after a restart, after data loss, after restoring an old backup,
+//! and while another node signs with the same key.
 
 use core::time::Duration;
 

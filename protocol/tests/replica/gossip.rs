@@ -1,4 +1,4 @@
-//! What comes by gossip.
+//! Tests of gossip announcements.
 
 use core::time::Duration;
 

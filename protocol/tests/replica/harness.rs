@@ -1,4 +1,4 @@
-//! A town of replicas: their links, the messages between them, and the time.
+//! The test harness: a group of replicas with their links, pending messages and clock.
 
 use core::time::Duration;
 use std::collections::{BTreeSet, VecDeque};

@@ -1,4 +1,4 @@
-//! Peers that send what they must not, or less than they hold.
+//! Tests with dishonest peers that send invalid data or withhold records.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};

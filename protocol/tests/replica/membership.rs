@@ -1,5 +1,4 @@
-//! Who belongs: what a council decides is done to what nodes hold, take in, serve
-//! and pass on.
+//! Tests that council decisions apply to the data that nodes store, accept, serve and forward.
 
 use core::time::Duration;
 
@@ -421,7 +420,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
     assert!(town.live(VATTEN, LUFT).is_empty());
     let throttled = town.replicas[VATTEN].throttled_agencies();
     assert_eq!(throttled.iter().map(|one| one.agency).collect::<Vec<_>>(), [agency]);
-    assert_eq!(throttled[0].quota.to_string(), "it offers 6 records; it may have 3");
+    assert_eq!(throttled[0].quota.to_string(), "the agency has 6 records, but its quota is 3");
 }
 
 /// The same as `decide`, where LUFT is away: all of it is told at SKOG.

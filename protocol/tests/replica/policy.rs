@@ -1,5 +1,5 @@
-//! What the operator of one node decides alone: of whom it blocks it holds, shows,
-//! serves and passes on nothing, and everybody else notices nothing of it.
+//! Tests of a node's local policy. The node does not store, show, serve or forward a blocked
+//! agency's records, and other nodes are unaffected.
 
 use core::time::Duration;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! What an agency's own replica does, and what becomes of it elsewhere.
+//! Tests of publishing on an agency's own replica, and of its propagation to others.
 
 use core::time::Duration;
 

@@ -1,5 +1,5 @@
-//! An agency that was given another key while its node did not run: nobody has heard
-//! of it, or a thief has stated another one at the same place.
+//! Tests of a key change made while the agency's node was offline, when no peer knows of it yet or
+//! a thief has made a rival key statement.
 
 use core::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Agencies without end, where anybody can be one.
+//! Tests of the limit on agencies in an open federation, where anyone can create them.
 
 use dela_protocol::federation::Federation;
 use dela_protocol::head::Head;

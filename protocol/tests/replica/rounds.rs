@@ -1,4 +1,4 @@
-//! What is not said when two replicas compare.
+//! Tests that reconciliation between two replicas sends no unnecessary messages.
 
 use dela_protocol::id::HeadId;
 use dela_protocol::limits::{AGENCIES_WITHOUT_BUCKETS_MAX, RECONCILE_INTERVAL_MIN};

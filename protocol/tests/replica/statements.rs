@@ -1,5 +1,5 @@
-//! What nodes make of statements about keys that they did not hear as others did: in
-//! another form, in part, late, or of a line that gave way.
+//! Tests of key statements that reach nodes differently: in another form, partially, late, or from
+//! a chain that was superseded.
 
 use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::catalogue::Catalogue;

@@ -1,5 +1,5 @@
-//! The ledger: who signed what, and what follows from it, counted apart from
-//! what it is to check.
+//! The ledger: a test oracle that records every signature and computes the expected result
+//! independently of the code under test.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Who takes part: agencies with their keys, honest and not.
+//! The participants in a council simulation: honest and dishonest agencies with their keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 

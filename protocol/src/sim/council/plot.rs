@@ -1,4 +1,4 @@
-//! What the dishonest seats do: all they can.
+//! The attacks that dishonest seats attempt.
 
 use super::people::{Person, stranger};
 use super::{Deed, NODES, Sender, Simulation};

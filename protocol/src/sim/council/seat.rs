@@ -1,5 +1,5 @@
-//! What honest seats do: they move, and vote for what their likes moved, and of
-//! the successors of a charter for one.
+//! The behaviour of honest seats. They propose motions, vote for those of other honest seats, and
+//! vote for only one successor of each charter.
 
 use super::people::{Person, dishonest_max};
 use super::{Deed, NODES, Run, Simulation};

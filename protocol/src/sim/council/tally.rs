@@ -1,4 +1,4 @@
-//! What really happened in the runs of a council.
+//! Counters for the events that actually occurred in council simulations.
 
 use std::collections::BTreeMap;
 

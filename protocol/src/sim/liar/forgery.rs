@@ -1,5 +1,5 @@
-//! What the dishonest sign: in their own name what they must not, and in the
-//! name of others what nobody should believe.
+//! Forgeries by dishonest peers: invalid objects signed in their own name, and objects falsely
+//! attributed to others.
 
 use core::time::Duration;
 

@@ -1,4 +1,4 @@
-//! How the dishonest change an answer before they give it.
+//! The ways in which dishonest peers tamper with a response before sending it.
 
 use core::time::Duration;
 use std::collections::BTreeSet;
