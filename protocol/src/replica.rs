@@ -28,44 +28,44 @@
 //! - A position is reserved on disk before anything is signed for it, and nothing is sent before it
 //!   is flushed.
 
-mod account;
+mod agency_slots;
 mod announce;
 mod catalogues;
 mod chance;
-mod chase;
+mod fetch;
 mod gate;
 mod heads;
 mod membership;
+mod peer_budget;
 mod policy;
-mod promise;
+mod prefetch;
 mod publish;
 mod quota;
 mod reconcile;
 mod repair;
-mod room;
 mod sabotage;
 mod serve;
 mod verify;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use account::Accounts;
-pub use account::{Account, Budget, CutOff, Strike, Totals};
+use agency_slots::AgencySlots;
+pub use agency_slots::TurnedAway;
 use catalogues::Catalogues;
 use chance::Chance;
-use chase::{Chase, Chases};
+use fetch::{Fetch, Fetches};
 use gate::Gate;
 pub use gate::{GateState, Recovery};
 use membership::Applicants;
 pub use membership::{ChangeKeyError, TakenHere};
+use peer_budget::PeerBudgets;
+pub use peer_budget::{Account, Budget, CutOff, Strike, Totals};
 pub use policy::{Policy, PolicyError};
-use promise::Promise;
+use prefetch::Prefetch;
 pub use publish::{PublishError, Published};
 use quota::Quotas;
 pub use quota::{Quota, ThrottledAgency};
 use reconcile::Asked;
-use room::Room;
-pub use room::TurnedAway;
 #[cfg(feature = "sim")]
 pub use sabotage::Sabotage;
 #[cfg(not(feature = "sim"))]
@@ -331,12 +331,12 @@ pub struct Replica<S> {
     /// proves a fork as well.
     former: BTreeMap<AgencyId, VecDeque<Head>>,
     peers: BTreeMap<NodeId, Peer>,
-    accounts: Accounts,
+    accounts: PeerBudgets,
     quotas: Quotas,
     asked: BTreeMap<u64, (NodeId, Asked)>,
-    chases: Chases,
+    chases: Fetches,
     /// How the room for agencies is used, where anybody can be one.
-    room: Room,
+    room: AgencySlots,
     /// Whether nothing of others is taken in, for want of room on the disk.
     is_short_of_room: bool,
     /// Agencies with records whose own signatures are still to be checked.
@@ -379,7 +379,7 @@ struct Peer {
     /// Agencies whose heads are still to be asked for in this round.
     wanted: Vec<AgencyId>,
     /// Changes that are still to be asked for in this round.
-    promised: Vec<Promise>,
+    promised: Vec<Prefetch>,
     /// Whether a promise of the last round came to nothing, so that the next asks for heads.
     shows_heads_next: bool,
     /// When we last said who we are.
@@ -440,7 +440,7 @@ impl<S: Store> Replica<S> {
         };
         let mut chance = Chance::new(seed);
         let next_round = now.after(chance.jittered(RECONCILE_INTERVAL));
-        let mut chases = Chases::default();
+        let mut chases = Fetches::default();
         for catalogue in catalogues.iter().filter(|catalogue| catalogue.claimed.is_some()) {
             chases.begin(catalogue.id());
         }
@@ -458,11 +458,11 @@ impl<S: Store> Replica<S> {
             catalogues,
             former: BTreeMap::new(),
             peers: BTreeMap::new(),
-            accounts: Accounts::default(),
+            accounts: PeerBudgets::default(),
             quotas: Quotas::default(),
             asked: BTreeMap::new(),
             chases,
-            room: Room::default(),
+            room: AgencySlots::default(),
             is_short_of_room: false,
             to_check,
             checking: BTreeMap::new(),
@@ -581,7 +581,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn is_withheld(&self, agency: &AgencyId) -> bool {
-        self.chases.get(agency).is_some_and(Chase::is_in_vain)
+        self.chases.get(agency).is_some_and(Fetch::is_in_vain)
     }
 
     /// Returns the agency this replica publishes for.

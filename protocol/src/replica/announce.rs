@@ -1,6 +1,6 @@
 //! Gossip validation. Announcements that are self-contained are applied directly.
 
-use super::chase::distinct;
+use super::fetch::distinct;
 use super::heads::{Judgement, Way};
 use super::{Replica, Sabotage, Verdict};
 use crate::fork::Fork;

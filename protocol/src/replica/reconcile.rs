@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::heads::{Judgement, Way, digested};
-use super::promise::Promise;
+use super::prefetch::Prefetch;
 use super::{Event, Output, Replica, Sabotage};
 use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
@@ -34,7 +34,7 @@ pub(super) enum Asked {
     /// Heads we want in full.
     Heads,
     /// Changes whose head we have not seen.
-    Promised(Promise),
+    Promised(Prefetch),
     /// What the peer knows of our own catalogue.
     OwnHead,
     /// What the peer has of our own of before the epoch we are in.

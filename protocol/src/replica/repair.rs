@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Replica;
 use super::announce::read_record;
-use super::chase::distinct;
+use super::fetch::distinct;
 use super::reconcile::Part;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, NodeId};

@@ -21,7 +21,7 @@ use crate::wire::{Page, Request};
 
 /// Changes that a peer says it has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Promise {
+pub(super) struct Prefetch {
     pub(super) agency: AgencyId,
     /// Where the head stands that we hold, and the one it told of.
     after: Position,
@@ -36,7 +36,7 @@ impl<S: Store> Replica<S> {
         held: &Catalogue,
         key_index: u32,
         until: Position,
-    ) -> Option<Promise> {
+    ) -> Option<Prefetch> {
         let head = held.head.as_ref().filter(|_| held.claimed.is_none())?;
         let (agency, after) = (held.id(), head.position());
         let goes_on = head.key_index() == key_index
@@ -45,7 +45,7 @@ impl<S: Store> Replica<S> {
         let is_wanted = !self.is_short_of_room
             && !self.is_blocked(&agency)
             && self.own_agency() != Some(agency);
-        (goes_on && is_wanted).then_some(Promise { agency, after, until })
+        (goes_on && is_wanted).then_some(Prefetch { agency, after, until })
     }
 
     /// Asks a peer for what it has promised, as much as there is room for; and for the heads of
@@ -65,7 +65,7 @@ impl<S: Store> Replica<S> {
                 return;
             }
             let Some(promise) = state.promised.pop() else { return };
-            let Promise { agency, after, until } = promise;
+            let Prefetch { agency, after, until } = promise;
             let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
             let held = held.map(|held| held.cursor);
             let coming = asked().find(|(_, other)| other.agency == agency);
@@ -89,7 +89,7 @@ impl<S: Store> Replica<S> {
     pub(super) fn promised_page(
         &mut self,
         peer: NodeId,
-        Promise { agency, after, until }: Promise,
+        Prefetch { agency, after, until }: Prefetch,
         page: Page,
     ) -> Result<(), S::Error> {
         let was_chased = self.chases.get(&agency).is_some();

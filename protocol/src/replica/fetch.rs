@@ -48,7 +48,7 @@ const TRIES_MAX: usize = 64;
 
 /// The fetching of one agency's catalogue.
 #[derive(Debug, Default)]
-pub(super) struct Chase {
+pub(super) struct Fetch {
     /// Peers that said they hold more than we do; the first is asked next.
     sources: Vec<NodeId>,
     /// The request that has not been answered yet.
@@ -67,7 +67,7 @@ pub(super) struct Chase {
     found_by_round: bool,
 }
 
-impl Chase {
+impl Fetch {
     /// Returns when it can go on; `None` where that is not a matter of time.
     fn due_at(&self) -> Option<Timestamp> {
         (self.in_flight.is_none() && !self.is_parked).then_some(self.retry_at)
@@ -113,8 +113,8 @@ impl Chase {
 /// Invariant: what is due is found by its time, however much waits: only here is a
 /// chase changed, and noted under the time at which it can go on.
 #[derive(Debug, Default)]
-pub(super) struct Chases {
-    all: BTreeMap<AgencyId, Chase>,
+pub(super) struct Fetches {
+    all: BTreeMap<AgencyId, Fetch>,
     due: BTreeSet<(Timestamp, AgencyId)>,
     in_flight: usize,
     /// The last that was tried and could not go on, so that the others have their turn.
@@ -123,22 +123,22 @@ pub(super) struct Chases {
     has_more: bool,
 }
 
-impl Chases {
+impl Fetches {
     /// Begins to fetch an agency's catalogue, if that is not being done.
     pub(super) fn begin(&mut self, agency: AgencyId) {
         if !self.all.contains_key(&agency) {
-            self.put(agency, Chase::default());
+            self.put(agency, Fetch::default());
         }
     }
 
-    fn put(&mut self, agency: AgencyId, chase: Chase) {
+    fn put(&mut self, agency: AgencyId, chase: Fetch) {
         self.in_flight += usize::from(chase.in_flight.is_some());
         self.due.extend(chase.due_at().map(|at| (at, agency)));
         self.all.insert(agency, chase);
     }
 
     /// Ends one.
-    pub(super) fn remove(&mut self, agency: &AgencyId) -> Option<Chase> {
+    pub(super) fn remove(&mut self, agency: &AgencyId) -> Option<Fetch> {
         let chase = self.all.remove(agency)?;
         self.in_flight -= usize::from(chase.in_flight.is_some());
         if let Some(at) = chase.due_at() {
@@ -148,14 +148,14 @@ impl Chases {
     }
 
     /// Changes one, if there is one.
-    fn change<T>(&mut self, agency: &AgencyId, change: impl FnOnce(&mut Chase) -> T) -> Option<T> {
+    fn change<T>(&mut self, agency: &AgencyId, change: impl FnOnce(&mut Fetch) -> T) -> Option<T> {
         let mut chase = self.remove(agency)?;
         let changed = change(&mut chase);
         self.put(*agency, chase);
         Some(changed)
     }
 
-    pub(super) fn get(&self, agency: &AgencyId) -> Option<&Chase> {
+    pub(super) fn get(&self, agency: &AgencyId) -> Option<&Fetch> {
         self.all.get(agency)
     }
 
@@ -364,7 +364,7 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
         if !records.is_empty() {
-            self.chases.change(&agency, Chase::progressed);
+            self.chases.change(&agency, Fetch::progressed);
         }
         let last = records.last().map_or(held.cursor, Record::position);
         let Sifted { good, bad } = self.sift(&held, records)?;

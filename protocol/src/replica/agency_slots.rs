@@ -21,7 +21,7 @@ use crate::time::Timestamp;
 
 /// How the room for agencies is used.
 #[derive(Debug, Default)]
-pub(super) struct Room {
+pub(super) struct AgencySlots {
     /// What those that came from each network take, since we were opened.
     taken: BTreeMap<u64, usize>,
     turned_away: TurnedAway,

@@ -228,7 +228,7 @@ impl Account {
 
 /// The accounts of all peers.
 #[derive(Debug, Default)]
-pub(super) struct Accounts {
+pub(super) struct PeerBudgets {
     by_peer: BTreeMap<NodeId, Account>,
     cut_off: VecDeque<CutOff>,
     totals: Totals,
@@ -237,7 +237,7 @@ pub(super) struct Accounts {
     news: u64,
 }
 
-impl Accounts {
+impl PeerBudgets {
     /// Opens an account, or finds the one that was left open.
     fn connected(&mut self, peer: NodeId, now: Timestamp) {
         self.forget_departed(now);
@@ -345,7 +345,7 @@ impl Accounts {
 
 /// What a message may turn out to have cost in vain.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Doubt {
+pub(super) struct PendingCost {
     peer: NodeId,
     checks: u64,
     news: u64,
@@ -457,7 +457,7 @@ impl<S: Store> Replica<S> {
 
     /// Returns what an input may cost in vain, to be settled after it was
     /// handled.
-    pub(super) fn doubt(&self, input: &Input) -> Option<Doubt> {
+    pub(super) fn doubt(&self, input: &Input) -> Option<PendingCost> {
         let (peer, checks) = match input {
             Input::Announced { from, bytes, .. } => (*from, 1 + bytes.len() / SIGNED_BYTES_MIN),
             Input::Answered { id, response } => {
@@ -472,12 +472,12 @@ impl<S: Store> Replica<S> {
             | Input::Verified { .. }
             | Input::Wake => return None,
         };
-        Some(Doubt { peer, checks: count(checks), news: self.accounts.news })
+        Some(PendingCost { peer, checks: count(checks), news: self.accounts.news })
     }
 
     /// Charges for checks that brought nothing new.
-    pub(super) fn settle_doubt(&mut self, doubt: Option<Doubt>) {
-        if let Some(Doubt { peer, checks, news }) = doubt
+    pub(super) fn settle_doubt(&mut self, doubt: Option<PendingCost>) {
+        if let Some(PendingCost { peer, checks, news }) = doubt
             && self.accounts.news == news
         {
             self.accounts.charge_checks(peer, checks, self.now);
