@@ -1,7 +1,9 @@
-//! What the parts of a catch-up cost alone: `verify_strict`, sled and tantivy, on the same records.
+//! The baseline for catch-up: the CPU time of `verify_strict`, sled and tantivy on their own, on
+//! the same records.
 //!
-//! Invariant: each part is given what it needs ready in memory, and is timed with all its threads
-//! until it has nothing left to do. Nothing of ours runs meanwhile.
+//! Invariant: each component gets the input that Dela gives it, ready in memory; for sled, that is
+//! the compressed bundles. Each is timed across all its threads until it has no work left, and no
+//! Dela code runs meanwhile.
 
 use std::time::Duration;
 
@@ -26,7 +28,7 @@ const RECORDS_MAX: usize = 100_000;
 /// Records, as each of the parts takes them.
 pub(super) struct Parts {
     signers: Vec<PublicKey>,
-    signed: Entries,
+    signed: Vec<Vec<u8>>,
     bundles: Entries,
     documents: Vec<Document>,
 }
@@ -36,8 +38,6 @@ pub(super) struct Parts {
 pub(super) struct Floor {
     signature: f64,
     sled: f64,
-    /// Of sled, where somebody else has packed and bundled the records for nothing.
-    sled_bundled: f64,
     tantivy: f64,
 }
 
@@ -56,7 +56,7 @@ impl Parts {
             for record in reader.records(&catalogue.id()) {
                 let record = record?;
                 signers.push(catalogue.agency.current().key);
-                signed.push((signed.len().to_be_bytes().to_vec(), record.bytes().to_vec()));
+                signed.push(record.bytes().to_vec());
                 documents
                     .extend(source.document(&record.entity()).map_err(anyhow::Error::from_boxed)?);
             }
@@ -73,7 +73,7 @@ impl Parts {
         Ok(Floor {
             tantivy: self.cost(|| Ok(bare.index(prepared)?))?,
             signature: self.cost(|| {
-                for (key, (_, record)) in self.signers.iter().zip(&self.signed) {
+                for (key, record) in self.signers.iter().zip(&self.signed) {
                     // A record ends with its signature. That it was made for other bytes shows
                     // only when all the work is done.
                     let signature = record.last_chunk();
@@ -81,8 +81,7 @@ impl Parts {
                 }
                 Ok(())
             })?,
-            sled_bundled: self.cost(|| alone(&self.bundles, &folder.path().join("bundles")))?,
-            sled: self.cost(|| alone(&self.signed, &folder.path().join("signed")))?,
+            sled: self.cost(|| alone(&self.bundles, &folder.path().join("bundles")))?,
         })
     }
 
@@ -102,21 +101,19 @@ pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)
             took.iter().map(|(busy, floor)| of(busy.as_secs_f64() * 1e6 / figure(records), floor));
         Row::new(name, format!("{what}, {records} records"), unit, each.collect())
     };
-    let by_parts = row("processor time by that of its parts alone", Unit::Ratio, |ours, floor| {
-        ours / (floor.signature + floor.sled + floor.tantivy)
-    });
+    let by_parts =
+        row("CPU time / (`verify_strict` + sled + tantivy)", Unit::Ratio, |ours, floor| {
+            ours / (floor.signature + floor.sled + floor.tantivy)
+        });
     vec![
         if records <= RECORDS_MAX {
             by_parts.at_most(1.3)
         } else {
             by_parts.note(format!("no target: the parts were given {RECORDS_MAX} records"))
         },
-        row("the same, were sled given them packed", Unit::Ratio, |ours, floor| {
-            ours / (floor.signature + floor.sled_bundled + floor.tantivy)
-        }),
-        row("a record, stored and searchable", Unit::Microseconds, |ours, _| ours),
-        row("`verify_strict` alone", Unit::Microseconds, |_, floor| floor.signature),
-        row("sled alone", Unit::Microseconds, |_, floor| floor.sled),
-        row("tantivy alone", Unit::Microseconds, |_, floor| floor.tantivy),
+        row("CPU time per record, stored and searchable", Unit::Microseconds, |ours, _| ours),
+        row("`verify_strict` per record", Unit::Microseconds, |_, floor| floor.signature),
+        row("sled per record", Unit::Microseconds, |_, floor| floor.sled),
+        row("tantivy per record", Unit::Microseconds, |_, floor| floor.tantivy),
     ]
 }
