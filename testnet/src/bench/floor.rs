@@ -105,12 +105,12 @@ pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)
         row("CPU time / (`verify_strict` + sled + tantivy)", Unit::Ratio, |ours, floor| {
             ours / (floor.signature + floor.sled + floor.tantivy)
         });
+    let mut by_parts = by_parts.at_most(1.3);
+    if records > RECORDS_MAX {
+        by_parts = by_parts.note(format!("the baseline was measured with {RECORDS_MAX} records"));
+    }
     vec![
-        if records <= RECORDS_MAX {
-            by_parts.at_most(1.3)
-        } else {
-            by_parts.note(format!("no target: the parts were given {RECORDS_MAX} records"))
-        },
+        by_parts,
         row("CPU time per record, stored and searchable", Unit::Microseconds, |ours, _| ours),
         row("`verify_strict` per record", Unit::Microseconds, |_, floor| floor.signature),
         row("sled per record", Unit::Microseconds, |_, floor| floor.sled),
