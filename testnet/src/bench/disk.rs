@@ -1,6 +1,8 @@
-//! What a record takes on the disk, beside the search index: real catalogues,
-//! published by as many agencies as it takes for what a store needs in any case
-//! not to weigh.
+//! Benchmark of disk usage per record, excluding the search index. The baseline is the size of the
+//! compressed bundles that the store writes.
+//!
+//! Real catalogues are published by one agency after another, until the store's fixed overhead is
+//! negligible.
 
 use std::fs;
 use std::path::Path;
@@ -27,7 +29,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (statements, source) = statements(settings);
     let wanted = (settings.records / 4).max(1);
     let (mut on_disk, mut anew) = (Vec::new(), Vec::new());
-    let (mut packed, mut bundled, mut signed) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut bundled, mut signed) = (Vec::new(), Vec::new());
     let mut count = 0;
     for _ in 0..settings.repeats {
         let folder = tempfile::tempdir()?;
@@ -35,7 +37,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mark = folder.path().join("high-water");
         let mut store = SledStore::open(&dir, &mark, federation())?.store;
         count = 0;
-        let (mut bytes, mut alone) = (0, 0);
+        let mut bytes = 0;
         for agency in 0.. {
             if count >= wanted {
                 break;
@@ -47,7 +49,6 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             let records: Vec<_> = records.collect();
             count += records.len();
             bytes += records.iter().map(|record| record.bytes().len()).sum::<usize>();
-            alone += storage::packed_bytes(&records)?;
             fill(&mut store, &publisher, records.into_iter())?;
         }
         store.flush()?;
@@ -58,20 +59,18 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let entries = records_of(&dir)?;
         let values = entries.iter().map(|(_, value)| value.len()).sum::<usize>();
         bundled.push(figure(values) / figure(count));
-        packed.push(figure(alone) / figure(count));
         signed.push(figure(bytes) / figure(count));
     }
     let note = format!("{count} records, {source}");
-    let ratios = on_disk.iter().zip(&packed).map(|(store, packed)| store / packed).collect();
+    let ratios = on_disk.iter().zip(&bundled).map(|(store, bundled)| store / bundled).collect();
     Ok(vec![
-        Row::new(NAME, "the store by its records, each packed alone", Unit::Ratio, ratios)
+        Row::new(NAME, "store size / size of its compressed bundles", Unit::Ratio, ratios)
             .at_most(1.3)
             .note(note),
-        Row::new(NAME, "a record in the store", Unit::Bytes, on_disk),
-        Row::new(NAME, "the same after `delad compact`", Unit::Bytes, anew),
-        Row::new(NAME, "of it its part of a bundle", Unit::Bytes, bundled),
-        Row::new(NAME, "the same record packed alone", Unit::Bytes, packed),
-        Row::new(NAME, "the same record as it is signed and sent", Unit::Bytes, signed),
+        Row::new(NAME, "store size per record", Unit::Bytes, on_disk),
+        Row::new(NAME, "store size per record after `delad compact`", Unit::Bytes, anew),
+        Row::new(NAME, "compressed bundle size per record", Unit::Bytes, bundled),
+        Row::new(NAME, "signed size per record, as sent to peers", Unit::Bytes, signed),
     ])
 }
 
