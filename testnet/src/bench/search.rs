@@ -1,9 +1,8 @@
-//! Searching many records for one to three words, with facets: the slowest of a
-//! hundred, by tantivy's own way to do it on the same index.
+//! Benchmark of search latency: the p99 of queries of one to three words, with facets, relative to
+//! plain tantivy on the same index.
 //!
-//! Tantivy's own is its query parser over our fields, its best hits, its count
-//! and its terms aggregation. Ours also finds the beginnings of words, pages by
-//! cursor and labels the facets.
+//! The baseline uses tantivy's query parser over Dela's fields, its top hits, its count and its
+//! terms aggregation. Dela also matches prefixes, pages by cursor and labels the facets.
 
 use std::time::Instant;
 
@@ -28,9 +27,7 @@ const LIMIT: usize = 20;
 /// Queries in one repeat.
 const QUERIES: usize = 300;
 
-/// How often each query is asked in a repeat, of which the fastest counts: the
-/// slowest queries are looked for, not the moments in which the machine did
-/// something else.
+/// How many times each query runs in one repeat. Every run counts towards the p99.
 const TRIES: usize = 3;
 
 /// Measures.
@@ -55,12 +52,12 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
     drop(writer);
     let bare = Bare::of(&search)?;
     let mut rows = Vec::new();
-    for (matching, who) in [(Matching::All, "programs"), (Matching::Most, "people")] {
+    for (matching, mode) in [(Matching::All, "all"), (Matching::Most, "most")] {
         let mut queries = queries(settings, records_end);
         for query in &mut queries {
             query.matching = matching;
         }
-        let how = format!("as {who} ask, {records} records");
+        let how = format!("match={mode}, {records} records");
         rows.extend(compare(settings, (&search, &bare), &queries, &how)?);
     }
     Ok(rows)
@@ -79,13 +76,10 @@ fn compare(
     for repeat in 0..=settings.repeats {
         let (mut our_times, mut their_times) = (Vec::new(), Vec::new());
         for query in queries {
-            let (mut our_best, mut their_best) = (f64::MAX, f64::MAX);
             for _ in 0..TRIES {
-                our_best = our_best.min(timed(|| search.query(query).map(drop))?);
-                their_best = their_best.min(timed(|| bare.query(&query.words, LIMIT).map(drop))?);
+                our_times.push(timed(|| search.query(query).map(drop))?);
+                their_times.push(timed(|| bare.query(&query.words, LIMIT).map(drop))?);
             }
-            our_times.push(our_best);
-            their_times.push(their_best);
         }
         if repeat > 0 {
             let pair = (quantile(&mut our_times, 990), quantile(&mut their_times, 990));
@@ -96,9 +90,9 @@ fn compare(
     }
     let row = |what: &str, unit, values| Row::new(NAME, format!("{what}, {how}"), unit, values);
     Ok(vec![
-        row("p99 by tantivy's own", Unit::Ratio, ratios).at_most(2.0),
+        row("p99 / tantivy's p99", Unit::Ratio, ratios).at_most(2.0),
         row("p99", Unit::Milliseconds, ours),
-        row("p99 of tantivy's own", Unit::Milliseconds, theirs),
+        row("tantivy's p99", Unit::Milliseconds, theirs),
     ])
 }
 
