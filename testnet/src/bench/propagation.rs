@@ -1,10 +1,11 @@
-//! One announcement to fifty nodes: how long until the slowest of a hundred has
-//! it, by what bare gossipsub takes on the same machine in the same minute.
+//! Benchmark of gossip propagation: the p99 time for one announcement to reach each of fifty nodes,
+//! relative to plain gossipsub on the same machine in the same minute.
 //!
-//! Both have the same links, the same settings of gossipsub, TCP on loopback
-//! with the same encryption, one task a node, in one process, and take turns,
-//! so that what else the machine does hits both. Each is there twice: as it passes
-//! on everything, and as it checks the signatures first, which our nodes do.
+//! All meshes have the same links, gossipsub settings and encryption, use TCP on loopback, and run
+//! one task per node in one process. They take turns, so that other load on the machine affects
+//! them equally. Dela's nodes verify signatures before they forward a message, as real nodes do. A
+//! third mesh, of plain gossipsub with `verify_strict`, shows how much of the difference is due to
+//! verification.
 
 mod bare;
 mod mesh;
@@ -51,12 +52,11 @@ const TRIES_MAX: u64 = 50;
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let nodes = if settings.quick { 4 } else { NODES };
-    talk(&format!("{NAME}: connecting four meshes of {nodes} nodes ..."));
+    talk(&format!("{NAME}: connecting three meshes of {nodes} nodes ..."));
     let links = links(nodes);
     runtime()?.block_on(async {
         let mut meshes = [
-            ours::start(nodes, &links, Checks::None).await?,
-            ours::start(nodes, &links, Checks::Signatures).await?,
+            ours::start(nodes, &links).await?,
             bare::start(nodes, &links, Checks::None).await?,
             bare::start(nodes, &links, Checks::Signatures).await?,
         ];
@@ -167,17 +167,17 @@ impl Sequence {
 
 /// The p99 of each repeat, for each mesh.
 #[derive(Default)]
-struct Figures([Vec<f64>; 4]);
+struct Figures([Vec<f64>; 3]);
 
 impl Figures {
     /// Has every node announce once in each mesh.
     async fn add(
         &mut self,
-        meshes: &mut [Mesh; 4],
+        meshes: &mut [Mesh; 3],
         nodes: usize,
         sequence: &mut Sequence,
     ) -> anyhow::Result<()> {
-        let mut times: [Vec<f64>; 4] = Default::default();
+        let mut times: [Vec<f64>; 3] = Default::default();
         let mut turns: Vec<_> = meshes.iter_mut().zip(&mut times).collect();
         for node in 0..nodes {
             // A node meets an agency once, and checks its keys then. Here a new one comes so often
@@ -203,7 +203,7 @@ impl Figures {
     }
 
     fn rows(self, nodes: usize) -> Vec<Row> {
-        let [layers, checked, bare, bare_checked] = self.0;
+        let [checked, bare, bare_checked] = self.0;
         let row = |what: &str, unit, values| {
             Row::new(NAME, format!("{what}, {nodes} nodes"), unit, values)
         };
@@ -211,12 +211,10 @@ impl Figures {
             row(what, Unit::Ratio, times.iter().zip(&bare).map(|(it, bare)| it / bare).collect())
         };
         vec![
-            by_bare("network layer, p99 by bare gossipsub's", &layers).at_most(1.5),
-            by_bare("signatures checked on the way, p99 by the same", &checked).at_most(1.5),
-            by_bare("gossipsub and `verify_strict` alone, p99 by the same", &bare_checked),
-            row("network layer, p99", Unit::Milliseconds, layers),
-            row("signatures checked on the way, p99", Unit::Milliseconds, checked),
-            row("bare gossipsub, p99", Unit::Milliseconds, bare),
+            by_bare("p99 / plain gossipsub's p99", &checked).at_most(1.5),
+            by_bare("p99 of gossipsub with `verify_strict` / plain gossipsub's p99", &bare_checked),
+            row("p99", Unit::Milliseconds, checked),
+            row("plain gossipsub's p99", Unit::Milliseconds, bare),
         ]
     }
 }

@@ -11,12 +11,12 @@ use tokio::time::timeout;
 /// How long an announcement may take before it counts as lost.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What a node does with an announcement before it passes it on.
+/// The checks that a plain gossipsub node makes before it forwards an announcement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Checks {
     /// Nothing.
     None,
-    /// It verifies the head and the record; one of ours also stores what they say.
+    /// It verifies the head and the record.
     Signatures,
 }
 

@@ -1,5 +1,5 @@
-//! Our nodes' network layers, with or without the replica that judges what
-//! they hear.
+//! The mesh of Dela nodes: each has the real network layer, and a replica that validates every
+//! announcement before it is forwarded.
 
 use std::time::Instant;
 
@@ -7,26 +7,22 @@ use anyhow::Context as _;
 use dela_node::clock::now;
 use dela_node::network::{Network, NetworkConfig, NetworkEvent};
 use dela_protocol::federation::Federation;
-use dela_protocol::replica::{Event, Input, Output, Replica, Verdict};
+use dela_protocol::replica::{Event, Input, Output, Replica};
 use dela_protocol::store::MemoryStore;
 use tokio::sync::mpsc;
 
 use super::super::population::federation;
-use super::mesh::{Checks, Mesh};
+use super::mesh::Mesh;
 
 type Told = mpsc::UnboundedSender<(Instant, usize)>;
 
 /// Starts the networks and links them.
-pub(super) async fn start(
-    nodes: usize,
-    links: &[(usize, usize)],
-    checks: Checks,
-) -> anyhow::Result<Mesh> {
+pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Result<Mesh> {
     let mut networks = Vec::new();
     let mut places = Vec::new();
     for number in 0..nodes {
         let mut secret = [u8::try_from(number)?; 32];
-        secret[0] = if checks == Checks::None { 1 } else { 2 };
+        secret[0] = 2;
         let mut network = Network::start(NetworkConfig {
             listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
             discover: false,
@@ -44,17 +40,10 @@ pub(super) async fn start(
     for (seed, network) in (0..).zip(networks) {
         let (voice, orders) = mpsc::channel(1);
         mesh.voices.push(voice);
-        let told = told.clone();
-        let task = match checks {
-            Checks::None => tokio::spawn(pass_on(network, orders, told)),
-            Checks::Signatures => {
-                let store = MemoryStore::default();
-                let replica =
-                    Replica::open(store, Federation::open(federation()), None, seed, now())?;
-                tokio::spawn(check_and_pass_on(network, Box::new(replica), orders, told))
-            }
-        };
-        mesh.tasks.push(task);
+        let store = MemoryStore::default();
+        let replica = Replica::open(store, Federation::open(federation()), None, seed, now())?;
+        let node = check_and_pass_on(network, Box::new(replica), orders, told.clone());
+        mesh.tasks.push(tokio::spawn(node));
     }
     Ok(mesh)
 }
@@ -63,22 +52,6 @@ async fn listening(network: &mut Network) -> String {
     loop {
         if let NetworkEvent::Listening { address } = network.next().await {
             return address;
-        }
-    }
-}
-
-async fn pass_on(mut network: Network, mut orders: mpsc::Receiver<Vec<u8>>, told: Told) {
-    loop {
-        tokio::select! {
-            Some(bytes) = orders.recv() => drop(network.announce(bytes)),
-            event = network.next() => {
-                if let NetworkEvent::Announced { token, bytes, .. } = event {
-                    network.judge(token, Verdict::Accept);
-                    if told.send((Instant::now(), bytes.len())).is_err() {
-                        return;
-                    }
-                }
-            }
         }
     }
 }
