@@ -1,8 +1,8 @@
-//! What a run of the bench prints: one row for each figure, with its target
-//! beside it.
+//! The benchmark's result table: one row per figure, with its target.
 //!
-//! Invariant: a target is held against the median, and a row says for itself
-//! what was measured against what.
+//! Invariant: a target is compared with the median, and each row names the measured quantity and
+//! its baseline. A figure that was measured once is marked as a single run and has no minimum or
+//! maximum in the text table.
 
 use std::fmt::Write as _;
 
@@ -88,6 +88,15 @@ impl Row {
         self.note = note.into();
         self
     }
+
+    /// Formats the minimum, median and maximum. A single run has no spread to show.
+    fn figures(&self) -> [String; 3] {
+        if self.samples == 1 {
+            let value = format!("{} (single run)", written(self.median, self.unit));
+            return [String::new(), value, String::new()];
+        }
+        [self.min, self.median, self.max].map(|value| written(value, self.unit))
+    }
 }
 
 /// All that a run found.
@@ -116,12 +125,13 @@ impl Table {
                 Some(false) => "missed",
                 None => "",
             };
+            let [min, median, max] = row.figures();
             [
                 row.measurement.to_owned(),
                 row.what.clone(),
-                written(row.min, row.unit),
-                written(row.median, row.unit),
-                written(row.max, row.unit),
+                min,
+                median,
+                max,
                 row.target.map_or(String::new(), |target| target.written(row.unit)),
                 met.to_owned(),
             ]
@@ -205,6 +215,13 @@ mod tests {
         assert_eq!((row.min, row.median, row.max), (1.0, 2.0, 3.0));
         assert_eq!(row.clone().at_most(2.0).met, Some(true));
         assert_eq!(row.at_most(1.9).met, Some(false));
+    }
+
+    #[test]
+    fn a_single_run_is_printed_without_a_spread() {
+        let figures = |values| Row::new("a", "b", Unit::Ratio, values).figures();
+        assert_eq!(figures(vec![1.5]), ["", "1.50 (single run)", ""]);
+        assert_eq!(figures(vec![3.0, 1.0, 2.0]), ["1.00", "2.00", "3.00"]);
     }
 
     #[test]
