@@ -1,12 +1,11 @@
-//! A peer that means harm: it speaks libp2p and our protocols by their names,
-//! and sends what it likes, as fast as the link takes it.
+//! A hostile peer for the flood scenario. It uses libp2p with Dela's protocol names, and sends
+//! arbitrary data as fast as the link allows.
 //!
-//! A node's own network would be too polite for this: it keeps to the bounds
-//! that are to be tested. So this is libp2p itself, with a codec that writes
-//! what it is given.
+//! The node's network layer respects the limits under test, so this module uses libp2p directly,
+//! with a codec that writes raw bytes.
 //!
-//! Invariant: what is called well formed here is: it is made with the protocol's
-//! own types, so that an attack is not refused for a mistake of ours.
+//! Invariant: messages described as well formed are built with the protocol's own types, so that an
+//! attack is never rejected because of a mistake in the test.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io;
@@ -123,7 +122,7 @@ impl Attacker {
     /// Ends the attack, and returns what was done.
     pub fn stop(self) -> anyhow::Result<Done> {
         self.stop.store(true, Ordering::Relaxed);
-        self.thread.join().map_err(|_| anyhow!("an attacker ended in a panic"))??;
+        self.thread.join().map_err(|_| anyhow!("an attacker thread panicked"))??;
         let load = |count: &AtomicU64| count.load(Ordering::Relaxed);
         Ok(Done {
             messages: load(&self.counts.messages),
@@ -384,7 +383,7 @@ fn behaviour(deaf: bool, name: StreamProtocol) -> Result<Behaviour, Fault> {
 
 /// Puts a message into a frame, unpacked.
 fn frame(body: &[u8]) -> anyhow::Result<Vec<u8>> {
-    let length = u32::try_from(body.len()).context("a short message")?.to_be_bytes();
+    let length = u32::try_from(body.len()).context("the message is too long")?.to_be_bytes();
     Ok([&[0][..], &length, &length, body].concat())
 }
 

@@ -1,10 +1,8 @@
-//! `dela-testnet bench`: what "good" means, measured: every figure of
-//! docs/reference/performance.md, as ratios and counts taken in one run on one
-//! machine, with its target beside it.
+//! `dela-testnet bench`: the benchmarks behind docs/reference/performance.md. They produce ratios
+//! and counts from one run on one machine, each with its target.
 //!
-//! Invariant: a figure that depends on the machine stands beside the figure it
-//! is compared with, from the same run. A target that is missed is said and is
-//! no error: whoever runs this decides what to make of it.
+//! Invariant: a machine-dependent figure is printed next to its baseline from the same run. A
+//! missed target is reported, but is not an error.
 
 use std::path::PathBuf;
 
@@ -44,29 +42,29 @@ const RECORDS: usize = 100_000;
 /// How many there are to see whether it runs.
 const RECORDS_QUICK: usize = 40;
 
-/// What to measure.
+/// Arguments of `dela-testnet bench`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
-    /// Take only this measurement; can be given several times
+    /// Run only this benchmark; can be repeated
     #[arg(long, value_name = "NAME")]
     only: Vec<Measurement>,
-    /// Take each figure so many times
+    /// Repeat each measurement this many times (default 3, or 1 with --quick)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=100))]
     repeats: Option<u16>,
-    /// Measure with so many records where it takes many: a quarter of them for
-    /// memory, disk and pages, ten times as many for differences
+    /// Use this many records (default 100,000); memory, disk and pages use a quarter as many,
+    /// and differences uses ten times as many
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(4..=2_000_000))]
     records: Option<u32>,
-    /// Also search ten times as many records, and have a newcomer meet twenty times as many
+    /// Also run search with ten times as many records, and newcomer with twenty times as many
     #[arg(long)]
     large: bool,
-    /// Measure next to nothing, to see whether everything runs
+    /// Use tiny inputs, only to check that the benchmarks run
     #[arg(long, conflicts_with_all = ["large", "records"])]
     quick: bool,
-    /// Where real catalogues lie; made-up ones serve where there are none
+    /// Read real catalogues from this folder; fictional ones are used if it has none
     #[arg(long, value_name = "DIR", default_value = "../shared/corpus")]
     corpus: PathBuf,
-    /// Print one JSON object
+    /// Print the results as one JSON object
     #[arg(long)]
     json: bool,
 }
@@ -74,29 +72,29 @@ pub struct Arguments {
 /// One thing to measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Measurement {
-    /// An empty node that catches up, and its search
+    /// CPU time for an empty replica to store and index all records, in one process
     CatchUp,
-    /// A new node that meets one which holds everything
+    /// Initial sync of a new node from a full one, as real processes
     Newcomer,
-    /// A round in which nothing changed
+    /// Traffic of a reconciliation round in which nothing changed
     Round,
-    /// Few changes among very many records
+    /// Traffic overhead of syncing a few changes among many records
     Differences,
-    /// From publishing to another node's search
+    /// Time from publishing until the dataset appears in another node's search
     Visible,
-    /// One announcement to fifty nodes
+    /// Time for an announcement to reach fifty nodes
     Propagation,
-    /// What a record takes on the disk
+    /// Disk usage per record
     Disk,
-    /// What a node keeps in memory, and does while idle
+    /// Resident memory and idle CPU usage of a node
     Memory,
-    /// Searching many records
+    /// Search latency in a large index
     Search,
-    /// Importing a file
+    /// Time to import a catalogue file
     Import,
-    /// The pages of a node that holds much
+    /// Response time and size of the web pages of a node with many datasets
     Pages,
-    /// Reading and asking a table of 300,000 rows
+    /// Time to parse and query a table of 300,000 rows
     Tables,
 }
 
@@ -168,7 +166,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         rows: Vec::new(),
     };
     if !table.optimised && !quick {
-        talk("this program was built without optimisation: its figures mean nothing");
+        talk("warning: this build is not optimised, so the results are not meaningful");
     }
     for measurement in Measurement::value_variants() {
         if arguments.only.is_empty() || arguments.only.contains(measurement) {
@@ -191,5 +189,8 @@ fn talk(text: &str) {
 }
 
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    tokio::runtime::Builder::new_multi_thread().enable_all().build().context("starting a runtime")
+    tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build()
+        .context("could not start the async runtime")
 }

@@ -1,7 +1,7 @@
-//! A cluster: nodes as processes, their folders, ports and clients.
+//! A cluster of node processes, with their data folders, ports and clients.
 //!
-//! Invariant: no process outlives its cluster, and whoever waits for something
-//! is told in the end what did not come and where to read on.
+//! Invariant: no process outlives its cluster. Every wait has a timeout, and its error names the
+//! condition that was not met and shows the node's log or status.
 
 mod member;
 
@@ -108,7 +108,7 @@ impl Cluster {
         let peers = self.members.iter().map(|member| member.p2p.clone()).collect();
         match *free_ports(2)? {
             [http, p2p] => self.enrol(sample, http, p2p)?,
-            _ => bail!("two ports were asked for"),
+            _ => bail!("could not allocate two ports"),
         }
         let index = self.members.len() - 1;
         self.member(index)?.peers = peers;
@@ -132,18 +132,18 @@ impl Cluster {
 
     /// Returns one of the nodes.
     pub fn member(&mut self, index: usize) -> anyhow::Result<&mut Member> {
-        self.members.get_mut(index).context("a node of the cluster")
+        self.members.get_mut(index).context("the cluster has no such node")
     }
 
     /// Waits until a node answers and has met a peer.
     pub fn wait_for_peers(&mut self, index: usize) -> anyhow::Result<()> {
-        self.wait_for(index, "a node to answer and to meet its peers", |status| status.peers > 0)?;
+        self.wait_for(index, "a node to respond and connect to a peer", |status| status.peers > 0)?;
         Ok(())
     }
 
     /// Starts the process of a node that does not run.
     pub fn launch(&mut self, index: usize) -> anyhow::Result<()> {
-        let member = self.members.get_mut(index).context("a node of the cluster")?;
+        let member = self.members.get_mut(index).context("the cluster has no such node")?;
         member.start(&self.program)
     }
 
@@ -184,7 +184,7 @@ impl Cluster {
             }
             if begun.elapsed() > patience {
                 bail!(
-                    "waited {} s in vain for {what}; the log of the node is {}\n{}",
+                    "timed out after {} s waiting for {what}; the node's log is {}\n{}",
                     patience.as_secs(),
                     member.log().display(),
                     member.last_words()
@@ -214,7 +214,7 @@ impl Cluster {
             }
             if begun.elapsed() > PATIENCE {
                 let words = member.last_words();
-                bail!("waited {} s in vain for {what}\n{words}", PATIENCE.as_secs());
+                bail!("timed out after {} s waiting for {what}\n{words}", PATIENCE.as_secs());
             }
             sleep(POLL);
         }
@@ -259,7 +259,7 @@ impl Cluster {
             }
             if begun.elapsed() > patience {
                 bail!(
-                    "waited {} s in vain for all roots to agree and {datasets} datasets:{}",
+                    "timed out after {} s waiting for convergence on {datasets} datasets:{}",
                     patience.as_secs(),
                     told(&statuses)
                 );
@@ -310,7 +310,7 @@ impl Drop for Cluster {
             }
         }
         if !self.keeps_folder && fs::remove_dir_all(&self.folder).is_err() {
-            crate::say(&format!("{} could not be removed", self.folder.display()));
+            crate::say(&format!("could not remove {}", self.folder.display()));
         }
     }
 }
@@ -342,7 +342,7 @@ pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
             found.push(port);
         }
     }
-    bail!("{count} free ports were looked for and not found")
+    bail!("could not find {count} free ports")
 }
 
 fn temporary_folder() -> anyhow::Result<PathBuf> {

@@ -1,8 +1,7 @@
-//! Many nodes on one machine: real processes, and the simulator.
+//! Runs many Dela nodes on one machine, as real processes or in the simulator.
 //!
-//! Invariant: a node here is a real one. `dela-testnet node` is `delad` and
-//! `dela-testnet client` is `dela`, so one build is enough, and everything is asked for and checked through the HTTP
-//! API, as anybody could.
+//! Invariant: every node process is a real node. `dela-testnet node` is `delad` and `dela-testnet
+//! client` is `dela`, so one build is enough. All operations and checks use the public HTTP API.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -34,27 +33,27 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Start a federation of agencies, each in a process of its own
+    /// Start a local federation, with one process per agency
     Up(up::Arguments),
-    /// Simulate replicas that lose messages, split and crash, by seeds
+    /// Run seeded simulations of replicas under message loss, partitions and crashes
     Sim(simulate::Arguments),
-    /// Measure what "good" means here, with the targets beside the figures
+    /// Run the benchmarks and compare the results with their targets
     Bench(bench::Arguments),
-    /// Ill-treat real nodes in one way each, and check what must hold
+    /// Inject faults into real nodes and check that the guarantees hold
     Scenario(scenario::Arguments),
-    /// Ask the search what people ask, and count the answers
+    /// Measure search relevance with a set of natural-language questions
     Questions(questions::Arguments),
-    /// Run one node, as `delad` does, until stdin ends
+    /// Run one node, as `delad` does, until stdin is closed
     #[command(hide = true, disable_help_flag = true)]
     Node {
-        /// What `delad` takes
+        /// Arguments for `delad`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<OsString>,
     },
     /// Run the client, as `dela` does
     #[command(hide = true, disable_help_flag = true)]
     Client {
-        /// What `dela` takes
+        /// Arguments for `dela`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<OsString>,
     },

@@ -1,9 +1,8 @@
-//! What a scenario asks of the machine beside processes: file systems of a
-//! small size, and networks of its own.
+//! Operating system resources for scenarios: small file systems and network namespaces.
 //!
-//! Invariant: what is made here is inside namespaces or folders of the
-//! testnet's own, and goes with it. What the machine does not allow is an error
-//! that says why, before anything is changed.
+//! Invariant: everything is created inside the testnet's own namespaces or folders, and is removed
+//! with them. If the machine does not permit an operation, the error gives the reason before
+//! anything is changed.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -14,12 +13,12 @@ use anyhow::{Context as _, bail, ensure};
 
 /// Runs a command of the system that should say nothing.
 pub fn run(words: &[&str]) -> anyhow::Result<()> {
-    let (program, arguments) = words.split_first().context("a command to run")?;
+    let (program, arguments) = words.split_first().context("the command is empty")?;
     let output = Command::new(program)
         .args(arguments)
         .stdin(Stdio::null())
         .output()
-        .with_context(|| format!("{program} cannot be run"))?;
+        .with_context(|| format!("could not run {program}"))?;
     if output.status.success() {
         return Ok(());
     }
@@ -53,7 +52,7 @@ impl SmallDisk {
                 written += u64::try_from(bytes)?;
             }
         }
-        ensure!(written > 0, "{} is full already", self.at.display());
+        ensure!(written > 0, "{} is already full", self.at.display());
         Ok(written)
     }
 
@@ -124,7 +123,7 @@ impl SplitNetwork {
 
     /// Returns the words that run a program at a node's place in the network.
     pub fn wrapper(&self, number: usize) -> anyhow::Result<Vec<String>> {
-        let name = self.names.get(number).context("a node of the network")?;
+        let name = self.names.get(number).context("the network has no such node")?;
         let place = format!("--net={NAMESPACES}/{name}");
         Ok(vec!["nsenter".to_owned(), place, "--".to_owned()])
     }

@@ -1,4 +1,4 @@
-//! `dela-testnet`: many Dela nodes on one machine.
+//! The `dela-testnet` binary, which runs many Dela nodes on one machine.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,5 @@
-//! One node in this process: the daemon itself, which also stops when its stdin
-//! ends, so that no node outlives the testnet that started it.
+//! `dela-testnet node`: runs the daemon in this process. The daemon also stops when its stdin is
+//! closed, so that no node outlives the testnet that started it.
 
 use std::ffi::OsString;
 use std::io::Read as _;

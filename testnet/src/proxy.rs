@@ -1,9 +1,8 @@
-//! A proxy between two nodes that delays what passes and sometimes cuts the
-//! connection, as links do that are long or bad.
+//! A TCP proxy between two nodes that adds latency and sometimes drops the connection, like a slow
+//! or unreliable link.
 //!
-//! Invariant: bytes arrive in their order and unchanged, or the connection
-//! ends: TCP gives no less. What waits is bounded, so that whoever sends too
-//! fast is slowed down.
+//! Invariant: as with TCP, bytes arrive in order and unchanged, or the connection ends. The queue
+//! is limited, so a fast sender gets backpressure.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -58,7 +57,8 @@ struct Shared {
 impl Proxy {
     /// Starts to carry connections to `to`.
     pub fn start(to: SocketAddr, weather: Weather, mut chance: Chance) -> anyhow::Result<Self> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("starting a proxy")?;
+        let listener =
+            TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("could not start a proxy")?;
         listener.set_nonblocking(true)?;
         let at = listener.local_addr()?;
         let zero = || AtomicU64::new(0);

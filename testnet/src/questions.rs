@@ -1,8 +1,8 @@
-//! `dela-testnet questions`: whether the search answers what people ask.
+//! `dela-testnet questions`: measures search relevance with questions as people type them.
 //!
-//! Without a node it asks one of its own, which has made-up datasets in the manner of
-//! real ones. Whoever changes the ranking compares the two figures before and after: a
-//! change that helps one question and harms ten is seen.
+//! Without `--node` it starts its own node, with fictional datasets that resemble real ones.
+//! Compare the two scores before and after a change to the ranking: they reveal a change that helps
+//! one question and harms ten.
 
 use core::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -24,16 +24,17 @@ const PLAIN: &str = "# --- plain words";
 /// An answer further down is none.
 const LOOKED_AT: usize = 10;
 
-/// What to ask.
+/// Arguments of `dela-testnet questions`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
-    /// Questions, each with a title that answers it: a regular expression after a tab
+    /// Read the questions from this file instead of using the built-in set. Each line has a
+    /// question, a tab, and a regular expression that matches the title of a correct hit
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Ask this node, instead of one with made-up datasets
+    /// Query this node instead of starting one with fictional datasets
     #[arg(long, value_name = "URL")]
     node: Option<String>,
-    /// Show what is found first for each question that is not answered
+    /// Show the top three hits for each unanswered question
     #[arg(long)]
     missed: bool,
 }
@@ -61,7 +62,7 @@ pub struct Scores {
 /// Asks, and prints the score.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let questions = arguments.file.as_ref().map(|file| {
-        std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))
+        std::fs::read_to_string(file).with_context(|| format!("could not read {}", file.display()))
     });
     let questions = questions.transpose()?;
     let scores = match &arguments.node {
@@ -76,7 +77,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let Scores { questions, plain, .. } = scores;
     crate::print(&format!(
-        "answered among the first {LOOKED_AT}: {} of {} questions, {} of {} plain words",
+        "answered in the top {LOOKED_AT} hits: {} of {} questions, {} of {} keyword queries",
         questions.answered, questions.asked, plain.answered, plain.asked
     ));
     Ok(())
@@ -93,8 +94,8 @@ pub fn ask_made_up(program: &Path, questions: Option<&str>) -> anyhow::Result<Sc
     };
     let mut cluster = Cluster::prepare_alone(program, vec![agency])?;
     cluster.start_all()?;
-    cluster.wait_for(0, "the node to answer", |_| true)?;
-    let client = cluster.members.first().context("a cluster of one")?.client.clone();
+    cluster.wait_for(0, "the node to respond", |_| true)?;
+    let client = cluster.members.first().context("the cluster has too few nodes")?.client.clone();
     let datasets = up::import(&client, &catalogue()?)?.datasets;
     cluster.wait_for_agreement(datasets)?;
     ask(&client, questions.unwrap_or(QUESTIONS))
@@ -109,9 +110,11 @@ fn ask(client: &Client, questions: &str) -> anyhow::Result<Scores> {
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
-        let (question, answer) =
-            line.split_once('\t').with_context(|| format!("line {number} has no answer"))?;
-        let answer = Regex::new(answer.trim()).with_context(|| format!("line {number}"))?;
+        let (question, answer) = line
+            .split_once('\t')
+            .with_context(|| format!("line {number} has no tab before the expected title"))?;
+        let answer = Regex::new(answer.trim())
+            .with_context(|| format!("invalid pattern on line {number}"))?;
         let query = SearchQuery {
             words: question.to_owned(),
             limit: Some(LOOKED_AT),
@@ -141,7 +144,7 @@ fn catalogue() -> anyhow::Result<String> {
     );
     for (number, line) in (1..).zip(DATASETS.lines().skip(1)) {
         let cells: Vec<&str> = line.split('\t').collect();
-        ensure!(cells.len() == 6, "dataset {number} has {} columns", cells.len());
+        ensure!(cells.len() == 6, "dataset {number} has {} columns instead of 6", cells.len());
         let [agency, swedish, english, description, keywords, theme] = cells[..] else { continue };
         writeln!(turtle, "<https://data.norrvik.example/{number}> a dcat:Dataset ;")?;
         let texts = [

@@ -1,4 +1,4 @@
-//! The sample agencies: made up, with a catalogue each.
+//! The fictional sample agencies, with their catalogues, files and notes.
 
 use dela_protocol::api::NewNote;
 use serde::Deserialize;

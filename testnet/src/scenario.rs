@@ -1,10 +1,9 @@
-//! `dela-testnet scenario`: real processes, ill-treated in one way each, and
-//! what must hold of them afterwards.
+//! `dela-testnet scenario`: fault injection against real node processes. Each scenario injects one
+//! kind of fault and then checks the guarantees.
 //!
-//! Invariant: a scenario passes only after it has looked: it compares what the
-//! nodes answer through the HTTP API with what they had acknowledged before.
-//! What it needs of the machine and does not get makes it skipped, with the
-//! reason, and never passed.
+//! Invariant: a scenario passes only after comparing the nodes' HTTP API responses with the writes
+//! that they acknowledged earlier. If the machine lacks something that a scenario needs, the
+//! scenario is reported as skipped, with the reason, and never as passed.
 
 use core::fmt::{self, Write as _};
 use std::path::PathBuf;
@@ -38,29 +37,29 @@ mod wipe;
 pub(crate) const HEALED_WITHIN: Duration =
     RECONCILE_INTERVAL.saturating_mul(2).saturating_add(Duration::from_secs(10));
 
-/// What to play.
+/// Arguments of `dela-testnet scenario`.
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct Arguments {
-    /// Play this scenario
+    /// Run this scenario
     #[arg(required_unless_present_any = ["all", "list"])]
     name: Option<Scenario>,
-    /// Play all of them, one after the other
+    /// Run all scenarios in sequence
     #[arg(long, conflicts_with_all = ["name", "list"])]
     all: bool,
-    /// List them, with what each shows
+    /// List the scenarios with their descriptions
     #[arg(long, conflicts_with = "name")]
     list: bool,
-    /// Do what is repeated so many times
+    /// Run this many rounds (seconds for `documents`, and seconds per attack for `flood`)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     rounds: Option<u32>,
-    /// Have the agency of `wipe` or `readers` publish so many records
+    /// Publish this many records in `wipe`, `readers`, `backup` and `fork`
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=200_000))]
     records: Option<u32>,
-    /// Draw from this seed; what the processes make of it differs each time
+    /// Seed the random choices; the timing of the processes still varies between runs
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Have `documents` begin with those in this folder, too
+    /// Also use the files in this folder as input for `documents`
     #[arg(long, value_name = "DIR")]
     documents: Option<PathBuf>,
     /// Keep the data folders and logs in this folder
@@ -69,7 +68,7 @@ pub struct Arguments {
     /// Print one line of JSON for each scenario
     #[arg(long)]
     json: bool,
-    /// Go on inside the namespace that `partition` has made
+    /// Continue inside the namespace that `partition` created
     #[arg(long, hide = true)]
     inside: bool,
 }
@@ -77,27 +76,27 @@ pub struct Arguments {
 /// A scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scenario {
-    /// kill -9 at random moments while agencies publish
+    /// Kill nodes (kill -9) at random moments while agencies publish
     Kill,
-    /// an agency's data folder is lost, its keys are not
+    /// Delete an agency's data folder, except for its keys
     Wipe,
-    /// an old copy of the data folder is put back
+    /// Restore an old copy of a data folder
     Backup,
-    /// one key is used by two processes that do not see each other
+    /// Use one agency key in two processes that cannot reach each other
     Fork,
-    /// a peer sends and asks as fast as the link takes
+    /// Flood a node with messages and requests from a hostile peer
     Flood,
-    /// five nodes are killed, wiped, paused and filled up
+    /// Kill, wipe and pause five nodes at random, and fill the disk of one
     Churn,
-    /// five nodes behind slow links that break
+    /// Connect five nodes through slow links that drop connections
     Latency,
-    /// a network is cut in two and joined again
+    /// Split the network in two, then reconnect it
     Partition,
-    /// a catalogue changes whole a hundred times while fifty read it
+    /// Replace a whole catalogue a hundred times while fifty clients read it
     Readers,
-    /// documents that were made to harm are checked and imported
+    /// Check and import malicious documents
     Documents,
-    /// kill -9 at random moments while files are shared, fetched and taken back
+    /// Kill nodes (kill -9) at random moments while files are shared, downloaded and removed
     Files,
 }
 
@@ -247,7 +246,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
         tell(&scenario.name(), &report, &outcome, arguments.json)?;
     }
-    if failed.is_empty() { Ok(()) } else { bail!("failed: {}", failed.join(", ")) }
+    if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
 }
 
 /// Plays one scenario.

@@ -1,4 +1,5 @@
-//! The simulator from the command line: many seeds, or one with its trace.
+//! `dela-testnet sim`: the command line of the deterministic simulator. It runs many seeds, or
+//! replays one seed with its trace.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -10,70 +11,74 @@ use dela_protocol::sim::{
     Failure, Fault, Faults, Lie, Outcome, Simulation, Tally, Turn, Violation, council,
 };
 
-/// What to simulate.
+/// Arguments of `dela-testnet sim`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
-    /// Run so many seeds
+    /// Run this many seeds
     #[arg(long, default_value_t = 100, conflicts_with = "seed")]
     seeds: u64,
-    /// Begin with this seed
+    /// Start at this seed
     #[arg(long, default_value_t = 0, conflicts_with = "seed")]
     from: u64,
-    /// Run so many seeds at a time; as many as there are cores if not given
+    /// Run this many seeds in parallel (by default, one per core)
     #[arg(long, conflicts_with = "seed", value_parser = clap::value_parser!(u16).range(1..=256))]
     jobs: Option<u16>,
-    /// Run this seed alone, and print a line about everything that happens
+    /// Run only this seed, and print a trace of every event
     #[arg(long)]
     seed: Option<u64>,
-    /// Print only how it ended
+    /// Print only failures and the final result
     #[arg(long)]
     quiet: bool,
-    /// Give the federation a charter, and a council that admits, suspends and revokes
-    /// meanwhile
+    /// Give the federation a charter and a council, which admits, suspends and revokes members
+    /// during the run
     #[arg(long)]
     charter: bool,
-    /// Simulate councils alone, a minority of each dishonest; what goes wrong is the
-    /// same whatever the other options
+    /// Simulate only councils, each with a dishonest minority; the fault options are ignored
     #[arg(long, conflicts_with_all = ["charter", "jobs"])]
     council: bool,
     #[command(flatten)]
     faults: FaultArguments,
 }
 
-/// What goes wrong; the same options give the same runs.
+/// The faults to inject. The same options give the same runs.
 #[derive(Debug, clap::Args)]
 struct FaultArguments {
-    /// So many replicas, each with an agency
+    /// Simulate this many replicas, each with its own agency
     #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u16).range(3..=500))]
     replicas: u16,
-    /// Let so many of 1,000 replicas be dishonest, at most a third
+    /// Make this many replicas per 1,000 dishonest, at most 333
     #[arg(long, default_value_t = 333, value_parser = clap::value_parser!(u64).range(0..=333))]
     dishonest: u64,
-    /// Lose so many of 1,000 messages
+    /// Drop this many messages per 1,000
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u64).range(0..=900))]
     loss: u64,
-    /// Let the network split so often
+    /// Partition the network this many times
     #[arg(long, default_value_t = 3)]
     partitions: u64,
-    /// Let so often one replica not hear another that hears it
-    #[arg(long, default_value_t = 3)]
+    /// Cut the link between two replicas in one direction this many times
+    #[arg(
+        long = "one-way-partitions",
+        alias = "deafnesses",
+        value_name = "N",
+        default_value_t = 3
+    )]
     deafnesses: u64,
-    /// Let so many replicas crash, losing what was not flushed
+    /// Crash a replica this many times, losing its unflushed writes
     #[arg(long, default_value_t = 4)]
     crashes: u64,
-    /// Let so many lose the disk, all but the high-water mark
+    /// Erase a replica's disk, except for the high-water mark, this many times
     #[arg(long, default_value_t = 1)]
     disk_losses: u64,
-    /// Let so many lose everything but their keys
+    /// Erase everything but a replica's keys this many times
     #[arg(long, default_value_t = 1)]
     total_losses: u64,
-    /// Let so many be restored from an old copy
-    #[arg(long, default_value_t = 1)]
+    /// Restore a replica from an old backup this many times
+    #[arg(long = "stale-restores", alias = "old-copies", value_name = "N", default_value_t = 1)]
     old_copies: u64,
-    /// Let so many disks be full for a while
+    /// Fill a replica's disk temporarily this many times
     #[arg(long, default_value_t = 2)]
     full_disks: u64,
-    /// Let so many agencies publish
+    /// Make this many publications
     #[arg(long, default_value_t = 60)]
     publications: u64,
 }
@@ -107,7 +112,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         return replay(seed, arguments.simulation(seed, &faults), arguments.quiet);
     }
     if arguments.seeds == 0 {
-        bail!("no seeds to run");
+        bail!("no seeds to run: --seeds must be at least 1");
     }
     let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let jobs = arguments.jobs.map_or_else(cores, usize::from);
@@ -139,7 +144,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     summary.print(begun.elapsed());
     match summary.broken.values().sum::<u64>() {
         0 => Ok(()),
-        broken => bail!("{broken} of {} seeds broke a promise", arguments.seeds),
+        broken => bail!("{broken} of {} seeds violated an invariant", arguments.seeds),
     }
 }
 
@@ -174,7 +179,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     }
     match broken {
         0 => Ok(()),
-        broken => bail!("{broken} of {count} councils broke a promise"),
+        broken => bail!("{broken} of {count} councils violated an invariant"),
     }
 }
 
@@ -242,26 +247,26 @@ impl Summary {
             ("seeds", seeds.to_string()),
             ("messages", self.messages.to_string()),
             ("publications acknowledged", tally.acknowledged.to_string()),
-            ("publications refused while unsure", tally.refused.to_string()),
-            ("healing, median", format!("{:.1} s", seconds(healed.get(healed.len() / 2)))),
-            ("healing, longest", format!("{:.1} s", seconds(healed.last()))),
-            ("dishonest blamed", tally.blames.to_string()),
-            ("dishonest cut off", tally.cut_offs.to_string()),
-            ("dishonest throttled", tally.throttled.to_string()),
-            ("honest throttled", tally.honest_throttled.to_string()),
-            ("forks told of", tally.forks.to_string()),
+            ("honest publications refused", tally.refused.to_string()),
+            ("time to converge, median", format!("{:.1} s", seconds(healed.get(healed.len() / 2)))),
+            ("time to converge, maximum", format!("{:.1} s", seconds(healed.last()))),
+            ("dishonest peers blamed", tally.blames.to_string()),
+            ("dishonest peers cut off", tally.cut_offs.to_string()),
+            ("dishonest peers throttled", tally.throttled.to_string()),
+            ("honest peers throttled", tally.honest_throttled.to_string()),
+            ("forks reported", tally.forks.to_string()),
             ("omissions", broken(Violation::Omission).to_string()),
-            ("forged accepted", broken(Violation::Forged).to_string()),
-            ("rolled back", broken(Violation::RolledBack).to_string()),
-            ("resurrected", broken(Violation::Resurrected).to_string()),
-            ("signed twice", broken(Violation::SignedTwice).to_string()),
-            ("honest blamed", broken(Violation::HonestBlamed).to_string()),
-            ("forks wrong or untold", broken(Violation::Fork).to_string()),
-            ("stuck", broken(Violation::Stuck).to_string()),
-            ("not the same after healing", broken(Violation::Diverged).to_string()),
-            ("torn about the dishonest", broken(Violation::Torn).to_string()),
-            ("intruded", broken(Violation::Intruded).to_string()),
-            ("without end", broken(Violation::Livelock).to_string()),
+            ("forged records accepted", broken(Violation::Forged).to_string()),
+            ("heads rolled back", broken(Violation::RolledBack).to_string()),
+            ("removed records resurrected", broken(Violation::Resurrected).to_string()),
+            ("positions signed twice", broken(Violation::SignedTwice).to_string()),
+            ("honest peers blamed", broken(Violation::HonestBlamed).to_string()),
+            ("forks misreported or missed", broken(Violation::Fork).to_string()),
+            ("nodes unable to publish again", broken(Violation::Stuck).to_string()),
+            ("divergences on honest agencies", broken(Violation::Diverged).to_string()),
+            ("divergences on dishonest agencies", broken(Violation::Torn).to_string()),
+            ("membership violations", broken(Violation::Intruded).to_string()),
+            ("livelocks", broken(Violation::Livelock).to_string()),
             ("time taken", format!("{:.1} s", took.as_secs_f64())),
         ]
         .map(|(name, value)| (name.to_owned(), value))

@@ -1,4 +1,4 @@
-//! `dela-testnet up`: a federation of agencies on this machine.
+//! `dela-testnet up`: starts a local federation of sample agencies.
 
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -12,19 +12,19 @@ use serde::Serialize;
 use crate::cluster::Cluster;
 use crate::sample::{self, SampleFile};
 
-/// What to start.
+/// Arguments of `dela-testnet up`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
-    /// Start so many nodes; the first three publish a sample catalogue
+    /// Start this many nodes; the first three publish a sample catalogue
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(2..=50))]
     nodes: u16,
-    /// Stop when all hold the same and this was checked
+    /// Exit once the nodes have converged and the result has been verified
     #[arg(long)]
     once: bool,
-    /// Keep the data folders here, and go on from what is in them
+    /// Keep the data folders in this folder, and reuse any that already exist
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Print one line of JSON when ready
+    /// Print one line of JSON when the federation is ready
     #[arg(long)]
     json: bool,
 }
@@ -53,7 +53,10 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let begun = Instant::now();
     let program = std::env::current_exe()?;
     let mut cluster = Cluster::start(&program, sample::agencies(count), arguments.data.as_deref())?;
-    crate::say(&format!("all answer after {:.1} s; publishing ...", begun.elapsed().as_secs_f64()));
+    crate::say(&format!(
+        "all nodes are up after {:.1} s; publishing the sample catalogues ...",
+        begun.elapsed().as_secs_f64()
+    ));
 
     let publishing = Instant::now();
     let new = without_datasets(&cluster)?;
@@ -73,7 +76,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.once {
         return Ok(());
     }
-    crate::say("the federation stays up until you press Ctrl-C");
+    crate::say("the federation is running; press Ctrl-C to stop it");
     stay(&mut cluster)
 }
 
@@ -116,7 +119,7 @@ fn publish(cluster: &Cluster, places: &[usize]) -> anyhow::Result<u64> {
         .into_iter()
         .map(|import| match import.join() {
             Ok(datasets) => datasets,
-            Err(_) => bail!("an import ended in a panic"),
+            Err(_) => bail!("an import thread panicked"),
         })
         .sum()
 }
@@ -176,7 +179,7 @@ fn check(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
             let found = member.client.search(&query)?.value;
             ensure!(
                 found.total > 0 && found.datasets.iter().all(|dataset| dataset.verified),
-                "{} does not find what {} published",
+                "the search at {} does not return verified datasets of {}",
                 member.http,
                 publisher.sample.name
             );
@@ -201,7 +204,7 @@ fn ready(cluster: &Cluster, statuses: &[Status], converged: Duration) -> anyhow:
 }
 
 fn root(statuses: &[Status]) -> anyhow::Result<String> {
-    Ok(statuses.first().context("a federation without nodes")?.root.to_string())
+    Ok(statuses.first().context("the federation has no nodes")?.root.to_string())
 }
 
 fn show(
@@ -227,11 +230,11 @@ fn show(
         text.push_str(&line);
     }
     let program = this_program();
-    let one = cluster.members.first().context("a federation without nodes")?;
-    let last = cluster.members.last().context("a federation without nodes")?;
+    let one = cluster.members.first().context("the federation has no nodes")?;
+    let last = cluster.members.last().context("the federation has no nodes")?;
     let summary = format!(
-        "\n{} nodes hold the same {records} records ({datasets} datasets), root {}\n\
-         published in {:.2} s; all equal and searchable {:.2} s after publishing began\n\
+        "\n{} nodes have converged on {records} records ({datasets} datasets), root {}\n\
+         published in {:.2} s; searchable on all nodes {:.2} s after publishing started\n\
          \n\
          Try:\n  \
          {program} client --node {} search badvatten\n  \
@@ -270,7 +273,7 @@ fn stay(cluster: &mut Cluster) -> anyhow::Result<()> {
         tokio::pin!(stop);
         loop {
             tokio::select! {
-                asked = &mut stop => return asked.context("waiting for Ctrl-C"),
+                asked = &mut stop => return asked.context("could not listen for Ctrl-C"),
                 _ = look.tick() => report_ended(cluster),
             }
         }
@@ -283,7 +286,7 @@ fn report_ended(cluster: &mut Cluster) {
     for member in &mut cluster.members {
         if let Some(how) = member.ended() {
             crate::say(&format!(
-                "the node of {} ended ({how}); start it again with:\n  \
+                "the node of {} exited ({how}); restart it with:\n  \
                  {} node --data {}",
                 member.sample.name,
                 this_program(),

@@ -1,7 +1,6 @@
-//! Announcements of agencies that are made up on the spot, with signatures that
-//! hold or do not.
+//! Generates announcements from newly created agencies, with valid or forged signatures.
 //!
-//! Invariant: no two are equal, so that gossip takes none for a duplicate.
+//! Invariant: every announcement is unique, so gossip never drops one as a duplicate.
 
 use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::dcat::term;

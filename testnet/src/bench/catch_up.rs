@@ -1,9 +1,9 @@
-//! An empty replica catches up with a full one, in one process and without a network: what it
-//! costs to verify and store records and to make them searchable, by [the parts](super::floor)
-//! alone. [`newcomer`](super::newcomer) is the same with real processes.
+//! Benchmark of catch-up: an empty replica syncs from a full one, in one process and without a
+//! network. It measures the CPU time to verify, store and index the records, relative to [the
+//! baseline](super::floor). [`newcomer`](super::newcomer) measures the same with real processes.
 //!
-//! Invariant: only the work of the one that catches up is timed; the one that serves is another
-//! machine's.
+//! Invariant: only the receiving replica is timed, because the serving one would run on another
+//! machine.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -75,7 +75,10 @@ fn once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)
     if let Step::CommitAt(due) = follower.step(Instant::now())? {
         follower.step(due)?;
     }
-    anyhow::ensure!(search.len() == u64::try_from(records)?, "not all can be found");
+    anyhow::ensure!(
+        search.len() == u64::try_from(records)?,
+        "some records are missing from the search index"
+    );
     let busy = at_rest(std::process::id()).saturating_sub(before + traffic.far_busy);
     Ok((busy, far.into_store()))
 }

@@ -1,9 +1,9 @@
-//! What it takes to find and fetch few changes among very many records: the
-//! bytes beside the records themselves.
+//! Benchmark of reconciliation overhead: the bytes, other than the records themselves, needed to
+//! find and fetch a few changes among very many records.
 //!
-//! The cost goes by how many agencies changed, so it is taken twice: with the
-//! changes in as many agencies as there are changes, and gathered in a fifth of
-//! them, as publishers do who change several datasets at once.
+//! The cost depends on how many agencies changed, so it is measured twice: with each change in a
+//! different agency, and with the changes concentrated in a fifth as many agencies, as happens when
+//! publishers change several datasets at once.
 
 use std::collections::BTreeSet;
 
@@ -66,12 +66,13 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             found.push(once(&base, scale, changed, &mut dice)?);
         }
         let values = found.iter().map(|traffic| figure(traffic.overhead())).collect();
-        let what =
-            format!("{changes} changes in {changed} of {agencies} agencies, {total} records");
+        let what = format!(
+            "overhead of {changes} changes in {changed} of {agencies} agencies, {total} records"
+        );
         let row = Row::new(NAME, what, Unit::Bytes, values).at_most(15.0 * 1024.0);
         rows.push(row.note(found.first().map_or(String::new(), told)));
         let heads = found.iter().filter_map(|traffic| traffic.beside.get(HEADS).copied());
-        let what = format!("of it the {changed} signed heads");
+        let what = format!("share of that overhead taken by the {changed} signed heads");
         rows.push(Row::new(NAME, what, Unit::Bytes, heads.map(figure).collect()));
     }
     Ok(rows)
@@ -84,7 +85,7 @@ fn told(traffic: &Traffic) -> String {
     let parts: Vec<String> =
         parts.iter().map(|(what, bytes)| format!("{what} {bytes} B")).collect();
     format!(
-        "{} messages, records of {} B, and beside them: {}",
+        "{} messages, {} B of records; overhead: {}",
         traffic.messages,
         traffic.records,
         parts.join(", ")
@@ -108,7 +109,7 @@ fn once(
     for agency in agencies {
         let id = Publisher::numbered(agency).id();
         let catalogue = catalogues.iter().find(|catalogue| catalogue.id() == id);
-        let catalogue = catalogue.context("every agency has a catalogue")?;
+        let catalogue = catalogue.context("an agency has no catalogue")?;
         let bytes = change(base, agency, catalogue, scale, scale.changes / changed, dice)?;
         let from = NodeId::from_bytes([9; 32]);
         let Ok(outputs) = far.handle(Input::Announced { from, token: agency, bytes }, NOW);

@@ -78,7 +78,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
 fn told(file: &Path, said: &[Statement]) -> String {
     let bytes: usize = said.iter().map(|statement| statement.body.len()).sum();
     let mean = bytes / said.len().max(1);
-    format!("{NAME}: {} has {} entries of {mean} bytes", file.display(), said.len())
+    format!("{NAME}: {} has {} entries averaging {mean} bytes", file.display(), said.len())
 }
 
 /// Returns what real catalogues say, and which they are; what made-up ones say
@@ -98,12 +98,12 @@ fn statements(settings: &Settings) -> (Vec<Statement>, String) {
                 talk(&told(&file, &said));
                 statements.extend(said);
             }
-            Err(error) => talk(&format!("{NAME}: {} is left out: {error}", file.display())),
+            Err(error) => talk(&format!("{NAME}: skipping {}: {error}", file.display())),
         }
     }
     if statements.is_empty() {
         let made_up = (0..1_000).map(statement).collect();
-        return (made_up, "made up: no corpus of real catalogues was found".to_owned());
+        return (made_up, "fictional, because no real catalogues were found".to_owned());
     }
     let source = format!(
         "the {} entries of {catalogues} real catalogues, published by one agency after another",

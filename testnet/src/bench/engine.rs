@@ -1,7 +1,7 @@
-//! Sled alone: what the node's store is measured against, and a look at the
-//! bytes that the node has written.
+//! Direct access to sled, as the baseline for the node's store and to read the bytes that the node
+//! wrote.
 //!
-//! Invariant: sled is opened as the node opens it.
+//! Invariant: sled is opened with the same settings as in the node.
 
 use std::path::Path;
 use std::thread::sleep;
@@ -54,7 +54,7 @@ pub(super) fn records_of(store: &Path) -> anyhow::Result<Entries> {
     let entries =
         table.iter().map(|entry| entry.map(|(key, value)| (key.to_vec(), value.to_vec())));
     let entries: Entries = entries.collect::<Result<_, _>>()?;
-    anyhow::ensure!(!entries.is_empty(), "the store has no table of records");
+    anyhow::ensure!(!entries.is_empty(), "the store's records tree is empty");
     Ok(entries)
 }
 

@@ -1,9 +1,8 @@
-//! Two replicas that exchange messages as bytes, with every byte and the work
-//! of the far side counted.
+//! Connects two replicas in memory, counting every byte that they exchange and the CPU time of the
+//! serving side.
 //!
-//! Invariant: what one side says reaches the other only through the encoding
-//! that goes over the wire, and time stands still, so that nothing happens but
-//! what follows from their meeting.
+//! Invariant: every message passes through the wire encoding, and the clock is frozen, so the only
+//! activity is the reconciliation itself.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -64,10 +63,10 @@ impl Traffic {
     fn count_request(&mut self, request: &Request, bytes: usize) {
         let what = match request {
             Request::Status { .. } => "roots",
-            Request::Summaries { .. } => "buckets asked for",
-            Request::Heads { .. } => "heads asked for",
-            Request::Since { .. } => "pages asked for",
-            Request::Map { .. } | Request::Records { .. } => "repairs asked for",
+            Request::Summaries { .. } => "bucket requests",
+            Request::Heads { .. } => "head requests",
+            Request::Since { .. } => "page requests",
+            Request::Map { .. } | Request::Records { .. } => "repair requests",
             Request::Membership(_) => "membership",
         };
         self.count(what, bytes);
@@ -85,13 +84,13 @@ impl Traffic {
                 bytes
             }
             Response::Summaries(_) => {
-                self.count("summaries of heads", bytes);
+                self.count("head summaries", bytes);
                 bytes
             }
             Response::Heads(heads) => {
                 let statements = heads.iter().map(|one| sum(&one.statements)).sum();
                 let signed = heads.iter().map(|one| one.head.len()).sum();
-                self.count("statements of agencies", statements);
+                self.count("agency statements", statements);
                 self.count(HEADS, signed);
                 statements + signed
             }
@@ -152,7 +151,7 @@ impl<N: Store, F: Store> Pair<N, F> {
             beside()?;
         }
         if self.near.root() != self.far.root() {
-            bail!("the two replicas do not hold the same after all that was said");
+            bail!("the two replicas still differ after reconciliation");
         }
         Ok((self.traffic, self.near, self.far))
     }
@@ -205,7 +204,9 @@ impl<N: Store, F: Store> Pair<N, F> {
                     self.handled(side, watch);
                     self.tell(side, Input::Verified { id, holds })?;
                 }
-                Output::Event(Event::Blamed { reason, .. }) => bail!("blamed for {reason}"),
+                Output::Event(Event::Blamed { reason, .. }) => {
+                    bail!("a replica blamed its peer for {reason}")
+                }
                 Output::Event(_) | Output::Announce(_) | Output::Judge { .. } => {}
             }
         }

@@ -94,7 +94,7 @@ impl Parts {
     }
 }
 
-/// Returns the rows for the processor time that so many records took, with the floor of each repeat.
+/// Returns the result rows, given the CPU time and the baseline of each repeat.
 pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Floor)]) -> Vec<Row> {
     let row = |what: &str, unit, of: fn(f64, &Floor) -> f64| {
         let each =

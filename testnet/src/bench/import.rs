@@ -1,5 +1,5 @@
-//! Importing a file of some thousand datasets over HTTP, from sending it until
-//! it is acknowledged as durable, by the time its parsing takes alone.
+//! Benchmark of importing a file of about a thousand datasets over HTTP. It measures the time from
+//! the request to the durable acknowledgement, relative to the time that parsing alone takes.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -63,7 +63,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     };
     let whole = took.iter().map(|one| by(one.whole, one.parsing)).collect();
     let mut rows = vec![
-        Row::new(NAME, "over HTTP, time by that of parsing", Unit::Ratio, whole)
+        Row::new(NAME, "import time over HTTP / parsing time", Unit::Ratio, whole)
             .at_most(3.0)
             .note(source),
     ];
@@ -71,20 +71,28 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         took.iter().map(|one| by(one.parsing + one.signing + one.storing, one.parsing)).collect();
     rows.push(Row::new(
         NAME,
-        "parsing, signing and storing alone, by the same",
+        "(parsing + signing + storing time) / parsing time",
         Unit::Ratio,
         least,
     ));
     let of_processor = [
-        ("over HTTP, processor time by that of parsing", busy(|one| one.whole_busy)),
-        ("reading and dividing into records, by the same", busy(|one| one.reading_busy)),
+        ("import CPU time over HTTP / parsing CPU time", busy(|one| one.whole_busy)),
+        (
+            "CPU time to parse and split into records / parsing CPU time",
+            busy(|one| one.reading_busy),
+        ),
     ];
     let known = of_processor.into_iter().filter(|(_, values)| !values.is_empty());
     rows.extend(known.map(|(what, values)| Row::new(NAME, what, Unit::Ratio, values)));
-    rows.push(Row::new(NAME, "over HTTP", Unit::Milliseconds, milliseconds(|one| one.whole)));
-    rows.push(Row::new(NAME, "parsing alone", Unit::Milliseconds, milliseconds(|one| one.parsing)));
-    rows.push(Row::new(NAME, "signing alone", Unit::Milliseconds, milliseconds(|one| one.signing)));
-    rows.push(Row::new(NAME, "storing alone", Unit::Milliseconds, milliseconds(|one| one.storing)));
+    rows.push(Row::new(
+        NAME,
+        "import time over HTTP",
+        Unit::Milliseconds,
+        milliseconds(|one| one.whole),
+    ));
+    rows.push(Row::new(NAME, "parsing time", Unit::Milliseconds, milliseconds(|one| one.parsing)));
+    rows.push(Row::new(NAME, "signing time", Unit::Milliseconds, milliseconds(|one| one.signing)));
+    rows.push(Row::new(NAME, "storing time", Unit::Milliseconds, milliseconds(|one| one.storing)));
     Ok(rows)
 }
 
@@ -99,14 +107,14 @@ fn file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
     let count = if settings.quick { 20 } else { DATASETS };
     let datasets: Vec<_> = (0..count).map(written::dataset).collect();
     let bytes = export::catalogue(&datasets, Format::RdfXml);
-    Ok((bytes, format!("{count} datasets, made up")))
+    Ok((bytes, format!("{count} fictional datasets")))
 }
 
 fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     let (parsing, parsing_busy) = timed(|| {
         let mut triples: usize = 0;
         for triple in RdfXmlParser::new().lenient().for_slice(bytes) {
-            triple.context("the file is RDF/XML")?;
+            triple.context("the file is not valid RDF/XML")?;
             triples += 1;
         }
         ensure!(triples > 0, "the file has no triples");
@@ -127,7 +135,7 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     let (signing, storing) = keeping(&entries)?;
 
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
-    let client = &cluster.members.first().context("two nodes")?.client;
+    let client = &cluster.members.first().context("the cluster has too few nodes")?.client;
     let mut body = bytes;
     let upload = Upload {
         bytes: u64::try_from(bytes.len())?,
@@ -143,7 +151,7 @@ fn once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<Took> {
     let whole = begun.elapsed();
     let after = process.and_then(processor::of_process);
     let whole_busy = before.zip(after).map(|(before, after)| after.saturating_sub(before));
-    ensure!(figure(report.created) >= figure(entries.len()), "not all was imported");
+    ensure!(figure(report.created) >= figure(entries.len()), "some entries were not imported");
     talk(&format!(
         "{NAME}: {} datasets in {whole:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
         report.datasets

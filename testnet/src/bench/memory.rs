@@ -1,9 +1,9 @@
-//! What a node keeps resident that holds as many datasets as Sweden has, and
-//! what it does while nothing happens.
+//! Benchmark of resident memory and idle CPU usage, for a node with as many datasets as Sweden
+//! publishes.
 //!
-//! Three real nodes: two import half of the datasets each, the third only
-//! replicates. They are measured once everything can be searched and some
-//! seconds have passed, and the third again after a restart.
+//! It runs three real nodes: two import half of the datasets each, and the third only replicates.
+//! They are measured some seconds after everything is searchable, and the third again after a
+//! restart.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -40,7 +40,7 @@ pub(super) struct Resident {
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     if !cfg!(target_os = "linux") {
-        talk(&format!("{NAME}: left out, because only Linux tells it in /proc"));
+        talk(&format!("{NAME}: skipped, because it needs Linux's /proc"));
         return Ok(Vec::new());
     }
     let datasets = u64::try_from((settings.records / 4).max(2))?;
@@ -60,10 +60,10 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let before = ticks(&cluster, 2)?;
     sleep(rest);
     let busy = (ticks(&cluster, 2)? - before) / TICKS_PER_SECOND / rest.as_secs_f64() * 100.0;
-    let folder = cluster.members.get(2).context("three nodes")?.data.clone();
+    let folder = cluster.members.get(2).context("the cluster has too few nodes")?.data.clone();
     let search = bytes_in(&folder.join("search"))?;
     cluster.restart(2)?;
-    cluster.wait_for(2, "everything to be there again", |status| {
+    cluster.wait_for(2, "all datasets to be searchable again", |status| {
         status.datasets >= expected && status.search_behind == 0
     })?;
     sleep(rest);
@@ -76,7 +76,10 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             Unit::Megabytes,
             vec![resident.total],
         )
-        .note(format!("{:.1} MB of it its own, the rest is files", resident.of_its_own))
+        .note(format!(
+            "{:.1} MB is anonymous memory; the rest is mapped files",
+            resident.of_its_own
+        ))
     };
     let per_record = (restarted.of_its_own - empty.of_its_own) * 1e6 / figure(expected);
     Ok(vec![
@@ -84,11 +87,16 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         row("resident after importing half", importer).at_most(150.0),
         row("resident after a restart", restarted).at_most(150.0),
         row("resident while empty", empty),
-        Row::new(NAME, "own memory for a record, after a restart", Unit::Bytes, vec![per_record]),
-        Row::new(NAME, "one core while idle", Unit::Percent, vec![busy]).at_most(1.0),
         Row::new(
             NAME,
-            "a record in the search index",
+            "anonymous memory per record after a restart",
+            Unit::Bytes,
+            vec![per_record],
+        ),
+        Row::new(NAME, "idle CPU usage, of one core", Unit::Percent, vec![busy]).at_most(1.0),
+        Row::new(
+            NAME,
+            "search index size per record",
             Unit::Bytes,
             vec![figure(search) / figure(expected)],
         ),
@@ -116,7 +124,9 @@ pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Reside
     let kilobytes = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name));
         let number = line.and_then(|line| line.split_whitespace().next());
-        number.and_then(|number| number.parse::<f64>().ok()).context("a process has memory")
+        number
+            .and_then(|number| number.parse::<f64>().ok())
+            .context("/proc/PID/status lacks a memory figure")
     };
     let megabytes = |kilobytes: f64| kilobytes * 1024.0 / 1e6;
     Ok(Resident {
@@ -128,17 +138,17 @@ pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Reside
 /// Returns how long a process has been busy.
 fn ticks(cluster: &Cluster, index: usize) -> anyhow::Result<f64> {
     let stat = proc(cluster, index, "stat")?;
-    let (_, after_name) = stat.rsplit_once(") ").context("the form of /proc/PID/stat")?;
+    let (_, after_name) = stat.rsplit_once(") ").context("/proc/PID/stat is malformed")?;
     let fields: Vec<&str> = after_name.split(' ').collect();
     match (fields.get(11), fields.get(12)) {
         (Some(user), Some(system)) => Ok(user.parse::<f64>()? + system.parse::<f64>()?),
-        _ => bail!("/proc/PID/stat has {} fields", fields.len()),
+        _ => bail!("/proc/PID/stat has only {} fields", fields.len()),
     }
 }
 
 fn proc(cluster: &Cluster, index: usize, file: &str) -> anyhow::Result<String> {
-    let member = cluster.members.get(index).context("a node of the cluster")?;
+    let member = cluster.members.get(index).context("the cluster has no such node")?;
     let mut path = String::from("/proc/");
-    write!(path, "{}/{file}", member.process_id().context("a node that runs")?)?;
+    write!(path, "{}/{file}", member.process_id().context("the node is not running")?)?;
     Ok(fs::read_to_string(path)?)
 }

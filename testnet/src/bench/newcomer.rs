@@ -1,9 +1,9 @@
-//! A new node that meets one which holds everything: after how long it has it all, and finds it,
-//! and what it takes then.
+//! Benchmark of initial sync: the time until a new node has stored and indexed everything from a
+//! full node, and the resources that it uses.
 //!
-//! Two real processes on this machine. The store of the first is filled before it starts, by a
-//! hundred agencies, and it has made all of it searchable before the second begins: what is timed
-//! is the second, while the first does nothing but serve.
+//! Both nodes are real processes on this machine. The first node's store is filled with the records
+//! of a hundred agencies before it starts, and is fully indexed before the second node starts. Only
+//! the second node is timed; the first does nothing but serve it.
 
 use std::time::{Duration, Instant};
 
@@ -50,7 +50,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let many = settings.records * LARGE_TIMES;
         let (more, each_of_many) = of(settings, &parts, many, 1)?;
         rows.extend(more);
-        let what = format!("time for a record with {many} by that with {}", settings.records);
+        let what = format!("sync time per record, {many} records / {} records", settings.records);
         rows.push(Row::new(NAME, what, Unit::Ratio, vec![each_of_many / each]).at_most(1.5));
     }
     Ok(rows)
@@ -74,7 +74,7 @@ fn of(
     cluster.wait_longer_for(0, patience, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    at_rest(cluster.member(0)?.process_id().context("a node that runs")?);
+    at_rest(cluster.member(0)?.process_id().context("the node is not running")?);
     let (mut arrivals, mut took) = (Vec::new(), Vec::new());
     for repeat in 0..repeats {
         talk(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
@@ -88,14 +88,14 @@ fn of(
     };
     let mut rows = floor::rows(NAME, records, &took);
     rows.extend([
-        row("everything stored", Unit::Seconds, |one| one.stored),
-        row("everything searchable", Unit::Seconds, |one| one.searchable),
-        row("cores that it kept busy until then", Unit::Ratio, |one| one.cores),
-        row("resident then", Unit::Megabytes, |one| one.resident),
-        row("a record in its store", Unit::Bytes, |one| one.store),
-        row("a record in its search index", Unit::Bytes, |one| one.index),
-        row("p99 of searches by HTTP", Unit::Milliseconds, |one| one.query),
-        row("a search without words, repeated", Unit::Milliseconds, |one| one.browsing),
+        row("time until all are stored", Unit::Seconds, |one| one.stored),
+        row("time until all are searchable", Unit::Seconds, |one| one.searchable),
+        row("average busy cores during the sync", Unit::Ratio, |one| one.cores),
+        row("resident memory after the sync", Unit::Megabytes, |one| one.resident),
+        row("store size per record", Unit::Bytes, |one| one.store),
+        row("search index size per record", Unit::Bytes, |one| one.index),
+        row("search p99 over HTTP", Unit::Milliseconds, |one| one.query),
+        row("repeated empty search, median", Unit::Milliseconds, |one| one.browsing),
     ]);
     let mut times: Vec<f64> = arrivals.iter().map(|one| one.searchable).collect();
     Ok((rows, quantile(&mut times, 500) / figure(records)))
@@ -107,7 +107,7 @@ fn arrive(
     cluster: &mut Cluster,
     (datasets, patience): (u64, Duration),
 ) -> anyhow::Result<Arrival> {
-    let sample = sample::agencies(2).pop().context("two agencies")?;
+    let sample = sample::agencies(2).pop().context("there is no sample agency")?;
     let index = cluster.prepare_one(sample)?;
     let newcomer = cluster.member(index)?;
     newcomer.federation = Some(FEDERATION.to_owned());
@@ -122,7 +122,7 @@ fn arrive(
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     let searchable = begun.elapsed().as_secs_f64();
-    let process = cluster.member(index)?.process_id().context("a node that runs")?;
+    let process = cluster.member(index)?.process_id().context("the node is not running")?;
     let cores = of_process(process).unwrap_or_default().as_secs_f64() / searchable;
     let busy = at_rest(process);
     let client = cluster.member(index)?.client.clone();

@@ -1,10 +1,10 @@
-//! The pages of a node that holds as many datasets as Sweden has: how large
-//! each is, how long it takes, and how long the first one takes after something
-//! has changed, when nothing that is kept of the state before is of use.
+//! Benchmark of the web UI on a node with as many datasets as Sweden publishes. It measures each
+//! page's size, its response time, and the time of the first request after a change has invalidated
+//! the caches.
 //!
-//! A real node, asked over its own port. Its store is filled before it starts,
-//! by a hundred agencies of which one has a fifth of everything: its pages are
-//! those that are measured, as no other agency's cost more.
+//! Requests go to a real node's HTTP port. Its store is filled before it starts with the records of
+//! a hundred agencies. One of them owns a fifth of the datasets, and its pages are measured because
+//! they are the most expensive.
 
 use std::fmt::Write as _;
 use std::io::{Read as _, Write as _};
@@ -77,7 +77,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     cluster.wait_longer_for(0, INDEXING_PATIENCE, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    talk(&format!("{NAME}: asking for pages ..."));
+    talk(&format!("{NAME}: requesting pages ..."));
     let mut pages = pages(&largest);
     let requests = if settings.quick { 1 } else { REQUESTS };
     let changes = if settings.quick { 1 } else { CHANGES };
@@ -105,9 +105,14 @@ fn rows(page: Page, datasets: u64) -> [Row; 3] {
     [
         Row::new(NAME, format!("{name}, {datasets} datasets"), Unit::Milliseconds, warm)
             .at_most(MILLISECONDS_MAX),
-        Row::new(NAME, format!("{name}, first after a change"), Unit::Milliseconds, changed)
-            .at_most(MILLISECONDS_MAX),
-        Row::new(NAME, format!("{name}, uncompressed"), Unit::Bytes, bytes).at_most(BYTES_MAX),
+        Row::new(
+            NAME,
+            format!("{name}, first request after a change"),
+            Unit::Milliseconds,
+            changed,
+        )
+        .at_most(MILLISECONDS_MAX),
+        Row::new(NAME, format!("{name}, uncompressed size"), Unit::Bytes, bytes).at_most(BYTES_MAX),
     ]
 }
 
@@ -193,30 +198,31 @@ fn profile(publisher: &Publisher, number: u64) -> anyhow::Result<Statement> {
         (subject.clone(), term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())),
         (subject, term::FOAF_NAME.to_owned(), Object::plain(&name)),
     ];
-    let description = Description::new(&iri, triples).context("a profile is short")?;
+    let description =
+        Description::new(&iri, triples).context("could not build the agency's profile")?;
     Ok(Statement::describe(RecordKind::Profile, &description))
 }
 
 fn pages(example: &Example) -> Vec<Page> {
     let Example { agency, dataset } = example;
     let paths = [
-        ("the start page", "/".to_owned()),
-        ("the search, without words", "/search".to_owned()),
-        ("a search for one word", "/search?q=luftkvalitet".to_owned()),
-        ("a search for three words", "/search?q=statistik+kommun+vatten".to_owned()),
-        ("a search for a misspelt word", "/search?q=luftkvallitet".to_owned()),
-        ("a search narrowed twice", "/search?theme=ENVI&format=CSV".to_owned()),
-        ("a dataset", format!("/dataset/{dataset}")),
-        ("the agencies", "/agencies".to_owned()),
-        ("an agency", format!("/agency/{agency}")),
-        ("the federation", "/federation".to_owned()),
-        ("insight", "/insight".to_owned()),
-        ("insight of an agency", format!("/insight?agency={agency}")),
-        ("agencies side by side", "/insight/agencies".to_owned()),
+        ("start page", "/".to_owned()),
+        ("empty search", "/search".to_owned()),
+        ("search for one word", "/search?q=luftkvalitet".to_owned()),
+        ("search for three words", "/search?q=statistik+kommun+vatten".to_owned()),
+        ("search for a misspelt word", "/search?q=luftkvallitet".to_owned()),
+        ("search with two filters", "/search?theme=ENVI&format=CSV".to_owned()),
+        ("dataset page", format!("/dataset/{dataset}")),
+        ("agency list", "/agencies".to_owned()),
+        ("agency page", format!("/agency/{agency}")),
+        ("federation page", "/federation".to_owned()),
+        ("statistics", "/insight".to_owned()),
+        ("statistics of an agency", format!("/insight?agency={agency}")),
+        ("agency comparison", "/insight/agencies".to_owned()),
         ("quality", "/quality".to_owned()),
         ("quality of an agency", format!("/quality?agency={agency}")),
-        ("the sources", "/sources".to_owned()),
-        ("signing in", "/share".to_owned()),
+        ("source list", "/sources".to_owned()),
+        ("sign-in page", "/share".to_owned()),
     ];
     let page = |(name, path)| Page {
         name,
@@ -236,7 +242,11 @@ fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
         description: text("Ändrar något, så att inget som sparats gäller.".to_owned()),
         ..NewDataset::default()
     };
-    cluster.member(0)?.client.publish(&dataset, PublishOptions::default()).context("publishing")?;
+    cluster
+        .member(0)?
+        .client
+        .publish(&dataset, PublishOptions::default())
+        .context("could not publish")?;
     cluster.wait_for(0, "the change to be searchable", |status| status.search_behind == 0)?;
     Ok(())
 }
@@ -257,7 +267,7 @@ pub(super) fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)>
     stream.read_to_end(&mut answer)?;
     let took = begun.elapsed().as_secs_f64() * 1_000.0;
     let text = String::from_utf8_lossy(&answer);
-    let (head, body) = text.split_once("\r\n\r\n").context("an answer has a head")?;
-    ensure!(head.starts_with("HTTP/1.1 200 "), "{path} is answered with {head}");
+    let (head, body) = text.split_once("\r\n\r\n").context("the response has no header section")?;
+    ensure!(head.starts_with("HTTP/1.1 200 "), "the request for {path} returned {head}");
     Ok((took, body.len()))
 }

@@ -1,5 +1,5 @@
-//! The agencies and datasets that are measured with: made up, signed in
-//! earnest, and the same in every run.
+//! Test data for the benchmarks: fictional agencies and datasets with real signatures, identical in
+//! every run.
 
 use std::path::{Path, PathBuf};
 
@@ -51,7 +51,7 @@ pub(super) fn head_after(
     }
     let publisher = Publisher::numbered(agency);
     let signer = Signer::new(&publisher.agency, SecretKey::from_bytes(&secret));
-    let signer = signer.context("the key of an agency by its number")?;
+    let signer = signer.context("the key does not belong to the agency")?;
     let commitment = Commitment {
         previous: catalogue.head.as_ref().map_or(HeadId::NONE, Head::id),
         ..publisher.head(catalogue, position).commitment()

@@ -1,5 +1,5 @@
-//! How long a thread or a process has been on a processor: what its work costs,
-//! however busy the machine is. Only Linux tells it, in `/proc`.
+//! CPU time of a thread or process, which measures the cost of its work regardless of other load on
+//! the machine. It is read from `/proc`, so it is available only on Linux.
 
 use std::fs;
 use std::thread::sleep;

@@ -84,7 +84,7 @@ async fn meet(mesh: &mut Mesh) -> anyhow::Result<()> {
             return Ok(());
         }
     }
-    anyhow::bail!("the nodes of a mesh do not hear each other")
+    anyhow::bail!("announcements do not reach every node of a mesh")
 }
 
 /// Returns who dials whom: each node some that came before it, so that all are
@@ -123,7 +123,7 @@ impl Sequence {
             issued_at: START,
         };
         let agency = Agency::open(vec![inception.sign_inception(&key)])?;
-        let signer = Signer::new(&agency, key).context("an agency made with this key")?;
+        let signer = Signer::new(&agency, key).context("the key does not belong to the agency")?;
         let catalogue = Catalogue::new(agency.clone());
         Ok(Self { number, agency, signer, catalogue })
     }

@@ -1,8 +1,8 @@
-//! A round in which nothing changed: how many bytes go both ways, as messages
-//! and as they leave the machine.
+//! Benchmark of a reconciliation round in which nothing changed: the bytes sent in both directions,
+//! as messages and on the connection.
 //!
-//! The second figure is counted by a proxy between two networks: encryption,
-//! multiplexing, the negotiation of protocols; not the headers of TCP and IP.
+//! A proxy between two network layers counts the bytes on the connection. They include encryption,
+//! multiplexing and protocol negotiation, but not TCP and IP headers.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -42,11 +42,11 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         anyhow::Ok(counted)
     })?;
     Ok(vec![
-        Row::new(NAME, "nothing changed, both messages", Unit::Bytes, vec![figure(messages)])
+        Row::new(NAME, "no changes, request and response", Unit::Bytes, vec![figure(messages)])
             .at_most(600.0),
-        Row::new(NAME, "nothing changed, all bytes on the connection", Unit::Bytes, counted)
+        Row::new(NAME, "no changes, all bytes on the connection", Unit::Bytes, counted)
             .at_most(600.0)
-            .note("with encryption, multiplexing and protocol names; without TCP's own headers"),
+            .note("includes encryption, multiplexing and protocol names, but not TCP headers"),
     ])
 }
 
@@ -70,7 +70,7 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
             break address;
         }
     };
-    let port = port_of(&address).context("an address with a port")?;
+    let port = port_of(&address).context("the address has no port")?;
     let count = Arc::new(AtomicUsize::new(0));
     let proxy = TcpListener::bind("127.0.0.1:0").await?;
     let place = format!("/ip4/127.0.0.1/tcp/{}", proxy.local_addr()?.port());
@@ -88,7 +88,9 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     let peer = loop {
         match near.next().await {
             NetworkEvent::Connected { node, .. } => break node,
-            NetworkEvent::DialFailed { reason, .. } => bail!("the proxy was not reached: {reason}"),
+            NetworkEvent::DialFailed { reason, .. } => {
+                bail!("could not connect to the proxy: {reason}")
+            }
             _ => {}
         }
     };

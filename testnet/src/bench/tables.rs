@@ -1,6 +1,6 @@
-//! A table as offices write them, with 300,000 rows: how long it takes to read, by the time in
-//! which the `csv` crate merely goes through the same bytes; and how long a node takes for a
-//! filtered, sorted page of it, and how much memory.
+//! Benchmark of a typical office CSV file with 300,000 rows. It measures the parsing time relative
+//! to a plain scan of the same bytes by the `csv` crate, and the time and memory that a node needs
+//! to serve a filtered, sorted page.
 
 use std::time::Instant;
 
@@ -32,7 +32,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let (mut alone, mut ratios) = (Vec::new(), Vec::new());
     for _ in 0..settings.repeats {
         let (records, through) = timed(|| go_through(&file));
-        ensure!(records? == count + 1, "the csv crate finds other rows");
+        ensure!(records? == count + 1, "the csv crate found a different number of rows");
         let (tables, reading) = timed(|| read(&file, Hint::default()));
         let rows = tables?.first().map_or(0, dela_tables::Table::rows);
         ensure!(u64::try_from(rows)? == count, "{rows} rows were read, not {count}");
@@ -40,9 +40,9 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         ratios.push(reading / through);
     }
     let mut rows = vec![
-        Row::new(NAME, "reading, time by that of the csv crate", Unit::Ratio, ratios)
+        Row::new(NAME, "parsing time / csv crate's scan time", Unit::Ratio, ratios)
             .note(format!("{count} rows, {:.1} MB", figure(file.len()) / 1e6)),
-        Row::new(NAME, "the csv crate alone", Unit::Milliseconds, alone),
+        Row::new(NAME, "csv crate's scan time", Unit::Milliseconds, alone),
     ];
     rows.extend(asked(settings, &file)?);
     Ok(rows)
@@ -84,7 +84,7 @@ fn go_through(file: &[u8]) -> Result<u64, csv::Error> {
 /// Asks a node that shares the file.
 fn asked(settings: &Settings, file: &[u8]) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
-    let member = cluster.members.first().context("two nodes were started")?;
+    let member = cluster.members.first().context("the cluster has too few nodes")?;
     let text = |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
     let dataset = NewDataset {
         title: text("Badvattenprover"),
@@ -112,13 +112,15 @@ fn asked(settings: &Settings, file: &[u8]) -> anyhow::Result<Vec<Row>> {
     let later: Vec<f64> = (1..=9).map(|least| Ok(ask(least)?.0)).collect::<anyhow::Result<_>>()?;
     let mut rows = vec![
         Row::new(NAME, "sharing the file", Unit::Milliseconds, vec![sharing]),
-        Row::new(NAME, "the first page that is asked", Unit::Milliseconds, vec![first]),
+        Row::new(NAME, "first page, filtered and sorted", Unit::Milliseconds, vec![first]),
         Row::new(NAME, "later pages, filtered and sorted", Unit::Milliseconds, later)
             .at_most(100.0),
     ];
     if let (Ok(before), Ok(after)) = (before, memory::resident(&cluster, 0)) {
         let more = vec![after.total - before];
-        rows.push(Row::new(NAME, "more memory than at rest", Unit::Megabytes, more).at_most(50.0));
+        rows.push(
+            Row::new(NAME, "increase in resident memory", Unit::Megabytes, more).at_most(50.0),
+        );
     }
     Ok(rows)
 }

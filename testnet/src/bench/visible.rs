@@ -1,6 +1,5 @@
-//! From publishing on one node to finding it on another, both real processes on
-//! loopback: the time from sending the form until the other node's search
-//! answers with it.
+//! Benchmark of end-to-end latency: the time from sending a publish request to one node until
+//! another node's search returns the dataset. Both are real processes on loopback.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -32,7 +31,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Measures.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
-    let [one, other] = &cluster.members[..] else { bail!("two nodes were started") };
+    let [one, other] = &cluster.members[..] else { bail!("the cluster must have two nodes") };
     let count = if settings.quick { 2 } else { DATASETS };
     let (mut medians, mut slowest, mut durable) = (Vec::new(), Vec::new(), Vec::new());
     for repeat in 0..settings.repeats {
@@ -59,8 +58,18 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             medians,
         )
         .at_most(100.0),
-        Row::new(NAME, "the same, slowest of a repeat", Unit::Milliseconds, slowest),
-        Row::new(NAME, "of it until it is acknowledged as durable", Unit::Milliseconds, durable),
+        Row::new(
+            NAME,
+            "from publish to another node's search, maximum",
+            Unit::Milliseconds,
+            slowest,
+        ),
+        Row::new(
+            NAME,
+            "from publish to durable acknowledgement, median",
+            Unit::Milliseconds,
+            durable,
+        ),
     ])
 }
 
@@ -83,11 +92,11 @@ fn once(publisher: &Client, searcher: &Client, number: usize) -> anyhow::Result<
     let query = SearchQuery { words: word, ..SearchQuery::default() };
     let begun = Instant::now();
     let milliseconds = || begun.elapsed().as_secs_f64() * 1_000.0;
-    publisher.publish(&dataset, PublishOptions::default()).context("publishing")?;
+    publisher.publish(&dataset, PublishOptions::default()).context("could not publish")?;
     let acknowledged = milliseconds();
-    while searcher.search(&query).context("searching")?.value.total == 0 {
+    while searcher.search(&query).context("could not search")?.value.total == 0 {
         if begun.elapsed() > PATIENCE {
-            bail!("what was published does not reach the other node");
+            bail!("the published dataset did not reach the other node");
         }
         sleep(POLL);
     }

@@ -1,7 +1,7 @@
-//! One node of a cluster: its process, its data folder and its client.
+//! One node of a cluster: its process, data folder and client.
 //!
-//! Invariant: the settings file is written anew at each start, so that what a
-//! scenario changes here (peers, addresses) holds from the next start on.
+//! Invariant: the settings file is rewritten at every start, so a scenario's changes to peers or
+//! addresses take effect at the next start.
 
 use std::fs::{self, File};
 use std::io;
@@ -98,7 +98,7 @@ impl Member {
 
     /// Starts the process with what is in the data folder.
     pub fn start(&mut self, program: &Path) -> anyhow::Result<()> {
-        ensure!(self.process.is_none(), "the node of {} runs already", self.sample.name);
+        ensure!(self.process.is_none(), "the node of {} is already running", self.sample.name);
         fs::create_dir_all(&self.data)?;
         fs::write(self.data.join(dela_node::config::FILE_NAME), self.settings())?;
         let log = File::options().create(true).append(true).open(self.log())?;
@@ -123,7 +123,7 @@ impl Member {
             .stdout(Stdio::null())
             .stderr(log)
             .spawn()
-            .context("starting a node")?;
+            .context("could not start a node")?;
         self.process = Some(process);
         Ok(())
     }
@@ -186,7 +186,7 @@ impl Member {
         }
         process.kill()?;
         process.wait()?;
-        bail!("the node of {} did not stop in {} s", self.sample.name, STOP_PATIENCE.as_secs())
+        bail!("the node of {} did not stop within {} s", self.sample.name, STOP_PATIENCE.as_secs())
     }
 
     /// Holds the process up (SIGSTOP), as a machine does that sleeps.
@@ -204,7 +204,7 @@ impl Member {
     fn signal(&self, signal: &str) -> anyhow::Result<()> {
         let Some(id) = self.process_id() else { return Ok(()) };
         let sent = Command::new("kill").args([signal, &id.to_string()]).status();
-        ensure!(sent.context("running `kill`")?.success(), "`kill {signal} {id}` failed");
+        ensure!(sent.context("could not run `kill`")?.success(), "`kill {signal} {id}` failed");
         Ok(())
     }
 
@@ -218,7 +218,7 @@ impl Member {
     pub(super) fn check_alive(&mut self) -> anyhow::Result<()> {
         match self.ended() {
             Some(how) => bail!(
-                "the node of {} ended ({how}); its log is {}\n{}",
+                "the node of {} exited ({how}); its log is {}\n{}",
                 self.sample.name,
                 self.log().display(),
                 self.last_words()
@@ -241,7 +241,7 @@ impl Member {
 
     /// Removes files and folders from the data folder, where they are there.
     pub fn wipe(&self, names: &[&str]) -> anyhow::Result<()> {
-        ensure!(self.process.is_none(), "the node of {} still runs", self.sample.name);
+        ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         for name in names {
             remove(&self.data.join(name))?;
         }
@@ -250,7 +250,7 @@ impl Member {
 
     /// Removes everything from the data folder but the files named and the log.
     pub fn wipe_all_but(&self, kept: &[&str]) -> anyhow::Result<()> {
-        ensure!(self.process.is_none(), "the node of {} still runs", self.sample.name);
+        ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         for entry in fs::read_dir(&self.data)? {
             let entry = entry?;
             let name = entry.file_name();
@@ -265,7 +265,7 @@ impl Member {
     /// Copies the whole data folder to where nothing is yet. The node must be
     /// stopped: half a transaction is a damaged store.
     pub fn back_up(&self, to: &Path) -> anyhow::Result<()> {
-        ensure!(self.process.is_none(), "the node of {} still runs", self.sample.name);
+        ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
         copy(&self.data, to)
     }
 

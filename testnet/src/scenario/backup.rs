@@ -1,5 +1,5 @@
-//! An old copy of the data folder is put back: the node publishes nothing until
-//! its newer head has come back from its peers, and then in a new epoch.
+//! The `backup` scenario: an old copy of the data folder is restored. The node must not publish
+//! until it has fetched its newer head from its peers, and must then publish in a new epoch.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -31,39 +31,42 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let copy = cluster.folder().join("copy");
     cluster.member(0)?.stop()?;
     cluster.member(0)?.back_up(&copy)?;
-    report.say(format_args!("{records} published; the data folder is copied while stopped"));
+    report.say(format_args!(
+        "published {records} datasets, stopped the node and copied its data folder"
+    ));
     cluster.launch(0)?;
     let later = publishing::publish(&owner, records, HEALED_WITHIN)?;
-    let epoch = later.first().context("some were published")?.position.epoch;
+    let epoch = later.first().context("nothing was published")?.position.epoch;
     ledger.remember(later);
     cluster.wait_for_agreement(u64::from(records) * 2)?;
     for member in &cluster.members {
         ledger.survey(&member.client)?;
     }
 
-    report.say(format_args!("{records} more published; both nodes stop, the old copy is put back"));
+    report
+        .say(format_args!("published {records} more; stopping both nodes and restoring the copy"));
     for index in [0, 1] {
         cluster.member(index)?.stop()?;
     }
     cluster.member(0)?.restore(&copy)?;
     cluster.launch(0)?;
-    cluster.wait_for(0, "the restored node to answer", |_| true)?;
+    cluster.wait_for(0, "the restored node to respond", |_| true)?;
     let refusals = refused_alone(&owner)?;
     report.measure("refused_while_alone", refusals);
 
-    report.say("alone it refuses to publish; its peer starts");
+    report.say("the restored node refuses to publish without peers; starting its peer");
     let begun = Instant::now();
     cluster.launch(1)?;
     let acknowledged = publishing::publish(&owner, 5, HEALED_WITHIN)?;
     report.measure_time("published_again", begun.elapsed());
-    let first = acknowledged.first().context("some were published")?.position;
+    let first = acknowledged.first().context("nothing was published")?.position;
     ledger.remember(acknowledged);
     cluster.agree_within(HEALED_WITHIN, u64::from(records) * 2 + 5)?;
     report.measure_time("equal", begun.elapsed());
     let datasets = ledger.audit(&cluster)?;
     ensure!(
         first.epoch > epoch,
-        "it went on in epoch {epoch}, where an old copy cannot know what was signed"
+        "the restored node stayed in epoch {epoch}, where it may reuse signed positions"
     );
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
@@ -82,15 +85,21 @@ fn refused_alone(client: &Client) -> anyhow::Result<u32> {
     while begun.elapsed() < ALONE {
         match client.publish(&publishing::dataset(""), PublishOptions::default()) {
             Ok(answer) => bail!(
-                "the restored node published at {:?} before it knew of its newer head: that forks",
+                "the restored node published at {:?} without its newer head, which causes a fork",
                 answer.value.position
             ),
             Err(ClientError::Refused { problem, .. }) => {
-                ensure!(problem.status == 503, "refused with {}, not 503", problem.status);
-                ensure!(problem.hint.is_some(), "refused without a word on what to do");
+                ensure!(
+                    problem.status == 503,
+                    "the node refused with status {}, not 503",
+                    problem.status
+                );
+                ensure!(problem.hint.is_some(), "the node refused without a hint");
                 refusals += 1;
             }
-            Err(error) => return Err(error).context("asking the restored node to publish"),
+            Err(error) => {
+                return Err(error).context("the publish request to the restored node failed");
+            }
         }
         sleep(Duration::from_millis(100));
     }

@@ -1,5 +1,5 @@
-//! Five nodes that are killed, wiped, paused and filled up while three of them
-//! publish: in the end all are equal, and nothing acknowledged is lost.
+//! The `churn` scenario: five nodes are killed, wiped, paused or run out of disk space while three
+//! of them publish. They must converge in the end, with no acknowledged publication lost.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -68,11 +68,11 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     for round in 1..=rounds {
         sleep(stage.chance.time(CALM.0, CALM.1));
         stage.take_notes();
-        let deed = *DEEDS.get(stage.chance.index(DEEDS.len())).context("a deed")?;
+        let deed = *DEEDS.get(stage.chance.index(DEEDS.len())).context("no fault was chosen")?;
         stage.act(round, deed, report)?;
     }
     stage.revive(report)?;
-    report.say("no more harm and publications; waiting until all are equal");
+    report.say("stopped injecting faults and publishing; waiting for the nodes to converge");
     let Stage { mut cluster, disk, publishing, mut ledger, done, ended_full, .. } = stage;
     let (broken_off, refused) = publishing.setbacks();
     ledger.remember(publishing.stop()?);
@@ -105,7 +105,7 @@ fn set_up(options: &Options, report: &Report) -> anyhow::Result<Stage> {
     let disk = match SmallDisk::mount(&cluster.member(SMALL)?.data, SMALL_MEBIBYTES) {
         Ok(disk) => Some(disk),
         Err(error) => {
-            report.say(format_args!("full disks are skipped: {error:#}"));
+            report.say(format_args!("skipping the full-disk fault: {error:#}"));
             None
         }
     };
@@ -113,7 +113,7 @@ fn set_up(options: &Options, report: &Report) -> anyhow::Result<Stage> {
     for index in 0..NODES {
         cluster.wait_for_peers(index)?;
     }
-    report.say(format_args!("{NODES} nodes run, {} of them publish", AUTHORS.len()));
+    report.say(format_args!("{NODES} nodes are running, {} of them publishing", AUTHORS.len()));
     let clients = AUTHORS.map(|author| cluster.members.get(author).map(|one| one.client.clone()));
     let clients: Vec<Client> = clients.into_iter().flatten().collect();
     Ok(Stage {
@@ -165,7 +165,7 @@ impl Stage {
             Deed::Wipe => self.wipe(victim)?,
             Deed::Fill => self.fill(long, report)?,
         }
-        self.cluster.wait_for(victim, "a node to answer again", |_| true)?;
+        self.cluster.wait_for(victim, "a node to respond again", |_| true)?;
         if let Some(count) = self.done.get_mut(deed as usize) {
             *count += 1;
         }
@@ -198,13 +198,16 @@ impl Stage {
     /// Leaves no room on the small disk for a while. A node that the disk ended
     /// is started again when there is room.
     fn fill(&mut self, long: Duration, report: &Report) -> anyhow::Result<()> {
-        let disk = self.disk.as_ref().context("a disk of its own")?;
+        let disk = self.disk.as_ref().context("the node has no separate disk")?;
         disk.fill()?;
         sleep(long);
         disk.free()?;
         let member = self.cluster.member(SMALL)?;
         if let Some(how) = member.ended() {
-            report.say(format_args!("the full disk ended it: {how}\n{}", member.last_words()));
+            report.say(format_args!(
+                "the node exited on a full disk: {how}\n{}",
+                member.last_words()
+            ));
             self.ended_full += 1;
             self.cluster.launch(SMALL)?;
         }
@@ -215,11 +218,11 @@ impl Stage {
     fn revive(&mut self, report: &Report) -> anyhow::Result<()> {
         for index in 0..NODES {
             if let Some(how) = self.cluster.member(index)?.ended() {
-                report.say(format_args!("node {index} had ended: {how}"));
+                report.say(format_args!("node {index} had exited: {how}"));
                 self.ended_full += u32::from(index == SMALL);
                 self.cluster.launch(index)?;
             }
-            self.cluster.wait_for(index, "a node to answer", |_| true)?;
+            self.cluster.wait_for(index, "a node to respond", |_| true)?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
-//! Hostile documents, made from real ones: whatever is sent to be checked or imported,
-//! the same process answers after it, and never says that it is to blame itself.
+//! The `documents` scenario: fuzzing with mutated copies of real documents. Whatever is submitted
+//! for a check or an import, the same node process must keep responding and must never report an
+//! internal error.
 
 use std::fs;
 use std::io::Read as _;
@@ -68,14 +69,14 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let mut cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let member = cluster.member(0)?;
     let (client, process) = (member.client.clone(), member.process_id());
-    let catalogue = member.sample.catalogue.context("the first agency has a catalogue")?;
+    let catalogue = member.sample.catalogue.context("the first agency has no catalogue")?;
     let datasets = up::import(&client, catalogue)?.datasets;
     let mut originals = exported(&client)?;
     if let Some(documents) = &options.documents {
         originals.extend(found(documents)?);
     }
     let originals = Arc::new(originals);
-    report.say(format_args!("{} documents are maltreated", originals.len()));
+    report.say(format_args!("mutating {} documents", originals.len()));
 
     let done = Arc::new(AtomicBool::new(false));
     let looking = {
@@ -92,18 +93,18 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         .collect();
     let mut sent = Sent::default();
     for sending in sending {
-        let each = sending.join().map_err(|_| anyhow!("a client panicked"))??;
+        let each = sending.join().map_err(|_| anyhow!("a client thread panicked"))??;
         sent.taken += each.taken;
         sent.refused += each.refused;
         sent.busy += each.busy;
     }
     done.store(true, Ordering::Relaxed);
-    let answers = looking.join().map_err(|_| anyhow!("who looked panicked"))??;
+    let answers = looking.join().map_err(|_| anyhow!("the monitoring thread panicked"))??;
 
     let member = cluster.member(0)?;
-    ensure!(member.ended().is_none(), "the node has ended: {}", member.last_words());
-    ensure!(member.process_id() == process, "another process answers");
-    ensure!(client.status()?.value.datasets == datasets, "the catalogue is another");
+    ensure!(member.ended().is_none(), "the node exited: {}", member.last_words());
+    ensure!(member.process_id() == process, "the node's process id changed");
+    ensure!(client.status()?.value.datasets == datasets, "the number of datasets changed");
     report.measure("documents_taken", sent.taken);
     report.measure("documents_refused", sent.refused);
     report.measure("told_to_wait", sent.busy);
@@ -167,9 +168,11 @@ fn send(
 ) -> anyhow::Result<Sent> {
     let mut sent = Sent::default();
     while Instant::now() < until {
-        let original = originals.get(chance.index(originals.len())).context("there are some")?;
+        let original =
+            originals.get(chance.index(originals.len())).context("there are no documents")?;
         let seed = chance.number();
-        let other = originals.get(chance.index(originals.len())).context("there are some")?;
+        let other =
+            originals.get(chance.index(originals.len())).context("there are no documents")?;
         let bytes = maltreat(&original.bytes, &other.bytes, &mut Chance::new(seed));
         let mut body = bytes.as_slice();
         let upload = Upload {
@@ -194,7 +197,11 @@ fn send(
                 let kept = std::env::temp_dir().join(format!("dela-document-{seed:016x}"));
                 fs::write(&kept, &bytes)?;
                 answer.with_context(|| {
-                    format!("{} became {}, and the node failed", original.name, kept.display())
+                    format!(
+                        "the node failed on a mutation of {}, saved as {}",
+                        original.name,
+                        kept.display()
+                    )
                 })?;
             }
         }

@@ -1,5 +1,5 @@
-//! kill -9 at random moments while files are shared, fetched and taken back: each file that an
-//! edition names is whole, and nothing else stays on a disk.
+//! The `files` scenario: nodes get kill -9 at random moments while files are shared, downloaded and
+//! removed. Every file that an edition names must be intact, and no other file may remain on disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -43,7 +43,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let folder = options.folder("files");
     let mut cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let owner = cluster.member(0)?.client.clone();
-    let dataset = publish(&owner, 1, PATIENCE)?.first().context("one dataset")?.entity;
+    let dataset = publish(&owner, 1, PATIENCE)?.first().context("no dataset was published")?.entity;
     cluster.agree_within(HEALED_WITHIN, 1)?;
     let mut sharing = Sharing {
         owner,
@@ -52,7 +52,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         promised: Promised::new(),
         answers: 0,
     };
-    report.say(format_args!("2 nodes run; {rounds} rounds of kill -9 while files come and go"));
+    report
+        .say(format_args!("2 nodes are running; {rounds} rounds of kill -9 during file transfers"));
     for round in 1..=rounds {
         let victim = chance.index(2);
         let choices = Chance::new(chance.number());
@@ -61,7 +62,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
             let worker = scope.spawn(|| sharing.go_on(choices, &stop));
             let killed = kill::kill(&mut cluster, victim, &mut chance);
             stop.store(true, Ordering::Relaxed);
-            worker.join().map_err(|_| anyhow!("a client ended in a panic"))??;
+            worker.join().map_err(|_| anyhow!("a client thread panicked"))??;
             killed
         })?;
         cluster.agree_within(HEALED_WITHIN, 1)?;
@@ -96,7 +97,7 @@ impl Sharing {
     /// Shares, fetches and takes back without pause.
     fn go_on(&mut self, mut chance: Chance, stop: &AtomicBool) -> anyhow::Result<()> {
         while !stop.load(Ordering::Relaxed) {
-            let name = NAMES.get(chance.index(NAMES.len())).context("a name")?;
+            let name = NAMES.get(chance.index(NAMES.len())).context("no file name was chosen")?;
             let answered = match chance.below(5) {
                 0 => self.take_back(name),
                 1 | 2 => fetch(&self.reader, &self.dataset, name).map(|_| ()),
@@ -146,21 +147,33 @@ impl Sharing {
         let files = self.files()?;
         for (name, promised) in &self.promised {
             let is_there = files.iter().any(|file| file.name == *name);
-            ensure!(is_there == promised.is_some(), "{name} is shared: {is_there}");
+            ensure!(
+                is_there == promised.is_some(),
+                "{name} is in the wrong state (shared: {is_there})"
+            );
             if let Some(promised) = promised {
                 for client in [&self.owner, &self.reader] {
                     let found = fetch(client, &self.dataset, name)?;
-                    ensure!(found == *promised, "{name} has other bytes at {}", client.node());
+                    ensure!(
+                        found == *promised,
+                        "{name} has different content at {}",
+                        client.node()
+                    );
                 }
             }
         }
         let editions = files.iter().flat_map(|file| &file.editions);
         wait_for_files(cluster, 0, "files", &editions.map(|edition| edition.file).collect())?;
         for (member, folder) in [(0, "files"), (1, "copies")] {
-            let folder = cluster.members.get(member).context("a node")?.data.join(folder);
+            let folder = cluster
+                .members
+                .get(member)
+                .context("the cluster has no such node")?
+                .data
+                .join(folder);
             for file in files_in(&folder)? {
                 let bytes = fs::read(folder.join(file.to_string()))?;
-                ensure!(is_called(&bytes, &file), "{file} is not whole in {}", folder.display());
+                ensure!(is_called(&bytes, &file), "{file} is corrupt in {}", folder.display());
             }
         }
         Ok(())
@@ -233,14 +246,15 @@ fn wait_for_files(
     folder: &str,
     expected: &BTreeSet<FileId>,
 ) -> anyhow::Result<()> {
-    let folder = cluster.members.get(member).context("a node")?.data.join(folder);
+    let folder =
+        cluster.members.get(member).context("the cluster has no such node")?.data.join(folder);
     let begun = Instant::now();
     loop {
         let found = files_in(&folder);
         match found {
             Ok(found) if found == *expected => return Ok(()),
             found if begun.elapsed() > HEALED_WITHIN => {
-                bail!("{} has {:?}, not {expected:?}", folder.display(), found?)
+                bail!("{} contains {:?} instead of {expected:?}", folder.display(), found?)
             }
             _ => sleep(POLL),
         }

@@ -1,5 +1,5 @@
-//! A peer that floods a node at the full speed of loopback: the node's memory
-//! stays within a bound, and honest publications still reach it.
+//! The `flood` scenario: denial of service by a peer at full loopback speed. The node's memory must
+//! stay within a limit, and honest publications must still reach it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -62,14 +62,14 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let mut cluster = Cluster::start(&options.program, sample::agencies(NODES), folder.as_deref())?;
     up::import(&cluster.member(0)?.client, &super::wipe::catalogue(DATASETS))?;
     let statuses = cluster.wait_for_agreement(u64::from(DATASETS))?;
-    let status = statuses.first().context("a cluster of three")?;
+    let status = statuses.first().context("the cluster has too few nodes")?;
     let victim = Victim {
         address: cluster.member(0)?.p2p.clone(),
         federation: status.federation.id,
         agency: status.agency,
     };
     let Some((idle, _)) = cluster.member(0)?.memory() else {
-        return Ok(Outcome::Skipped("the system does not tell a process's memory".to_owned()));
+        return Ok(Outcome::Skipped("this system does not report process memory".to_owned()));
     };
     report.measure("memory_idle_bytes", idle);
     report.measure("memory_bound_bytes", MEMORY_MAX);
@@ -83,19 +83,19 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let told = publish_for(&cluster, time);
         let done = attacker.stop()?;
         let looked = watch.stop()?;
-        cluster.wait_for(0, "the victim to answer", |_| true)?;
-        let (promises, delays) = told.with_context(|| format!("while {name} came"))?;
+        cluster.wait_for(0, "the victim to respond", |_| true)?;
+        let (promises, delays) = told.with_context(|| format!("during the {name} attack"))?;
         ledger.remember(promises);
         seen_strikes += looked.strikes;
         report.measure(name, figures(&done, &looked, delays));
         ensure!(done.messages + done.connections > 0, "{name}: the attacker did nothing");
         ensure!(
             looked.memory <= MEMORY_MAX,
-            "{name}: the victim held {} bytes, where {MEMORY_MAX} are the bound",
+            "{name}: the victim used {} bytes of memory; the limit is {MEMORY_MAX}",
             looked.memory
         );
     }
-    report.say("no more attacks; waiting until all nodes are equal");
+    report.say("the attacks have ended; waiting for the nodes to converge");
     let healing = Instant::now();
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;
     report.measure_time("equal", healing.elapsed());
@@ -105,14 +105,17 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     }
     let agencies = cluster.member(0)?.client.status()?.value.agencies;
     // The attack would show nothing if the victim had stopped to listen.
-    ensure!(agencies > AGENCIES_MIN, "of all agencies made up, the victim took {agencies}");
+    ensure!(agencies > AGENCIES_MIN, "the victim accepted only {agencies} agencies");
     report.measure("agencies_taken", agencies);
-    let (_, most) = cluster.member(0)?.memory().context("the victim runs")?;
+    let (_, most) = cluster.member(0)?.memory().context("the victim is not running")?;
     report.measure("memory_most_bytes", most);
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
-    ensure!(most <= MEMORY_MAX, "the victim held {most} bytes, where {MEMORY_MAX} are the bound");
-    ensure!(seen_strikes > 0, "no peer of the victim was shown with a strike or as cut off");
+    ensure!(
+        most <= MEMORY_MAX,
+        "the victim used {most} bytes of memory; the limit is {MEMORY_MAX}"
+    );
+    ensure!(seen_strikes > 0, "the victim reported no strike and disconnected no peer");
     Ok(Outcome::Passed)
 }
 
@@ -122,12 +125,13 @@ fn publish_for(
     cluster: &Cluster,
     time: Duration,
 ) -> anyhow::Result<(Vec<Acknowledged>, Vec<Duration>)> {
-    let (victim, honest) = cluster.members.split_first().context("a cluster of three")?;
+    let (victim, honest) =
+        cluster.members.split_first().context("the cluster has too few nodes")?;
     let mut authors = honest.iter().cycle();
     let begun = Instant::now();
     let (mut promises, mut delays) = (Vec::new(), Vec::new());
     while begun.elapsed() < time {
-        let author = authors.next().context("two honest nodes")?;
+        let author = authors.next().context("the cluster has no honest nodes")?;
         for one in publishing::publish(&author.client, 1, HEALED_WITHIN)? {
             delays.push(wait_until_visible(&victim.client, &one, HEALED_WITHIN)?);
             promises.push(one);
@@ -181,7 +185,7 @@ impl Watch {
     fn start(victim: &Member) -> anyhow::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
         let (until, client) = (Arc::clone(&stop), victim.client.clone());
-        let process = victim.process_id().context("the victim runs")?;
+        let process = victim.process_id().context("the victim is not running")?;
         let log = victim.log();
         let log_bytes = std::fs::read(&log)?.len();
         let thread = thread::spawn(move || {
@@ -200,7 +204,8 @@ impl Watch {
 
     fn stop(self) -> anyhow::Result<Looked> {
         self.stop.store(true, Ordering::Relaxed);
-        let mut looked = self.thread.join().map_err(|_| anyhow!("a watch ended in a panic"))?;
+        let mut looked =
+            self.thread.join().map_err(|_| anyhow!("the monitoring thread panicked"))?;
         let log = std::fs::read(&self.log)?;
         let log = String::from_utf8_lossy(log.get(self.log_bytes..).unwrap_or_default());
         looked.strikes += log.lines().filter(|line| line.contains("cut off")).count();

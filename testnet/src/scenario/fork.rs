@@ -1,5 +1,6 @@
-//! One key in two processes that do not see each other: once they do, all nodes
-//! end in one state, the fork is reported, and nothing acknowledged is lost.
+//! The `fork` scenario: two processes use one agency key while they cannot reach each other. Once
+//! they are connected, all nodes must converge, report the fork, and keep every acknowledged
+//! publication.
 
 use std::fs;
 use std::thread::sleep;
@@ -39,9 +40,9 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let owner = cluster.member(ONE)?.client.clone();
     ledger.remember(publishing::publish(&owner, records, HEALED_WITHIN)?);
     let statuses = cluster.wait_for_agreement(u64::from(records))?;
-    let agency = statuses.get(ONE).context("a cluster of three")?.agency;
+    let agency = statuses.get(ONE).context("the cluster has too few nodes")?.agency;
 
-    report.say("the data folder is copied; two processes go on with it, apart from each other");
+    report.say("copying the data folder and running two disconnected processes from it");
     make_twin(&mut cluster)?;
     for index in 0..cluster.members.len() {
         cluster.wait_for_peers(index)?;
@@ -51,10 +52,10 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let by_twin = publishing::publish(&twin, records, HEALED_WITHIN)?;
     report.measure("acknowledged_by_each", records);
     let clash = by_one.iter().any(|one| by_twin.iter().any(|two| one.position == two.position));
-    ensure!(clash, "no position was used by both: there is no fork to look at");
+    ensure!(clash, "the two processes used no position in common, so there is no fork");
     ledger.remember(by_one.into_iter().chain(by_twin));
 
-    report.say("both have published for the same positions; the halves are joined");
+    report.say("both processes have published at the same positions; connecting the two halves");
     let begun = Instant::now();
     let bridge = cluster.member(TWINS_PEER)?.p2p.clone();
     cluster.member(PEER)?.stop()?;
@@ -64,7 +65,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     // again what only it held.
     let told = Instant::now();
     while reports(&cluster, &agency).len() < cluster.members.len() {
-        ensure!(told.elapsed() < HEALED_WITHIN, "not every node has heard of the fork");
+        ensure!(told.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
         sleep(LOOK);
     }
     let agreed = cluster.agree_within(HEALED_WITHIN, 1);
@@ -73,9 +74,10 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     report.measure("reported_by_nodes", reported.len());
     report.measure("reported_as", reported.first().cloned().unwrap_or_default());
     agreed?;
-    ensure!(!reported.is_empty(), "no node says that the agency's key is in use twice");
+    ensure!(!reported.is_empty(), "no node reports that the agency's key is in use twice");
 
-    report.say("all are equal and the fork is reported; looking for what was acknowledged");
+    report
+        .say("the nodes have converged and reported the fork; checking acknowledged publications");
     // What both signed at one position is what a fork is: only what is there
     // now is looked at, and must be the same everywhere.
     let datasets = ledger.audit(&cluster)?;
@@ -94,7 +96,7 @@ fn make_twin(cluster: &mut Cluster) -> anyhow::Result<()> {
     let mut sample = cluster.member(ONE)?.sample.clone();
     sample.folder.push_str("-twin");
     let index = cluster.prepare_one(sample)?;
-    ensure!(index == TWIN, "the twin is the fourth");
+    ensure!(index == TWIN, "the copy must be the fourth node");
     let folder = cluster.member(TWIN)?.data.clone();
     fs::remove_dir_all(&folder)?;
     cluster.member(ONE)?.back_up(&folder)?;

@@ -1,5 +1,5 @@
-//! kill -9 at random moments while agencies publish: nothing acknowledged is
-//! lost, and no position is used twice.
+//! The `kill` scenario: crash recovery. Nodes get kill -9 at random moments while agencies publish.
+//! No acknowledged publication may be lost, and no position may be used twice.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -41,7 +41,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let mut cluster = Cluster::start(&options.program, sample::agencies(3), folder.as_deref())?;
     let clients: Vec<Client> =
         cluster.members.iter().take(PUBLISHERS).map(|member| member.client.clone()).collect();
-    report.say(format_args!("3 nodes run, 2 of them publish; {rounds} rounds of kill -9"));
+    report
+        .say(format_args!("3 nodes are running, 2 of them publishing; {rounds} rounds of kill -9"));
     let publishing = Publishing::start(&clients, PUBLISHERS_EACH);
     let mut ledger = Ledger::default();
     let mut unchecked: Vec<Vec<Acknowledged>> = vec![Vec::new(); PUBLISHERS];
@@ -63,12 +64,15 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
             ledger.note_heads(&member.client)?;
         }
         if round % TOLD_EVERY == 0 {
-            report.say(format_args!("round {round}: {} acknowledged", ledger.promises()));
+            report.say(format_args!(
+                "round {round}: {} publications acknowledged",
+                ledger.promises()
+            ));
         }
     }
     let (broken_off, refused) = publishing.setbacks();
     ledger.remember(publishing.stop()?);
-    report.say("no more kills and publications; waiting until all are equal");
+    report.say("stopped killing and publishing; waiting for the nodes to converge");
     let healing = Instant::now();
     let promises = u64::try_from(ledger.promises())?;
     cluster.agree_within(HEALED_WITHIN, promises)?;
@@ -100,6 +104,6 @@ pub(super) fn kill(
         cluster.restart(victim)?;
     }
     let begun = Instant::now();
-    cluster.wait_for(victim, "a killed node to answer", |_| true)?;
+    cluster.wait_for(victim, "a killed node to respond", |_| true)?;
     Ok(begun.elapsed())
 }

@@ -1,5 +1,5 @@
-//! Five nodes behind links that are slow and break: they end up equal all the
-//! same, while the links stay as bad as they are.
+//! The `latency` scenario: five nodes are connected by slow links that drop connections. They must
+//! converge while the links remain unreliable.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -35,7 +35,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     for index in 0..NODES {
         cluster.wait_for_peers(index)?;
     }
-    report.say(format_args!("{NODES} nodes have met over {} slow links", proxies.len()));
+    report.say(format_args!("{NODES} nodes are connected over {} slow links", proxies.len()));
 
     let importing = Instant::now();
     for member in &cluster.members {
@@ -46,11 +46,12 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.agree_within(HEALED_WITHIN, 1)?;
     report.measure_time("catalogues_equal", importing.elapsed());
 
-    report.say("three catalogues have arrived everywhere; publishing on");
+    report.say("all nodes have the three catalogues; publishing more datasets");
     let mut ledger = Ledger::default();
     let clients: Vec<Client> = cluster.members.iter().map(|member| member.client.clone()).collect();
-    let (author, readers) = clients.split_first().context("a cluster of five")?;
-    let publishing = Publishing::start(clients.get(1..3).context("a cluster of five")?, 1);
+    let (author, readers) = clients.split_first().context("the cluster has too few nodes")?;
+    let publishing =
+        Publishing::start(clients.get(1..3).context("the cluster has too few nodes")?, 1);
     let mut delays = Vec::new();
     for _ in 0..rounds {
         for one in publishing::publish(author, 1, HEALED_WITHIN)? {
@@ -65,7 +66,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     ledger.remember(publishing.stop()?);
     report.measure_times("visible_on_the_last", delays);
 
-    report.say("no more publications; waiting until all are equal");
+    report.say("stopped publishing; waiting for the nodes to converge");
     let healing = Instant::now();
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;
     report.measure_time("equal", healing.elapsed());
@@ -88,7 +89,7 @@ fn connect(cluster: &mut Cluster, options: &Options) -> anyhow::Result<Vec<Proxy
     let mut chance = options.chance();
     let mut ports = Vec::new();
     for member in &cluster.members {
-        let port = member.p2p.rsplit('/').next().context("an address with a port")?;
+        let port = member.p2p.rsplit('/').next().context("the address has no port")?;
         ports.push(port.parse::<u16>()?);
     }
     let mut proxies = Vec::new();

@@ -1,8 +1,8 @@
-//! What nodes have promised, and what was seen of it anywhere.
+//! A ledger of the publications that nodes acknowledged, and of the records and heads observed on
+//! any node.
 //!
-//! Invariant: a position that was seen once keeps its id. Whatever node shows
-//! another record or head there, at whatever time, has caught an agency saying
-//! two things at once, and [`Ledger::note`] fails with both.
+//! Invariant: once observed, a position keeps its id. If any node ever returns another record or
+//! head at that position, the agency has signed it twice, and [`Ledger::note`] fails with both ids.
 
 use std::collections::BTreeMap;
 use std::thread::sleep;
@@ -104,10 +104,13 @@ impl Ledger {
         for one in promised {
             let id = one.entity.to_string();
             let bytes = client.record(&id).map_err(|error| {
-                missing(format_args!("{} was acknowledged and is lost: {error}", one.iri))
+                missing(format_args!("{} was acknowledged but is lost: {error}", one.iri))
             })?;
             let record = Record::decode(bytes)?;
-            ensure!(record.entity() == one.entity, "{id} is answered with another record");
+            ensure!(
+                record.entity() == one.entity,
+                "the request for {id} returned a different record"
+            );
             let named = format!("record {}", record.id());
             self.note(record.agency(), record.position(), named)?;
         }
@@ -139,7 +142,7 @@ impl Ledger {
         dataset: &DatasetSummary,
     ) -> anyhow::Result<()> {
         let provenance = &dataset.provenance;
-        ensure!(dataset.verified, "{} is shown unverified", dataset.iri);
+        ensure!(dataset.verified, "{} is listed as unverified", dataset.iri);
         let id = format!("record {}", provenance.record);
         self.note(dataset.agency, provenance.position, id)?;
         let held = (dataset.agency, provenance.record, provenance.position);
@@ -222,7 +225,7 @@ fn check_digests(cluster: &Cluster) -> anyhow::Result<()> {
             None => expected = Some(found),
             Some(expected) => ensure!(
                 *expected == found,
-                "the node of {} holds other digests than the first",
+                "the node of {} has different digests from the first node",
                 member.sample.name
             ),
         }

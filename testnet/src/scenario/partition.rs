@@ -1,9 +1,9 @@
-//! A network is cut in two and joined again: both halves publish meanwhile, and
-//! afterwards all nodes are equal within two rounds of reconciliation.
+//! The `partition` scenario: the network is split in two while both halves publish. After it is
+//! reconnected, all nodes must converge within two rounds of reconciliation.
 //!
-//! The network is made of namespaces inside one namespace, which the testnet
-//! enters by starting itself anew in it; so nothing of it is seen outside, and
-//! all goes with the process.
+//! The network consists of namespaces nested in one outer namespace, which the testnet enters by
+//! re-executing itself. Nothing is visible from outside, and everything is removed when the process
+//! exits.
 
 use std::io::Read as _;
 use std::process::{Command, Stdio};
@@ -37,7 +37,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         return play_inside(options, report);
     }
     if let Some(why) = SplitNetwork::obstacle() {
-        return Ok(Outcome::Skipped(format!("no network namespaces here: {why}")));
+        return Ok(Outcome::Skipped(format!("network namespaces are unavailable: {why}")));
     }
     enter(options, report)
 }
@@ -56,15 +56,17 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     }
     let mut inside = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();
-    inside.stdout.take().context("its stdout is ours")?.read_to_string(&mut line)?;
+    inside.stdout.take().context("the child process has no stdout")?.read_to_string(&mut line)?;
     inside.wait()?;
-    let told: serde_json::Value = serde_json::from_str(&line).context("what it tells")?;
+    let told: serde_json::Value =
+        serde_json::from_str(&line).context("the child process printed invalid JSON")?;
     if let Some(measured) = told.get("measured").and_then(serde_json::Value::as_object) {
         for (name, value) in measured {
             report.measure(name, value.clone());
         }
     }
-    let reason = told.get("reason").and_then(serde_json::Value::as_str).unwrap_or("no reason");
+    let reason =
+        told.get("reason").and_then(serde_json::Value::as_str).unwrap_or("no reason given");
     match told.get("outcome").and_then(serde_json::Value::as_str) {
         Some("passed") => Ok(Outcome::Passed),
         Some("skipped") => Ok(Outcome::Skipped(reason.to_owned())),
@@ -75,7 +77,9 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
 fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let network = match SplitNetwork::make(NODES) {
         Ok(network) => network,
-        Err(why) => return Ok(Outcome::Skipped(format!("no bridged network here: {why:#}"))),
+        Err(why) => {
+            return Ok(Outcome::Skipped(format!("could not create a bridged network: {why:#}")));
+        }
     };
     let folder = options.folder("partition");
     let agencies = sample::agencies(NODES);
@@ -93,13 +97,13 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
     for index in 0..NODES {
         cluster.wait_for_peers(index)?;
     }
-    report.say(format_args!("{NODES} nodes have met, each in a network namespace"));
+    report.say(format_args!("{NODES} nodes are connected, each in its own network namespace"));
     let rounds = options.rounds.unwrap_or(ROUNDS);
     let mut ledger = Ledger::default();
     let (mut healed, mut lengths) = (Vec::new(), CUT.iter().cycle());
     for round in 1..=rounds {
-        let cut = *lengths.next().context("there is always a next")?;
-        report.say(format_args!("round {round}: the cable is out for {} s", cut.as_secs()));
+        let cut = *lengths.next().context("no partition length is defined")?;
+        report.say(format_args!("round {round}: partitioning the network for {} s", cut.as_secs()));
         healed.push(split(&mut cluster, &network, &mut ledger, cut)?);
     }
     let datasets = ledger.audit(&cluster)?;
@@ -121,15 +125,15 @@ fn split(
 ) -> anyhow::Result<Duration> {
     let clients: Vec<_> = cluster.members.iter().map(|member| member.client.clone()).collect();
     let [left, right, other_left, other_right, ..] = clients.as_slice() else {
-        bail!("a cluster of six")
+        bail!("the cluster has too few nodes")
     };
     network.connect_halves(false)?;
     let begun = Instant::now();
     for (author, neighbour, beyond) in [(left, other_left, right), (right, other_right, left)] {
         let published = publishing::publish(author, PUBLISHED, HEALED_WITHIN)?;
-        let last = published.last().context("some were published")?.clone();
+        let last = published.last().context("nothing was published")?.clone();
         wait_until_visible(neighbour, &last, HEALED_WITHIN)?;
-        ensure!(!is_visible(beyond, &last), "the halves still reach each other");
+        ensure!(!is_visible(beyond, &last), "the two halves can still reach each other");
         ledger.remember(published);
     }
     sleep(cut.saturating_sub(begun.elapsed()));

@@ -1,8 +1,8 @@
-//! Agencies that publish without pause, while their nodes are ill-treated.
+//! Load generator: agencies that publish continuously while faults are injected into their nodes.
 //!
-//! Invariant: only what a node has acknowledged counts as published. A
-//! publication that broke off is sent again until it is acknowledged or the
-//! scenario ends: its author does not know either whether it was taken.
+//! Invariant: only an acknowledged publication counts as published. An interrupted request is
+//! retried until it is acknowledged or the scenario ends, because a real client would not know its
+//! outcome either.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -96,7 +96,7 @@ impl Publishing {
     pub fn stop(mut self) -> anyhow::Result<Vec<Acknowledged>> {
         self.stop.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {
-            thread.join().map_err(|_| anyhow!("a publisher ended in a panic"))??;
+            thread.join().map_err(|_| anyhow!("a publisher thread panicked"))??;
         }
         Ok(self.take().into_iter().map(|(_, one)| one).collect())
     }
@@ -120,7 +120,7 @@ fn publish_on(
 ) -> anyhow::Result<()> {
     let (Some(is_held), Some(under_way)) = (shared.held.get(index), shared.under_way.get(index))
     else {
-        bail!("a publisher without a client")
+        bail!("a publisher has no client")
     };
     while !stop.load(Ordering::Relaxed) {
         // Counted first: whoever holds us waits for the count.
@@ -228,7 +228,7 @@ pub fn wait_until_visible(
     let begun = Instant::now();
     while !is_visible(client, one) {
         if begun.elapsed() > patience {
-            bail!("{} is not on {} after {} s", one.iri, client.node(), patience.as_secs());
+            bail!("{} has not reached {} after {} s", one.iri, client.node(), patience.as_secs());
         }
         sleep(Duration::from_millis(5));
     }

@@ -1,6 +1,6 @@
-//! A catalogue that changes whole, again and again, while many read it, at the
-//! node that publishes it and at one that replicates it: no page is short, none
-//! has the same dataset twice, and nobody is refused.
+//! The `readers` scenario: a whole catalogue is replaced repeatedly while many clients read it,
+//! from both the publishing node and a replica. No page may be short or contain duplicates, and no
+//! request may be refused.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -39,24 +39,24 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let folder = options.folder("readers");
     let cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let clients: Vec<Client> = cluster.members.iter().map(|member| member.client.clone()).collect();
-    let client = clients.first().context("a cluster of two")?;
+    let client = clients.first().context("the cluster has too few nodes")?;
     import(client, &catalogue(datasets, 0), datasets)?;
     for client in &clients {
         wait_until_searchable(client, datasets)?;
     }
 
-    report.say(format_args!("{datasets} datasets are there; {READERS} begin to read"));
+    report.say(format_args!("imported {datasets} datasets; starting {READERS} readers"));
     let agency = client.status()?.value.agency.to_string();
     let readers = Readers::start(&clients, &agency, datasets);
     let mut imports = Vec::new();
     for round in 1..=rounds {
         let begun = Instant::now();
         let changed = import(client, &catalogue(datasets, round), datasets)?;
-        ensure!(changed == u64::from(datasets), "round {round} changed {changed} datasets");
+        ensure!(changed == u64::from(datasets), "round {round} changed only {changed} datasets");
         imports.push(begun.elapsed());
         readers.check()?;
         if round.is_multiple_of(10) {
-            report.say(format_args!("{round} imports"));
+            report.say(format_args!("{round} imports done"));
         }
     }
     let read = readers.stop()?;
@@ -173,7 +173,7 @@ impl Readers {
         if !self.failed.load(Ordering::Relaxed) {
             return Ok(());
         }
-        Err(anyhow!("a reader has failed: {}", self.log()))
+        Err(anyhow!("a reader failed {}", self.log()))
     }
 
     fn log(&self) -> String {
@@ -209,15 +209,15 @@ fn read_pages(client: &Client, datasets: u32, counts: &Counts) -> anyhow::Result
     loop {
         let page = client.search(&query)?.value;
         counts.pages.fetch_add(1, Ordering::Relaxed);
-        ensure!(page.total == u64::try_from(datasets)?, "a page says {} datasets", page.total);
+        ensure!(page.total == u64::try_from(datasets)?, "a page has a total of {}", page.total);
         let expected = PAGE.min(datasets - seen.len());
         let found = page.datasets.len();
-        ensure!(found == expected, "a page has {found} datasets, and not {expected}");
+        ensure!(found == expected, "a page has {found} datasets instead of {expected}");
         seen.extend(page.datasets.iter().map(|dataset| dataset.id));
         let Some(next) = page.next else { break };
         query.after = Some(next);
     }
-    ensure!(seen.len() == datasets, "the pages have {} datasets, and not {datasets}", seen.len());
+    ensure!(seen.len() == datasets, "the pages have {} datasets instead of {datasets}", seen.len());
     counts.searches.fetch_add(1, Ordering::Relaxed);
     Ok(())
 }

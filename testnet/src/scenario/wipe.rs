@@ -1,5 +1,5 @@
-//! An agency loses its data folder and keeps its keys: its catalogue comes back
-//! from two peers, and it publishes on in a new epoch.
+//! The `wipe` scenario: an agency loses its data folder but keeps its keys. It must recover its
+//! catalogue from two peers and resume publishing in a new epoch.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -30,52 +30,52 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let owner = cluster.member(0)?.client.clone();
     let catalogue = catalogue(records);
     report.say(format_args!(
-        "3 nodes run; one imports {records} datasets, {} bytes of Turtle",
+        "3 nodes are running; one is importing {records} datasets ({} bytes of Turtle)",
         catalogue.len()
     ));
     let importing = Instant::now();
     let imported = up::import(&owner, &catalogue)?;
     report.measure_time("import", importing.elapsed());
-    ensure!(imported.created == u64::from(records), "{} were imported", imported.created);
+    ensure!(imported.created == u64::from(records), "only {} were imported", imported.created);
     let statuses = cluster.agree_within(patience, u64::from(records))?;
     report.measure_time("replicated", importing.elapsed());
-    let mine = statuses.first().context("a cluster of three")?.agency;
+    let mine = statuses.first().context("the cluster has too few nodes")?.agency;
 
-    report.say("all three hold it; reading what the node holds");
+    report.say("all three nodes have the catalogue; listing the publisher's records");
     let mut ledger = Ledger::default();
     let before = ledger.survey(&owner)?;
     let digest = owner.agency(&mine.to_string())?.value.digest;
-    let epoch = ledger.last(&mine).context("the agency has published")?.epoch;
+    let epoch = ledger.last(&mine).context("the agency has published nothing")?.epoch;
 
     cluster.member(0)?.kill()?;
     cluster.member(0)?.wipe_all_but(&KEY_FILES)?;
-    report.say(format_args!("all of its data folder is deleted but {}", KEY_FILES.join(", ")));
+    report.say(format_args!("deleted its data folder, except for {}", KEY_FILES.join(", ")));
     let begun = Instant::now();
     cluster.launch(0)?;
-    let whole = cluster.wait_longer_for(0, patience, "the catalogue to come back", |status| {
+    let whole = cluster.wait_longer_for(0, patience, "the catalogue's recovery", |status| {
         status.state == NodeState::Ready
             && status.behind == 0
             && status.search_behind == 0
             && status.datasets >= u64::from(records)
     })?;
     report.measure_time("whole", begun.elapsed());
-    ensure!(whole.agency == mine, "the node came back as another agency");
+    ensure!(whole.agency == mine, "the node restarted as a different agency");
     ensure!(
         owner.agency(&mine.to_string())?.value.digest == digest,
-        "the catalogue that came back has another digest"
+        "the recovered catalogue has a different digest"
     );
     let acknowledged = publishing::publish(&owner, 1, patience)?;
     report.measure_time("published", begun.elapsed());
-    let first = acknowledged.first().context("one was published")?.position;
+    let first = acknowledged.first().context("nothing was published")?.position;
     ledger.remember(acknowledged);
     cluster.agree_within(patience, u64::from(records) + 1)?;
     report.measure_time("equal", begun.elapsed());
 
-    report.say("whole, published and equal; comparing every record with what was before");
-    ensure!(first.epoch > epoch, "the epoch did not grow: it was {epoch}, it is {}", first.epoch);
+    report.say("the node has recovered and published again; comparing records with the originals");
+    ensure!(first.epoch > epoch, "the new epoch {} is not above {epoch}", first.epoch);
     let after = ledger.survey(&owner)?;
     let lost = before.iter().filter(|(id, held)| after.get(id) != Some(held)).count();
-    ensure!(lost == 0, "{lost} of {} records are lost or others", before.len());
+    ensure!(lost == 0, "{lost} of {} records are lost or changed", before.len());
     check_peer(&mut ledger, &cluster, mine, after.len())?;
     report.measure("records", before.len());
     report.measure("lost", lost);
@@ -92,11 +92,11 @@ fn check_peer(
     mine: AgencyId,
     datasets: usize,
 ) -> anyhow::Result<()> {
-    let peer = cluster.members.get(1).context("a cluster of three")?;
+    let peer = cluster.members.get(1).context("the cluster has too few nodes")?;
     let holdings = ledger.survey(&peer.client)?;
     ledger.check_promises(peer, &holdings)?;
-    ensure!(holdings.len() == datasets, "a peer holds {} datasets", holdings.len());
-    let own = cluster.members.first().context("a cluster of three")?;
+    ensure!(holdings.len() == datasets, "a peer has {} datasets, not {datasets}", holdings.len());
+    let own = cluster.members.first().context("the cluster has too few nodes")?;
     let summary = |client: &dela_cli::Client| client.agency(&mine.to_string());
     let (one, other) = (summary(&own.client)?.value, summary(&peer.client)?.value);
     ensure!(

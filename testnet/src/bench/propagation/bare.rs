@@ -1,4 +1,4 @@
-//! Bare gossipsub: swarms that do nothing else, with the settings of ours.
+//! The baseline mesh: plain gossipsub swarms with Dela's gossipsub settings.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::{Duration, Instant};

@@ -1,5 +1,5 @@
-//! A mesh of nodes, each a task of its own, whatever they are made of: told to
-//! announce, and asked when the others had it.
+//! A gossip mesh with one task per node, for any node implementation. It makes one node announce,
+//! and records when each of the others receives the announcement.
 
 use std::time::{Duration, Instant};
 
@@ -39,16 +39,16 @@ impl Mesh {
     ) -> anyhow::Result<Vec<Duration>> {
         let length = bytes.len();
         let others = self.voices.len() - 1;
-        let voice = self.voices.get(node).context("a node of the mesh")?;
+        let voice = self.voices.get(node).context("the mesh has no such node")?;
         let begun = Instant::now();
-        voice.send(bytes).await.context("a node that runs")?;
+        voice.send(bytes).await.context("the node is not running")?;
         let mut times = Vec::new();
         while times.len() < others {
             let heard = timeout(PATIENCE, self.heard.recv()).await;
             let heard = heard.with_context(|| {
-                format!("{} of {others} nodes heard an announcement of {length} bytes", times.len())
+                format!("only {} of {others} nodes received a {length}-byte message", times.len())
             })?;
-            let (at, _) = heard.context("nodes that run")?;
+            let (at, _) = heard.context("the nodes have stopped")?;
             times.push(at.saturating_duration_since(begun));
         }
         // All have it, but duplicates are on their way: the next mesh is not to pay for them.
@@ -61,8 +61,8 @@ impl Mesh {
     pub(super) async fn reaches_all(&mut self, bytes: Vec<u8>) -> anyhow::Result<bool> {
         let others = self.voices.len() - 1;
         let length = bytes.len();
-        let voice = self.voices.first().context("a node of the mesh")?;
-        voice.send(bytes).await.context("a node that runs")?;
+        let voice = self.voices.first().context("the mesh has no such node")?;
+        voice.send(bytes).await.context("the node is not running")?;
         let mut count = 0;
         while count < others
             && let Ok(Some((_, heard))) = timeout(Duration::from_secs(1), self.heard.recv()).await

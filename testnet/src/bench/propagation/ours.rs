@@ -32,8 +32,8 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
         networks.push(network);
     }
     for (node, other) in links {
-        let place = places.get(*other).context("a node of the mesh")?;
-        networks.get_mut(*node).context("a node of the mesh")?.dial(place)?;
+        let place = places.get(*other).context("the mesh has no such node")?;
+        networks.get_mut(*node).context("the mesh has no such node")?.dial(place)?;
     }
     let (told, heard) = mpsc::unbounded_channel();
     let mut mesh = Mesh { voices: Vec::new(), heard, tasks: Vec::new() };
