@@ -1,5 +1,4 @@
-//! The corpora of fuzz/ as tests: every file a fuzzer found worth keeping goes
-//! through what the fuzzer calls.
+//! Fuzzing regression tests: every file in the corpora under fuzz/ is run through its fuzz target.
 
 use std::fs;
 use std::panic;

@@ -1,5 +1,4 @@
-//! The HTTP side, asked without a network: every endpoint, and every kind of
-//! wrong input.
+//! Tests of the HTTP server without a network: every endpoint, and every kind of invalid input.
 
 use axum::Router;
 use axum::body::Body;

@@ -1,4 +1,4 @@
-//! The node's components with their real neighbours: disk, network, HTTP.
+//! Integration tests of the node's components with a real disk, network and HTTP server.
 
 #![cfg(test)]
 

@@ -1,4 +1,4 @@
-//! Networks that run in one process, over memory and over TCP.
+//! Tests of the peer-to-peer network layer in one process, over the in-memory transport and TCP.
 
 mod hostile;
 mod nodes;

@@ -1,9 +1,9 @@
-//! Descriptions of datasets that do not exist, as agencies write them.
+//! A generator of fictional dataset descriptions that resemble those of real agencies.
 //!
-//! They serve to train the dictionary that records are compressed with, and to
-//! measure storage and search on more datasets than one would write by hand.
-//! The vocabulary is that of DCAT-AP-SE in practice; the agencies, people and
-//! data are made up. The same number always gives the same description.
+//! They are used to train the compression dictionary for records, and to benchmark storage and
+//! search with more datasets than could be written by hand. The vocabulary follows DCAT-AP-SE as
+//! used in practice; the agencies, people and data are fictional. The same number always gives the
+//! same description.
 
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object, Triple};

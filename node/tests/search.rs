@@ -1,4 +1,4 @@
-//! The search index: what is found, in which order, and how it follows.
+//! Tests of the search index: matching, ranking, and staying up to date with the store.
 
 use core::ops::Bound;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! The store on a real disk: the suite of all stores, crashes and damage.
+//! Tests of the store on a real disk: the store conformance suite, crashes and corruption.
 
 use std::cell::RefCell;
 use std::fs::{self, OpenOptions};

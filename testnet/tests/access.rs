@@ -1,5 +1,5 @@
-//! Tokens of people and programs, as an operator gives them out by `dela`: with a real node,
-//! that is started anew in between.
+//! API tokens and the audit log, managed with `dela` against a real node that is restarted in
+//! between.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

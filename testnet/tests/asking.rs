@@ -1,4 +1,5 @@
-//! What people ask and tell, from one agency's page to another agency's answer.
+//! A citizen's request, end to end: it is submitted on one agency's web UI and answered by another
+//! agency.
 
 #![expect(clippy::unwrap_used, reason = "where something is missing, the story has ended")]
 

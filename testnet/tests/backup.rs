@@ -1,4 +1,4 @@
-//! Backups, restores and lost disks, with real processes.
+//! Backup, restore and recovery from disk loss, with real processes.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

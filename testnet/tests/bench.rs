@@ -1,5 +1,5 @@
-//! The bench runs: all its measurements, on next to nothing, and with a row for
-//! each target. What it finds is not looked at.
+//! Smoke test of the benchmarks: each runs on tiny inputs and prints a row for every target. The
+//! measured values are not checked.
 
 use std::process::Command;
 

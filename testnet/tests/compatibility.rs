@@ -1,4 +1,4 @@
-//! Everything that a release offered to programs is still there.
+//! Backward compatibility: every interface that a release offered to programs still exists.
 //!
 //! The snapshots under `fixtures/` are frozen. When one of these tests fails, restore the
 //! interface, with an alias if it was renamed; do not edit the snapshot.

@@ -1,8 +1,8 @@
-//! The pages a newcomer reads first, followed to the letter: the commands of
-//! the README and of the tutorial, and the table of settings.
+//! Documentation tests: they run the commands of the README and the tutorials exactly as written,
+//! and check the table of settings.
 //!
-//! Invariant: a command that a page shows is run, or the test says that it does
-//! not know it. What takes time is asked for again until it is there.
+//! Invariant: every command on a page is run, or the test fails because it does not recognise the
+//! command. Results that take time to appear are polled.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a helper is to end the test")]
 

@@ -1,4 +1,5 @@
-//! Which peers get a file, and that all visitors of a node get it from one download.
+//! File downloads between nodes: which peers may fetch a file, and that concurrent visitors of a
+//! node share one download.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

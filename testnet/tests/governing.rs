@@ -1,7 +1,6 @@
-//! A federation that governs itself, in seven real processes and by the commands
-//! its operators type: it is founded by five, admits one and refuses one, a key is
-//! replaced, a thief is revoked and the council amended, and every node says the
-//! same at each step.
+//! Federation governance with seven real processes, driven by the operators' commands. Five
+//! agencies found the federation, admit one applicant and reject another, replace a key, revoke a
+//! stolen key and amend the council. All nodes must agree after each step.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

@@ -1,4 +1,4 @@
-//! Tests of the whole: the rules of the repository, and many nodes at once.
+//! System tests: repository rules, and clusters of real nodes.
 
 mod access;
 mod asking;

@@ -1,4 +1,5 @@
-//! A node under a container platform or a service manager: foreign variables, and reloads.
+//! Running a node under a container platform or service manager: unrelated environment variables,
+//! and configuration reloads.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! A node that may call nobody but a proxy of HTTP, in real processes: it takes part fully.
+//! Outbound HTTP proxy: a node that can connect only through a proxy participates fully. The test
+//! uses real processes.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

@@ -1,5 +1,5 @@
-//! The search answers what people ask, measured as a whole: no single question is held
-//! to its place, or the ranking would be bent around it.
+//! Search relevance, scored over the whole set of questions. No single question has a required
+//! rank, because the ranking would then be overfitted to it.
 
 use dela_testnet::questions;
 

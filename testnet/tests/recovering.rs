@@ -1,5 +1,5 @@
-//! An agency whose keys are lost, and one whose keys are stolen, in real processes:
-//! the holders of its recovery keys give it new ones, and all nodes follow.
+//! Key recovery with real processes, for lost keys and for stolen keys. The holders of the agency's
+//! recovery keys issue new keys, and all nodes accept them.
 
 #![expect(clippy::unwrap_used, reason = "what fails in a test is to end the test")]
 

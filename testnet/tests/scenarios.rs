@@ -1,5 +1,5 @@
-//! Scenarios in their short form: what takes minutes from the command line and
-//! is to be shown of real processes in every run, too.
+//! Short versions of the fault injection scenarios. The full versions take minutes; these exercise
+//! real processes in every test run.
 
 use std::path::Path;
 

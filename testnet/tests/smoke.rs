@@ -1,5 +1,5 @@
-//! A few real processes: what a person sees who starts a federation, and what
-//! happens when one of its nodes dies.
+//! Smoke tests with a few real processes: starting a federation, and recovering after one of its
+//! nodes is killed.
 
 use std::fs;
 use std::io::{Read as _, Write as _};

@@ -1,10 +1,9 @@
-//! What landed can be upgraded: a data folder of each version that was released, opened
-//! by this one.
+//! Upgrade tests: this version opens a data folder from every released version.
 //!
-//! The folders are of a made-up agency with two datasets and one that was withdrawn; in the one
-//! called `files` it also shares a file, keeps in step with a source and reads its links.
-//! Their keys are worth nothing. Both have store format 1, which c4f586b also wrote.
-//! `fixtures/7a183b7/README.md` describes the folder with store format 2.
+//! The folders belong to a fictional agency with two live datasets and one withdrawn dataset. In
+//! the folder called `files`, the agency also shares a file, harvests a source and fetches its
+//! links. The keys are test keys with no value. Both folders have store format 1, which c4f586b
+//! also wrote. `fixtures/7a183b7/README.md` describes the folder with store format 2.
 
 use std::fs;
 use std::path::{Path, PathBuf};

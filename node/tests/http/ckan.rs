@@ -1,4 +1,4 @@
-//! CKAN's Action API, asked as CKAN's clients ask.
+//! CKAN's Action API, called as CKAN clients call it.
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};

@@ -1,5 +1,4 @@
-//! The council over HTTP: what is told of it, and what this node's people may
-//! move and vote.
+//! The council API: its reports, and the motions and votes that this node's users may submit.
 
 use axum::body::Body;
 use axum::http::header::RETRY_AFTER;

@@ -1,4 +1,4 @@
-//! What is counted of visits, and what becomes of it.
+//! Usage counts: which visits are counted, and how the counts are aggregated and shown.
 
 use core::net::SocketAddr;
 use core::time::Duration;

@@ -1,4 +1,4 @@
-//! The page of a dataset: what belongs to it, who answers for it, what it was before.
+//! The dataset page: related resources, the responsible agency, and earlier versions.
 
 use dela_protocol::api::{DatasetView, Relation};
 use dela_protocol::id::EntityId;

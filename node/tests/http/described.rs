@@ -1,4 +1,4 @@
-//! Tables of datasets, and a description of the API that can be believed.
+//! Search results exported as tables, and the accuracy of the OpenAPI description.
 
 use axum::http::StatusCode;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! The start page, the agency's own face, and the pages about the site.
+//! The start page, the agency's branding, and the pages about the site.
 
 use axum::http::StatusCode;
 use dela_node::site::{Site, SiteSettings};

@@ -1,4 +1,4 @@
-//! The feed of what happened to every dataset last.
+//! The change feed, which lists the latest event of every dataset.
 
 use std::collections::BTreeMap;
 

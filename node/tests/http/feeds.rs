@@ -1,4 +1,4 @@
-//! Atom feeds, as feed readers ask for them.
+//! Atom feeds, requested as feed readers request them.
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};

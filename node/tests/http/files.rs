@@ -1,4 +1,4 @@
-//! Files that an agency shares: sent, shown, asked, fetched and taken back.
+//! Shared files: uploading, listing, querying, downloading and removing them.
 
 use std::fmt::Write as _;
 

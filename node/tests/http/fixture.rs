@@ -1,5 +1,5 @@
-//! A node without a network: a store in a temporary folder, two agencies with
-//! fixed keys, and a driver that only signs.
+//! The test fixture: a node without a network. It has a store in a temporary folder, two agencies
+//! with fixed keys, and a driver that only signs.
 
 use core::time::Duration;
 use std::collections::BTreeMap;

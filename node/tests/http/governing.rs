@@ -1,4 +1,5 @@
-//! Governing by the page: what would follow is told, and done only after that.
+//! Governance in the web UI: an action's consequences are previewed, and it runs only after
+//! confirmation.
 
 use axum::http::StatusCode;
 use dela_node::belonging::card_to_text;

@@ -1,5 +1,5 @@
-//! RDF out: the whole index page by page, single datasets, and the own
-//! catalogue as portals want it.
+//! RDF export: the whole index in pages, single datasets, and this agency's catalogue in the
+//! profiles that portals require.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What somebody has to look after, and what watches it.
+//! Health checks: the alerts that need an operator's attention, and their metrics.
 
 use dela_protocol::api::{HealthPart, HealthReport, HealthState};
 

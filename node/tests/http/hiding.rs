@@ -1,4 +1,5 @@
-//! What an operator hides is in no answer of the node, and whoever asks is told why.
+//! Moderation: a dataset that the operator hides appears in no response, and a direct request for
+//! it returns the reason.
 
 use axum::http::StatusCode;
 use dela_protocol::api::{HiddenList, Problem, SearchPage};

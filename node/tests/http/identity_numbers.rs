@@ -1,4 +1,5 @@
-//! Personal identity numbers hold a file, and cause a warning in descriptions and notes.
+//! Personal identity numbers block the sharing of a file, and cause a warning in descriptions and
+//! notes.
 
 use axum::http::StatusCode;
 use dela_protocol::api::{

@@ -1,5 +1,4 @@
-//! What there is, how the federation is, and what an agency is: as JSON, as
-//! tables and as pages.
+//! Statistics on the datasets, the federation and each agency, as JSON, tables and web pages.
 
 use axum::http::StatusCode;
 use dela_protocol::api::{

@@ -1,5 +1,5 @@
-//! Links, from a distribution to a table that every node shows: what a web server says from one
-//! day to the next, and how that is told.
+//! Link checking and fetching, from a distribution's URL to a table that every node serves. The
+//! tests cover how a web server's responses change from day to day, and how the node reports that.
 
 use core::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Notes: what people know about data, where it is read, and what becomes of a request.
+//! Notes on datasets: writing and finding them, and the life cycle of a request.
 
 use axum::http::StatusCode;
 use dela_protocol::agency::profile_iri;

@@ -1,4 +1,4 @@
-//! What waits for people, as a feed and by the operator's webhook.
+//! Notifications of pending items, delivered as a feed and through the operator's webhook.
 
 use core::time::Duration;
 use std::collections::VecDeque;

@@ -1,5 +1,5 @@
-//! A server of official statistics, as `PxWeb` is one: it tells what a table has, gives out so
-//! many numbers of it at a time, and writes the moment into each answer.
+//! A mock `PxWeb` server for official statistics. It describes its tables, limits the number of
+//! cells per response, and puts a timestamp in every response.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! Tokens with a name: what each role opens, until when, and what is known of it afterwards.
+//! Named API tokens: the permissions of each role, expiry and revocation, and the audit log.
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};

@@ -1,4 +1,4 @@
-//! Behind the sign-in: sessions, forms, and who is refused.
+//! The signed-in part of the web UI: sessions, forms and access control.
 
 use core::time::Duration;
 use std::sync::Arc;

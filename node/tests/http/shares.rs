@@ -1,4 +1,5 @@
-//! What one client takes from the others: over real connections.
+//! Per-client concurrency limits, CORS and request validation: one client cannot starve the others.
+//! The tests use real connections.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};

@@ -1,5 +1,4 @@
-//! A web server of the tests, which answers as it is told and breaks as it is
-//! told.
+//! A mock web server with scripted responses and failures.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};

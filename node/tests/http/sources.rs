@@ -1,5 +1,5 @@
-//! Sources, from the address to what is published: catalogues as they were time
-//! after time, servers that fail in every way, and several sources beside each other.
+//! Harvesting of sources, from the URL to the published records: successive versions of catalogues,
+//! every kind of server failure, and several sources at once.
 
 use dela_protocol::api::{
     ImportReport, Outcome, Problem, SearchPage, Source, SourceList, SourceReport, SourceState,

@@ -1,4 +1,5 @@
-//! What `strict` refuses, and that without it nothing is refused.
+//! Strict validation: the input that `strict` rejects, and that the same input is accepted without
+//! it.
 
 use axum::http::StatusCode;
 use dela_protocol::api::{CheckReport, ImportReport, Problem, PublishReport, Severity};

@@ -1,4 +1,4 @@
-//! Tables, asked as other software asks them: a RowStore's clients and CKAN's.
+//! Table queries through the APIs that RowStore and CKAN clients use.
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};

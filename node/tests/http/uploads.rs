@@ -1,4 +1,4 @@
-//! Files that go on where they broke off, and what a hostile sender gets.
+//! Resumable uploads, including the responses to a hostile client.
 
 use axum::body::{Body, Bytes};
 use axum::http::{Request, StatusCode};

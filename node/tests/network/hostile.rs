@@ -1,4 +1,4 @@
-//! Peers that speak libp2p, and our protocol by its name only.
+//! Hostile peers that use libp2p and Dela's protocol names but violate the protocol.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! The exchange of node records and the address book, over memory.
+//! Peer discovery: the exchange of node records and the address book, over the in-memory transport.
 
 use std::path::Path;
 use std::time::Duration;

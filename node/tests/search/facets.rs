@@ -1,4 +1,4 @@
-//! How hits divide.
+//! Facet counts of search results.
 
 use dela_node::search::{Document, Filters, Query, Term};
 use dela_protocol::api::Facet;
