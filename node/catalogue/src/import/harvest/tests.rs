@@ -252,7 +252,7 @@ fn fewer_than_promised_is_an_error() {
 fn a_page_that_is_missing_is_an_error() {
     let site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next <?page=2> .");
     let error = site.harvest(AT).unwrap_err();
-    assert_eq!(error.to_string(), format!("{AT}?page=2 answered 404"));
+    assert_eq!(error.to_string(), format!("{AT}?page=2 returned HTTP 404"));
     assert!(!error.may_pass());
 }
 
