@@ -129,7 +129,7 @@ fn show(
     match (report.dry_run, changes) {
         (true, 0) => output.done(&format!("{name} has {datasets}, and nothing would change"))?,
         (true, _) => {
-            output.heading(&format!("{name} has {datasets}; dry run, so nothing was changed"))?
+            output.heading(&format!("{name} has {datasets}; dry run, so nothing was changed"))?;
         }
         (false, 0) => output.done(&format!("{name} has {datasets}, and nothing has changed"))?,
         (false, _) => output.done(&format!("Imported {datasets} from {name}"))?,
