@@ -1,19 +1,18 @@
-//! Names this version with the commit that it is built of, as `VERSION_AND_COMMIT`:
-//! the build script of `dela` and of `delad`.
+//! The build script of `dela` and `delad`. It sets `VERSION_AND_COMMIT` to the version and the
+//! commit being built.
 //!
-//! Programs that are not optimised name none. Nobody installs them, and who changes them
-//! would have to compile everything anew after each commit.
+//! Debug builds name no commit, so that a commit does not force developers to rebuild.
 
 #![expect(clippy::print_stdout, reason = "it is where cargo reads what to do")]
 
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::Command;
 
 /// What the programs are made of.
 const SOURCES: [&str; 5] = ["Cargo.toml", "Cargo.lock", "protocol", "node", "cli"];
 
 fn main() {
-    println!("cargo::rerun-if-changed=../scripts/version.rs");
+    println!("cargo::rerun-if-changed={}", root().join("scripts/version.rs").display());
     let built = if std::env::var("PROFILE").is_ok_and(|profile| profile == "debug") {
         "debug build".to_owned()
     } else {
@@ -33,7 +32,7 @@ fn commit() -> Option<String> {
     // Git adds a line there whenever another commit is checked out or made.
     let moves = git(&["rev-parse", "--git-path", "logs/HEAD"])?;
     for path in SOURCES.into_iter().chain([moves.as_str()]) {
-        println!("cargo::rerun-if-changed={}", Path::new("..").join(path).display());
+        println!("cargo::rerun-if-changed={}", root().join(path).display());
     }
     let changed = git(&[&["status", "--porcelain", "--"], &SOURCES[..]].concat())?;
     Some(if changed.is_empty() { commit } else { format!("{commit}, changed") })
@@ -41,7 +40,13 @@ fn commit() -> Option<String> {
 
 /// Asks git in the root of the repository.
 fn git(arguments: &[&str]) -> Option<String> {
-    let answer = Command::new("git").arg("-C").arg("..").args(arguments).output().ok()?;
+    let answer = Command::new("git").arg("-C").arg(root()).args(arguments).output().ok()?;
     let text = answer.status.success().then_some(answer.stdout)?;
     Some(String::from_utf8(text).ok()?.trim().to_owned())
+}
+
+/// Returns the root of the workspace, relative to the package that is being built.
+fn root() -> PathBuf {
+    let mut parents = ["..", "../.."].into_iter().map(PathBuf::from);
+    parents.find(|parent| parent.join("scripts/version.rs").is_file()).expect("this file exists")
 }

@@ -11,22 +11,22 @@ use std::time::{Duration, Instant};
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use clap_complete::Shell;
+use dela_core::config::{Config, Flags, LogFormat};
+use dela_core::driver::Ending;
+use dela_core::identity::Identity;
+use dela_core::ops::health::DataFolder;
+use dela_core::{config, telemetry};
+use dela_os::data_folder;
+use dela_os::subprocess::Program;
 use tokio_util::sync::CancellationToken;
 
-use crate::config::{self, Config, Flags, LogFormat};
-use crate::driver::Ending;
-use crate::folder;
-use crate::health::DataFolder;
-use crate::identity::Identity;
-use crate::node::{self, Beginning, Node, StartError};
-use crate::storage;
-use crate::subprocess::Program;
-use crate::supervisor::Supervisor;
-use crate::telemetry;
+use crate::node;
+use crate::node::{Beginning, Node, StartError};
+use crate::systemd::Supervisor;
 
 mod backup;
 mod keys;
-mod papers;
+mod offline_commands;
 mod recovery;
 mod terminal;
 
@@ -43,7 +43,7 @@ use recovery::RecoveryCommand;
 ///
 /// Flags override `DELA_*` environment variables, which override the settings file.
 #[derive(Debug, Parser)]
-#[command(name = "delad", version = crate::VERSION)]
+#[command(name = "delad", version = dela_os::VERSION)]
 struct Arguments {
     #[command(flatten)]
     flags: Flags,
@@ -208,27 +208,29 @@ pub fn main_until(
         drop(writeln!(io::stderr(), "warning: {warning}"));
     }
     match arguments.command {
-        Some(Command::Man { folder }) => print(papers::manual(Arguments::command(), &folder)),
+        Some(Command::Man { folder }) => {
+            print(offline_commands::manual(Arguments::command(), &folder))
+        }
         Some(Command::Completions { shell }) => {
             clap_complete::generate(shell, &mut Arguments::command(), "delad", &mut io::stdout());
             ExitCode::SUCCESS
         }
-        Some(Command::Init) => print(papers::init(&config)),
+        Some(Command::Init) => print(offline_commands::init(&config)),
         Some(Command::Config { check: true }) => match node::check(&config) {
             Ok(()) => write_out("the settings are valid\n"),
             Err(error) => fail(EXIT_USAGE, &error, error.hint().as_deref().as_slice()),
         },
         Some(Command::Config { check: false }) => print_config(&config),
-        Some(Command::Card) => print(papers::card(&config)),
-        Some(Command::Found(found)) => print(papers::found(&config, &found)),
-        Some(Command::Join(join)) => print(papers::join(&config, &join.invitation)),
+        Some(Command::Card) => print(offline_commands::card(&config)),
+        Some(Command::Found(found)) => print(offline_commands::found(&config, &found)),
+        Some(Command::Join(join)) => print(offline_commands::join(&config, &join.invitation)),
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
             print(backup::backup(Some(program), &config, settings.as_deref(), &args))
         }
         Some(Command::Restore(args)) => print(backup::restore(&config, &args)),
-        Some(Command::Compact) => print(papers::compact(&config)),
+        Some(Command::Compact) => print(offline_commands::compact(&config)),
         Some(Command::Keys { what }) => print(keys::run(&config, what.as_ref())),
         Some(Command::Recovery { what }) => print(recovery::run(&config, &arguments.flags, &what)),
         None if arguments.expect_agency && !Identity::exists(&config.data) => {
@@ -371,7 +373,7 @@ async fn run_and_move(
     let supervisor = Supervisor::of_environment();
     let mut reloads = Reloads::new();
     supervisor.say("opening the store");
-    storage::compact_grown(program, &config.data.join(folder::STORE));
+    dela_store::compact_grown(program, &config.data.join(data_folder::STORE));
     let mut node = Node::start(program, config.clone(), beginning)?;
     let data = DataFolder::new(&config.data);
     data.note_reload(true);
@@ -519,7 +521,7 @@ fn fail(code: u8, error: &impl core::fmt::Display, hints: &[&str]) -> ExitCode {
 
 #[expect(clippy::print_stderr, reason = "a panic is reported where the operator looks")]
 fn report_bug(panic: &std::panic::PanicHookInfo<'_>) {
-    let version = crate::VERSION;
+    let version = dela_os::VERSION;
     eprintln!("delad {version} crashed because of a bug: {panic}");
     eprintln!("hint: please report this message; published data is safe on disk");
 }

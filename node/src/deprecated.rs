@@ -1,9 +1,7 @@
-//! Items of earlier releases, kept at their old paths so that programs written against those
-//! releases still compile. New code imports them from where they are defined.
+//! Items of c4f586b that have moved to `dela-catalogue`, kept at their old paths so that programs
+//! written against that release still compile.
 //!
-//! Each module here is re-exported whole by the module of the same name, and `root` by the crate.
-//! Rust does not warn about a deprecated re-export, only about the modules, functions and
-//! constants below.
+//! Rust does not warn about a deprecated re-export, only about the modules and functions below.
 
 pub(crate) mod root {
     #[doc(hidden)]
@@ -81,64 +79,13 @@ pub(crate) mod root {
     }
 }
 
-pub(crate) mod driver {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `clock`")]
-    pub use crate::clock::now;
-}
-
-pub(crate) mod fetch {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `dela_catalogue::fetch`")]
-    pub use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
-}
-
-#[cfg(feature = "fuzz")]
-pub(crate) mod fuzz {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `dela_catalogue::fuzz`")]
-    pub use dela_catalogue::fuzz::{
-        ckan, data_json, dataset, feed, json_ld, n_quads, n_triples, rdf_xml, trig, turtle,
-    };
-}
-
-pub(crate) mod history {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `index::daily`")]
-    pub use crate::index::daily::follow;
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `folder::HISTORY`")]
-    pub const FILE_NAME: &str = crate::folder::HISTORY;
-}
-
-pub(crate) mod index {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `history`")]
-    pub use crate::history::{Churn, Counted, Today};
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `live`")]
-    pub use crate::live::Live;
-}
-
-pub(crate) mod opening {
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `live`")]
-    pub use crate::live::Arrival;
-}
-
 pub(crate) mod publish {
     use dela_catalogue::check::{CheckOptions, report};
     use dela_catalogue::import::{self, ImportOptions, Imported};
+    use dela_core::publish::PublishError;
+    use dela_core::sandbox::ReadError;
     use dela_protocol::api::CheckReport;
     use dela_protocol::id::AgencyId;
-
-    use crate::publish::PublishError;
-    use crate::reader::ReadError;
-
-    #[doc(hidden)]
-    #[deprecated(note = "moved to `command`")]
-    pub use crate::command::{Command, CommandRefused, PublishRefused, Published};
 
     /// Parses and checks a catalogue in this process.
     #[doc(hidden)]

@@ -6,17 +6,18 @@
 //!
 //! Invariant: a target panics only if a parser violates one of its guarantees.
 
+pub use dela_catalogue::fuzz::Target;
+#[doc(hidden)]
+#[deprecated(note = "moved to `dela_catalogue::fuzz`")]
+pub use dela_catalogue::fuzz::{
+    ckan, data_json, dataset, feed, json_ld, n_quads, n_triples, rdf_xml, trig, turtle,
+};
+pub use dela_http::fuzz::{http_headers, http_query};
+pub use dela_p2p::fuzz::{addresses, frame};
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
-
-use crate::search::fuzz::search_document;
-
-#[doc(hidden)]
-pub use crate::deprecated::fuzz::*;
-pub use crate::http::fuzz::{http_headers, http_query};
-pub use crate::network::fuzz::{addresses, frame};
-pub use crate::search::fuzz::search;
-pub use dela_catalogue::fuzz::Target;
+pub use dela_search::fuzz::search;
+use dela_search::fuzz::search_document;
 
 /// Every function here by its name, which is also the name of its fuzzer and of
 /// its corpus.

@@ -1,66 +1,21 @@
-//! The node: joins the core to disk, network and HTTP.
+//! The Dela node: the `delad` daemon, and the facade of the crates that it is made of.
 //!
-//! [`Node::start`] makes everything and returns a handle; `delad` and the
-//! testnet both use it. Inside, `storage` (sled), `search` (tantivy), `network`
-//! (libp2p) and `http` (axum) know nothing of each other: only [`driver`] and
-//! [`node`] know them all.
+//! [`Node::start`] wires the record store, the search index, the network, the core services and
+//! the HTTP server together and returns a handle. `delad` and the testnet both use it.
 
 mod allocator;
-pub mod belonging;
-pub mod calls;
-pub mod clock;
-pub mod command;
-pub mod config;
-pub mod copies;
-pub mod council;
-pub mod counting;
 pub mod daemon;
 mod deprecated;
-pub mod disk;
-pub mod domain;
-pub mod driver;
-mod durable;
-pub mod fetch;
-pub mod files;
-pub mod folder;
+mod facade;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
-pub mod health;
-pub mod hidden;
-pub mod history;
-pub mod http;
-pub mod identity;
-pub mod inbox;
-pub mod index;
-pub mod key_file;
-pub mod links;
-pub mod live;
-pub mod network;
 pub mod node;
-pub mod opening;
-mod own_files;
-mod own_records;
-pub mod policy;
-pub mod publish;
-pub mod reader;
-mod sealed;
-pub mod search;
-pub mod site;
-pub mod source;
-pub mod storage;
 pub mod subprocess;
-mod supervisor;
-pub mod telemetry;
-pub mod tokens;
-pub mod trace;
-pub mod trouble;
-pub mod uploads;
-pub mod webhook;
+mod systemd;
 
-pub use config::Config;
+pub use dela_core::config::Config;
+pub use dela_os::VERSION;
 #[doc(hidden)]
 pub use deprecated::root::*;
+pub use facade::*;
 pub use node::{Node, StartError};
-
-/// The version of this software, with the commit that it was built of.
-pub const VERSION: &str = env!("VERSION_AND_COMMIT");

@@ -6,54 +6,54 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
+use dela_core::config::{Config, ConfigError, LogFormat};
+use dela_core::control::command::Command;
+use dela_core::control::status::Live;
+use dela_core::driver::startup_publish::Opening;
+use dela_core::driver::{Driver, DriverParts, Ending};
+use dela_core::federation::council;
+use dela_core::federation::council::{Council, Place};
+use dela_core::federation::domain::Domains;
+use dela_core::files::cache::Copies;
+use dela_core::harvest::link_checker::{LinkReach, LinkReader};
+use dela_core::harvest::source::{Keeper, Reach, Sources};
+use dela_core::identity::audit_log::Trace;
+use dela_core::identity::key_file::Passphrase;
+use dela_core::identity::tokens::Tokens;
+use dela_core::identity::{Identity, IdentityError};
+use dela_core::links::Links;
+use dela_core::membership::{Belonging, BelongingError, Home, moving};
+use dela_core::ops::health::DataFolder;
+use dela_core::ops::webhook;
+use dela_core::ops::webhook::Teller;
+use dela_core::policy::PolicyFileError;
+use dela_core::publish::inbox::Inbox;
+use dela_core::publish::{Publisher, Withdrawals};
+use dela_core::query::hidden::Hidden;
+use dela_core::query::history::History;
+use dela_core::query::{Index, IndexParts, SearchSource, ShownReader, daily};
+use dela_core::sandbox::Readers;
+use dela_core::telemetry::{Counts, Metrics};
+use dela_core::usage::Counting;
+use dela_core::{policy, publish};
+use dela_files::Files;
+use dela_http::{Access, App};
+use dela_os::clock::now;
+use dela_os::disk::Disk;
+use dela_os::subprocess::Program;
+use dela_os::{atomic_file, data_folder};
+use dela_p2p::{Network, NetworkConfig, NetworkError, Places, TransportKind};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::record::Position;
 use dela_protocol::replica::{PolicyError, Replica};
+use dela_search::indexer::{Indexer, IndexerError};
+use dela_search::{Search, SearchError};
+use dela_store::{Options, Reader, SledStore, StoreError};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-
-use crate::belonging::moving;
-use crate::belonging::{Belonging, BelongingError, Home};
-use crate::clock::now;
-use crate::command::Command;
-use crate::config::{Config, ConfigError, LogFormat};
-use crate::copies::Copies;
-use crate::council::{self, Council, Place};
-use crate::counting::Counting;
-use crate::disk::Disk;
-use crate::domain::Domains;
-use crate::driver::{Driver, DriverParts, Ending};
-use crate::durable;
-use crate::files::Files;
-use crate::folder;
-use crate::health::DataFolder;
-use crate::hidden::Hidden;
-use crate::history::History;
-use crate::http::{self, Access, App};
-use crate::identity::{Identity, IdentityError};
-use crate::inbox::Inbox;
-use crate::index::daily;
-use crate::index::{Index, IndexParts, SearchSource, ShownReader};
-use crate::key_file::Passphrase;
-use crate::links::{LinkReach, LinkReader, Links};
-use crate::live::Live;
-use crate::network::{Network, NetworkConfig, NetworkError, Places, TransportKind};
-use crate::opening::Opening;
-use crate::policy::{self, PolicyFileError};
-use crate::publish::{self, Publisher, Withdrawals};
-use crate::reader::Readers;
-use crate::search::indexer::{Indexer, IndexerError};
-use crate::search::{Search, SearchError};
-use crate::source::{Keeper, Reach, Sources};
-use crate::storage::{Options, Reader, SledStore, StoreError};
-use crate::subprocess::Program;
-use crate::telemetry::{Counts, Metrics};
-use crate::tokens::Tokens;
-use crate::trace::Trace;
-use crate::webhook::{self, Teller};
 
 mod first_publication;
 
@@ -246,14 +246,14 @@ impl Node {
         let access = access(&config, &identity, address)?;
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone()).taking(caller);
         let app = app.keeping(keeper).withdrawing(withdrawals).governing(council).copying(copies);
-        let letters = Inbox::open(config.data.join(folder::INBOX));
+        let letters = Inbox::open(config.data.join(data_folder::INBOX));
         let letters = letters.map_err(system("opening the inbox"))?;
         tokio::spawn(letters.clone().tidy(stop.clone()));
         let app = app.receiving(letters);
         let app = app.linking(links).counting(counting.clone()).looking_like(config.site()?);
         let app = app.examining(DataFolder::new(&config.data));
         tell(&config, &app, &stop)?;
-        let server = tokio::spawn(http::serve(listener, http::router(app), stop.clone()));
+        let server = tokio::spawn(dela_http::serve(listener, dela_http::router(app), stop.clone()));
         let parts = DriverParts {
             replica,
             reader,
@@ -393,9 +393,9 @@ fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> 
 
 /// Records the HTTP address in the data folder, where `delad backup` looks for it.
 fn note_address(data: &Path, address: SocketAddr) {
-    let path = data.join(folder::HTTP_ADDRESS);
+    let path = data.join(data_folder::HTTP_ADDRESS);
     // A full disk must not keep the node from starting.
-    if let Err(error) = durable::replace(&path, format!("{address}\n").as_bytes()) {
+    if let Err(error) = atomic_file::replace(&path, format!("{address}\n").as_bytes()) {
         tracing::warn!(path = %path.display(), %error, "cannot record the HTTP address");
     }
 }
@@ -472,7 +472,7 @@ pub(crate) fn open_identity(
 
 /// Returns the file that says how far the agency has published.
 pub(crate) fn high_water(config: &Config) -> PathBuf {
-    config.data.join(folder::HIGH_WATER)
+    config.data.join(data_folder::HIGH_WATER)
 }
 
 /// What answers questions, and follows the store for that.
@@ -492,11 +492,11 @@ impl ReadSide {
         network: &Network,
         live: &watch::Receiver<Live>,
     ) -> Result<Self, StartError> {
-        let search = Search::open(&config.data.join(folder::SEARCH))?;
+        let search = Search::open(&config.data.join(data_folder::SEARCH))?;
         let reader = ShownReader::new(reader.clone(), Hidden::open(&config.data)?);
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
-        let history = History::open(&config.data.join(folder::HISTORY));
-        let links = Links::open(&config.data.join(folder::LINKS), config.link_bytes)
+        let history = History::open(&config.data.join(data_folder::HISTORY));
+        let links = Links::open(&config.data.join(data_folder::LINKS), config.link_bytes)
             .map_err(system("opening the link checker's data"))?;
         let index = Index::new(IndexParts {
             own,
@@ -544,8 +544,9 @@ fn keeper(
     agency: AgencyId,
     stop: CancellationToken,
 ) -> Result<Keeper, StartError> {
-    let sources = Sources::open(&config.data.join(folder::SOURCES), publisher.shares().clone())
-        .map_err(system("opening the sources"))?;
+    let sources =
+        Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
+            .map_err(system("opening the sources"))?;
     let networks = config.source_networks()?;
     let reach = Reach { networks, contact: config.public_url.clone(), ..Reach::default() };
     let keeper = Keeper::new(sources, publisher, agency, reach, stop);
@@ -559,7 +560,7 @@ fn open_store(
     federation: FederationId,
 ) -> Result<SledStore, StartError> {
     let opened = SledStore::open_with(
-        &config.data.join(folder::STORE),
+        &config.data.join(data_folder::STORE),
         &high_water(config),
         federation,
         Options { cache_bytes: config.cache_bytes, examiner: Some(program), ..Options::default() },
@@ -584,7 +585,7 @@ fn network_config(
     peers.extend(home.peers.iter().filter(|peer| !config.peers.contains(peer)).cloned());
     Ok(NetworkConfig {
         agency: Some(identity.agency.id()),
-        book: Some(config.data.join(folder::ADDRESS_BOOK)),
+        book: Some(config.data.join(data_folder::ADDRESS_BOOK)),
         listen: config.listen.clone(),
         peers,
         proxy: config.proxy()?,

@@ -1,138 +1,21 @@
-//! Subprocesses that isolate work which may crash.
-//!
-//! Untrusted input can make a parser overflow its stack or run out of memory, and a damaged store
-//! can make the storage engine panic. These failures cannot be caught, so the program runs a new
-//! copy of itself for such work and inspects how that process exited.
-//!
-//! Invariant: if the subprocess cannot be started, the work is never done in this process instead.
+//! The entry point of the node's sandboxed subprocesses.
 
-use std::ffi::OsStr;
-use std::process::{Command, ExitCode, ExitStatus};
+use std::process::ExitCode;
 
-mod confine;
+use dela_core::sandbox;
+pub use dela_os::subprocess::Program;
+use dela_os::subprocess::{self, Role};
 
-pub(crate) use confine::{Limits, confine, limit_output};
-
-use crate::{reader, storage};
-
-/// The exit code of a process that ended by a panic, which is a bug.
-pub(crate) const EXIT_PANICKED: u8 = 70;
-
-/// What a process is started for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Role {
-    /// To read a stranger's document.
-    Reader,
-    /// To read the tables of a stranger's file.
-    TableReader,
-    /// To read what a server of statistics says.
-    StatisticsReader,
-    /// To look whether a store can be opened.
-    Examiner,
-    /// To write a store anew.
-    Compactor,
-}
-
-impl Role {
-    const ALL: [Self; 5] =
-        [Self::Reader, Self::TableReader, Self::StatisticsReader, Self::Examiner, Self::Compactor];
-
-    /// Returns the argument that says so.
-    const fn argument(self) -> &'static str {
-        match self {
-            Self::Reader => "read-document",
-            Self::TableReader => "read-tables",
-            Self::StatisticsReader => "read-statistics",
-            Self::Examiner => "examine-store",
-            Self::Compactor => "compact-store",
-        }
-    }
-}
-
-/// This program, which does what it is started for before anything else. Only
-/// [`begin`] makes one, so a program that does not call it cannot start itself
-/// without end.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Program(());
-
-/// Does what this process was started for, and returns its exit code; where that
-/// is nothing special, returns the program, which can start itself anew.
+/// Carries out the role that this process was started in and returns its exit code. A process
+/// without a role gets the [`Program`], which can start subprocesses.
 ///
-/// To be called first of all in `main`: settings, logs and threads are none of such
-/// a process's business.
+/// Call it first in `main`: a subprocess must not read settings, log or start threads.
 pub fn begin() -> Result<Program, ExitCode> {
-    confine::leave_no_core();
-    let mut arguments = std::env::args_os().skip(1);
-    let asked = arguments.next();
-    let is_asked = |role: &Role| asked.as_deref() == Some(OsStr::new(role.argument()));
-    match Role::ALL.into_iter().find(is_asked) {
-        None => Ok(Program(())),
-        Some(Role::Reader) => Err(reader::serve()),
-        Some(Role::TableReader) => Err(reader::serve_contents(arguments)),
-        Some(Role::StatisticsReader) => Err(reader::serve_statistics(arguments)),
-        Some(Role::Examiner) => Err(storage::examine(arguments)),
-        Some(Role::Compactor) => Err(storage::serve_compaction(arguments)),
-    }
+    subprocess::begin().map_err(|(role, arguments)| match role {
+        Role::Reader => sandbox::serve(),
+        Role::TableReader => sandbox::serve_contents(arguments),
+        Role::StatisticsReader => sandbox::serve_statistics(arguments),
+        Role::Examiner => dela_store::examine(arguments),
+        Role::Compactor => dela_store::serve_compaction(arguments),
+    })
 }
-
-impl Program {
-    /// Returns the command that starts this program in a role. It inherits nothing
-    /// of the environment, which may hold secrets.
-    #[expect(clippy::unused_self, reason = "who has the program may start it anew")]
-    pub(crate) fn command(self, role: Role) -> std::io::Result<Command> {
-        let mut command = if cfg!(target_os = "linux") {
-            // Also where an upgrade has replaced the file: the two sides are always of
-            // one version.
-            Command::new("/proc/self/exe")
-        } else {
-            Command::new(std::env::current_exe()?)
-        };
-        command.arg(role.argument()).env_clear();
-        // The allocator would take a gigabyte before there is a limit to it.
-        command.env("MIMALLOC_ARENA_EAGER_COMMIT", "0");
-        Ok(command)
-    }
-}
-
-/// How a process ended that did not do what it was started for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Death {
-    /// It wanted more memory than it may have, or more room for what it writes.
-    Memory,
-    /// Its stack was full.
-    Depth,
-    /// It used more of the processor than it may.
-    Work,
-    /// The system ended it: the machine's memory is full, or somebody did.
-    Killed,
-    /// A bug.
-    Bug,
-}
-
-impl Death {
-    /// Finds out how a process ended, by its status and by what it said last.
-    pub(crate) fn of(status: ExitStatus, said: &str) -> Self {
-        // The words are those of Rust's runtime; the tests die in each of these ways.
-        if said.contains("memory allocation of") {
-            return Self::Memory;
-        }
-        if said.contains("has overflowed its stack") {
-            return Self::Depth;
-        }
-        #[cfg(unix)]
-        {
-            use std::os::unix::process::ExitStatusExt as _;
-            match status.signal() {
-                Some(libc::SIGXCPU) => return Self::Work,
-                Some(libc::SIGXFSZ) => return Self::Memory,
-                Some(libc::SIGKILL) => return Self::Killed,
-                _ => {}
-            }
-        }
-        let _ = status;
-        Self::Bug
-    }
-}
-
-#[cfg(test)]
-mod tests;

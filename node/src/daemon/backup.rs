@@ -10,20 +10,20 @@ use std::io::{self, Read as _, Seek as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use dela_core::config::Config;
+use dela_core::identity::key_file::{KeyFileError, Passphrase};
+use dela_core::identity::{Identity, IdentityError, key_file};
+use dela_core::publish::own_records::BackupRecords;
+use dela_core::{config, identity};
+use dela_files::has_hash;
+use dela_os::clock::now;
+use dela_os::subprocess::Program;
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{AgencyId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use tar::{Archive, Builder, Header};
 use zeroize::Zeroizing;
-
-use crate::clock::now;
-use crate::config::{self, Config};
-use crate::files::has_hash;
-use crate::identity::{self, Identity, IdentityError};
-use crate::key_file::{self, KeyFileError, Passphrase};
-use crate::own_records::BackupRecords;
-use crate::subprocess::Program;
-use crate::{durable, folder};
 
 mod legacy;
 mod records;
@@ -48,18 +48,18 @@ const RESTORING: &str = "restoring";
 
 /// What others give back, what is made anew, and what would be untrue when it is restored.
 const LEFT_OUT: [&str; 13] = [
-    folder::RELOAD_FAILED,
-    folder::HTTP_ADDRESS,
-    folder::STORE,
-    folder::SEARCH,
-    folder::HIGH_WATER,
-    folder::COPIES,
-    folder::ELSEWHERE,
-    folder::RESERVE,
-    folder::TOKEN,
+    data_folder::RELOAD_FAILED,
+    data_folder::HTTP_ADDRESS,
+    data_folder::STORE,
+    data_folder::SEARCH,
+    data_folder::HIGH_WATER,
+    data_folder::COPIES,
+    data_folder::ELSEWHERE,
+    data_folder::RESERVE,
+    data_folder::TOKEN,
     // One that was revoked since would open everything again.
-    folder::TOKENS,
-    folder::BACKED_UP,
+    data_folder::TOKENS,
+    data_folder::BACKED_UP,
     RESTORING,
     // What a restore has left is older than what the node tells.
     CATALOGUE,
@@ -167,7 +167,7 @@ pub(super) fn backup(
     }
     let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
     let agency = identity::stated(data)?;
-    let software = crate::VERSION.to_owned();
+    let software = dela_os::VERSION.to_owned();
     let label = Label { version: VERSION, agency: agency.id(), made_at: now(), software };
     let keys = Keys::read(data, new.as_ref())?;
     let is_stdout = args.file == Path::new("-");
@@ -189,8 +189,9 @@ pub(super) fn backup(
         parts.write_file(&args.file)?;
     }
     exported.records.map_err(BackupError::WithoutRecords)?;
-    let noted = durable::replace(&data.join(folder::BACKED_UP), format!("{}\n", now()).as_bytes());
-    noted.map_err(at(&data.join(folder::BACKED_UP)))?;
+    let noted =
+        atomic_file::replace(&data.join(data_folder::BACKED_UP), format!("{}\n", now()).as_bytes());
+    noted.map_err(at(&data.join(data_folder::BACKED_UP)))?;
     let warnings = file_warnings(&rescued, &lost);
     // Without a stderr there is nobody to warn; `dela doctor` reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
@@ -219,9 +220,10 @@ fn file_warnings(rescued: &[Rescued], lost: &BTreeMap<FileId, String>) -> String
 
 /// Returns the signed editions that a data folder has no intact bytes of, with their file names.
 fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, String> {
-    let trashed = fs::read_dir(data.join(folder::TRASH)).into_iter().flatten().flatten();
-    let places: Vec<PathBuf> =
-        core::iter::once(data.join(folder::FILES)).chain(trashed.map(|it| it.path())).collect();
+    let trashed = fs::read_dir(data.join(data_folder::TRASH)).into_iter().flatten().flatten();
+    let places: Vec<PathBuf> = core::iter::once(data.join(data_folder::FILES))
+        .chain(trashed.map(|it| it.path()))
+        .collect();
     let mut editions = records.editions();
     editions.retain(|hash, _| !places.iter().any(|it| has_hash(&it.join(hash.to_string()), hash)));
     editions
@@ -351,11 +353,11 @@ impl Parts<'_> {
         let draft = PathBuf::from(draft);
         let mut options = fs::OpenOptions::new();
         options.write(true).create(true).truncate(true);
-        durable::set_mode(&mut options, 0o600);
+        atomic_file::set_mode(&mut options, 0o600);
         let write = || {
             self.write(options.open(&draft)?)?.sync_all()?;
             fs::rename(&draft, file)?;
-            durable::sync_folder(durable::folder_of(file))
+            atomic_file::sync_folder(atomic_file::folder_of(file))
         };
         write().map_err(|source| {
             // Half of it is nothing to keep, and may have keys in it.
@@ -381,7 +383,8 @@ impl Parts<'_> {
             // Wherever it is: a restored folder has it where it is looked for first.
             add(&mut archive, config::FILE_NAME, &fs::read(settings)?, 0o644)?;
         }
-        for (name, file) in [(folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
+        for (name, file) in
+            [(data_folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
         {
             if let Some(mut file) = file.map(File::try_clone).transpose()? {
                 file.rewind()?;
@@ -390,7 +393,7 @@ impl Parts<'_> {
         }
         for name in names(self.data)? {
             let has_other = self.settings.is_some() && name == config::FILE_NAME
-                || self.records.is_some() && name == folder::RESTORED_RECORDS;
+                || self.records.is_some() && name == data_folder::RESTORED_RECORDS;
             // Backups that were put here would be in each other, twice as long every night.
             let is_older = is_backup(&self.data.join(&name));
             if !(is_of_identity(&name) || has_other || is_left_out(&name) || is_older) {
@@ -399,7 +402,8 @@ impl Parts<'_> {
         }
         // These come last, so that they replace damaged files of the same name.
         for Rescued { hash, bytes, .. } in self.rescued {
-            archive.append_path_with_name(bytes.path(), format!("{}/{hash}", folder::FILES))?;
+            archive
+                .append_path_with_name(bytes.path(), format!("{}/{hash}", data_folder::FILES))?;
         }
         add(&mut archive, END, b"", 0o644)?;
         archive.into_inner()
@@ -408,7 +412,7 @@ impl Parts<'_> {
 
 /// Returns whether something in the data folder is not backed up.
 fn is_left_out(name: &str) -> bool {
-    let is_set_aside = name.starts_with(&format!("{}.", folder::STORE));
+    let is_set_aside = name.starts_with(&format!("{}.", data_folder::STORE));
     is_set_aside || LEFT_OUT.contains(&name) || is_unfinished(Path::new(name))
 }
 
@@ -480,8 +484,9 @@ mod tests {
                 fs::write(path, text).unwrap();
             }
             // A store and a high-water mark that cannot be read would leave the records out.
-            let is_read = |name: &&str| [folder::STORE, folder::HIGH_WATER].contains(name);
-            crate::storage::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
+            let is_read =
+                |name: &&str| [data_folder::STORE, data_folder::HIGH_WATER].contains(name);
+            dela_store::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
             for left_out in LEFT_OUT.into_iter().filter(|name| !is_read(name)) {
                 fs::write(machine.path("data").join(left_out), "left out").unwrap();
             }
@@ -521,8 +526,8 @@ mod tests {
         assert_eq!(fs::read_to_string(new.join("sources/list")).unwrap(), "källor");
         assert_eq!(fs::read_to_string(new.join("files/one")).unwrap(), "1;2");
         assert!(!new.join("files/two.draft").exists());
-        assert_ne!(fs::read_to_string(new.join(folder::BACKED_UP)).unwrap(), "left out");
-        for left_out in LEFT_OUT.into_iter().filter(|name| *name != folder::BACKED_UP) {
+        assert_ne!(fs::read_to_string(new.join(data_folder::BACKED_UP)).unwrap(), "left out");
+        for left_out in LEFT_OUT.into_iter().filter(|name| *name != data_folder::BACKED_UP) {
             assert!(!new.join(left_out).exists(), "{left_out}");
         }
         let after = Identity::open(&new, false, None, now()).unwrap();

@@ -7,13 +7,13 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
+use dela_core::config::Config;
+use dela_core::identity;
+use dela_core::identity::key_file::{FileSet, KeyFileError, Passphrase};
+use dela_core::identity::{Identity, IdentityError, key_file};
+use dela_os::data_folder;
 use dela_protocol::agency::{Agency, Change};
-
-use crate::config::Config;
-use crate::folder;
-use crate::identity::{self, Identity, IdentityError};
-use crate::key_file::{self, FileSet, KeyFileError, Passphrase};
-use crate::storage::{self, StoreError};
+use dela_store::StoreError;
 
 /// What is done to the keys.
 #[derive(Debug, Subcommand)]
@@ -127,7 +127,7 @@ fn of_the_agency(folder: &Path) -> Result<Vec<String>, KeyFileError> {
 
 fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError> {
     let folder = &config.data;
-    let _alone = storage::hold(&folder.join(folder::STORE))?;
+    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = of_the_agency(folder)?;
@@ -153,7 +153,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError
 
 fn decrypt(config: &Config) -> Result<String, KeysError> {
     let folder = &config.data;
-    let _alone = storage::hold(&folder.join(folder::STORE))?;
+    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = of_the_agency(folder)?;

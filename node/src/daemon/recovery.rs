@@ -10,25 +10,24 @@
 //! replaced files are kept next to the new ones.
 
 use std::fmt::Write as _;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use clap::Subcommand;
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE as HEX};
+use dela_core::config::{Config, Flags};
+use dela_core::identity;
+use dela_core::identity::key_file::{FileSet, KeyFileError, Passphrase, is_at_a_terminal};
+use dela_core::identity::{AGENCY_KEY, INCEPTION, Identity, IdentityError, NEXT_KEY, key_file};
+use dela_os::clock::now;
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::{Agency, AgencyError, Keys, RecoveryDraft, RecoveryError};
 use dela_protocol::key::SecretKey;
+use dela_store::StoreError;
 use serde::Deserialize;
 
 use super::keys::statements;
 use super::terminal;
-use crate::clock::now;
-use crate::config::{Config, Flags};
-use crate::durable;
-use crate::folder;
-use crate::identity::{self, AGENCY_KEY, INCEPTION, Identity, IdentityError, NEXT_KEY};
-use crate::key_file::{self, FileSet, KeyFileError, Passphrase, is_at_a_terminal};
-use crate::storage::{self, StoreError};
 
 /// A step of a recovery.
 #[derive(Debug, Subcommand)]
@@ -227,7 +226,7 @@ fn begin(
     let kept = agency.statements().get(..number).filter(|kept| !kept.is_empty());
     let kept = kept.ok_or(RecoverError::Before { number, count })?.to_vec();
     let agency = Agency::open(kept).map_err(RecoverError::Statements)?;
-    let _alone = storage::hold(&folder.join(folder::STORE))?;
+    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     demand_same(folder, &agency)?;
     let passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let keys = folder.join(FOLDER);
@@ -272,7 +271,7 @@ fn sign(
     if confirm.is_some_and(|agrees| !agrees(&text)) {
         return Err(RecoverError::NotAgreed);
     }
-    durable::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
+    atomic_file::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
     let signed = draft.signers().count();
     let left = draft.needed().saturating_sub(signed);
     let shown = if confirm.is_none() { text } else { String::new() };
@@ -297,7 +296,7 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     }
     let draft = draft.ok_or_else(|| RecoverError::NoStatements(folder.clone()))?;
     let agency = draft.finish()?;
-    let _alone = storage::hold(&folder.join(folder::STORE))?;
+    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     demand_same(folder, &agency)?;
     if Identity::exists(folder) && agency.preferred(&identity::stated(folder)?).is_le() {

@@ -1,19 +1,19 @@
 //! Prepares the first publication of a starting node: its profile, the records of a restored
 //! backup, and the records from a federation that it has left.
 
+use dela_core::config::Config;
+use dela_core::driver::startup_publish::Opening;
+use dela_core::membership::moving::Carry;
+use dela_core::publish::own_records::Restored;
+use dela_p2p::NetworkConfig;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node as Subject, Object};
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::{RecordKind, Statement};
+use dela_store::{Reader, SledStore};
 
 use super::{Beginner, Beginning, StartError, system};
-use crate::belonging::moving::Carry;
-use crate::config::Config;
-use crate::network::NetworkConfig;
-use crate::opening::Opening;
-use crate::own_records::Restored;
-use crate::storage::{Reader, SledStore};
 
 /// Returns the first publication, and how the node begins: one that was restored from a backup
 /// and has never had peers does not wait for any.

@@ -10,13 +10,13 @@ use std::path::Path;
 
 use dela_catalogue::import::{self, ImportError, ImportOptions};
 use dela_catalogue::rdf::{self, Format};
+use dela_core::publish::own_records;
+use dela_os::atomic_file;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::description::{Description, Node, Triple};
 use dela_protocol::id::AgencyId;
 use dela_protocol::note::Note;
 use dela_protocol::record::{RecordKind, Statement};
-
-use crate::{durable, own_records};
 
 /// Converts the Turtle file of a backup to the records file at `to`.
 pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), Box<dyn Error>> {
@@ -34,7 +34,7 @@ pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), 
     }
     let mut records = Vec::new();
     own_records::write_unsigned(&statements, &mut records)?;
-    Ok(durable::replace(to, &records)?)
+    Ok(atomic_file::replace(to, &records)?)
 }
 
 /// Returns the entries that an import leaves out.

@@ -7,18 +7,19 @@ use std::io::{self, BufWriter};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
+use dela_core::config::Config;
+use dela_core::fetch::ask_own;
+use dela_core::identity::key_file;
+use dela_core::membership::Home;
+use dela_core::membership::moving::Carry;
+use dela_core::publish::own_records;
+use dela_os::data_folder;
+use dela_os::subprocess::Program;
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
 use dela_protocol::record::Position;
-
-use crate::belonging::Home;
-use crate::belonging::moving::Carry;
-use crate::config::Config;
-use crate::fetch::ask_own;
-use crate::storage::{self, Options, SledStore, StoreError};
-use crate::subprocess::Program;
-use crate::{folder, key_file, own_records};
+use dela_store::{Options, SledStore, StoreError};
 
 type Failure = Box<dyn Error>;
 
@@ -33,7 +34,7 @@ pub(super) struct Exported {
 /// Exports the agency's catalogue.
 pub(super) fn export(program: Option<Program>, config: &Config, agency: AgencyId) -> Exported {
     let data = &config.data;
-    let (records, catalogue) = match storage::hold(&data.join(folder::STORE)) {
+    let (records, catalogue) = match dela_store::hold(&data.join(data_folder::STORE)) {
         Ok(hold) => (from_store(program, data, agency, hold), None),
         Err(StoreError::InUse { .. }) => {
             let address = address_of(config);
@@ -43,13 +44,13 @@ pub(super) fn export(program: Option<Program>, config: &Config, agency: AgencyId
         Err(error) => (Err(error.into()), None),
     };
     // A node that is still being restored has its records in the file from that backup.
-    let restored = File::open(data.join(folder::RESTORED_RECORDS));
+    let restored = File::open(data.join(data_folder::RESTORED_RECORDS));
     Exported { records: restored.or(records).map_err(|error| error.to_string()), catalogue }
 }
 
 /// Returns the address at which the running node can be reached from this machine.
 fn address_of(config: &Config) -> SocketAddr {
-    let noted = fs::read_to_string(config.data.join(folder::HTTP_ADDRESS)).ok();
+    let noted = fs::read_to_string(config.data.join(data_folder::HTTP_ADDRESS)).ok();
     let mut address = noted.and_then(|text| text.trim().parse().ok()).unwrap_or(config.http);
     if address.ip().is_unspecified() {
         let is_v4 = address.is_ipv4();
@@ -59,10 +60,10 @@ fn address_of(config: &Config) -> SocketAddr {
 }
 
 fn from_node(data: &Path, address: SocketAddr) -> Result<File, Failure> {
-    if !data.join(folder::HTTP_ADDRESS).exists() {
+    if !data.join(data_folder::HTTP_ADDRESS).exists() {
         return Err("the running node is an earlier version; stop it or restart it".into());
     }
-    let token = key_file::read_secret(&data.join(folder::TOKEN))?;
+    let token = key_file::read_secret(&data.join(data_folder::TOKEN))?;
     download(data, address, "/api/v1/backup/records", Some(&token))
         .map_err(|error| format!("the node at {address} did not return them ({error})").into())
 }
@@ -79,16 +80,17 @@ fn from_store(
     program: Option<Program>,
     data: &Path,
     agency: AgencyId,
-    hold: storage::Hold,
+    hold: dela_store::Hold,
 ) -> Result<File, Failure> {
     if Carry::pending(data)?.is_some() {
         return Err("the node is moving to another federation; start it first".into());
     }
     let copy = tempfile::Builder::new().suffix(".draft").tempdir_in(data)?;
-    let (store, mark) = (copy.path().join(folder::STORE), copy.path().join(folder::HIGH_WATER));
-    copy_folder(&data.join(folder::STORE), &store)?;
-    if data.join(folder::HIGH_WATER).exists() {
-        fs::copy(data.join(folder::HIGH_WATER), &mark)?;
+    let (store, mark) =
+        (copy.path().join(data_folder::STORE), copy.path().join(data_folder::HIGH_WATER));
+    copy_folder(&data.join(data_folder::STORE), &store)?;
+    if data.join(data_folder::HIGH_WATER).exists() {
+        fs::copy(data.join(data_folder::HIGH_WATER), &mark)?;
     }
     drop(hold);
     let published = SledStore::begin(&mark, true)?.published;

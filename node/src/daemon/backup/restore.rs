@@ -8,6 +8,11 @@ use std::io::{self, Read};
 use std::path::{Component, Path, PathBuf};
 
 use clap::Args;
+use dela_core::config::Config;
+use dela_core::identity;
+use dela_core::identity::Identity;
+use dela_core::publish::own_records::BackupRecords;
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::Agency;
 use dela_protocol::record::RecordKind;
 use tar::{Archive, Entry};
@@ -16,10 +21,6 @@ use super::{
     BackupError, CATALOGUE, END, LABEL, Label, RESTORING, VERSION, at, is_of_identity, legacy,
     names, unusable_editions,
 };
-use crate::config::Config;
-use crate::identity::{self, Identity};
-use crate::own_records::BackupRecords;
-use crate::{durable, folder};
 
 /// The longest label that is read.
 const LABEL_BYTES_MAX: u64 = 64 * 1024;
@@ -29,17 +30,14 @@ const LABEL_BYTES_MAX: u64 = 64 * 1024;
 /// Start the node afterwards. A node that had no peers is restored from the backup alone. Any other
 /// node first fetches its catalogue from its peers, and their newer records take precedence.
 #[derive(Debug, Args)]
-pub(in crate::daemon) struct RestoreArgs {
+pub(crate) struct RestoreArgs {
     /// The archive written by `delad backup`, or `-` for stdin
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
 }
 
 /// Restores a backup, and returns what to tell.
-pub(in crate::daemon) fn restore(
-    config: &Config,
-    args: &RestoreArgs,
-) -> Result<String, BackupError> {
+pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, BackupError> {
     let data = &config.data;
     if Identity::exists(data) {
         return Err(BackupError::Occupied(data.clone()));
@@ -86,8 +84,11 @@ const TOKENS: &str = "the node gets a new token; create named tokens again with 
 /// Readies an unpacked backup for the node's next start. Returns a description of its contents
 /// and of the next step.
 fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
-    durable::replace(&draft.join(folder::BACKED_UP), format!("{}\n", label.made_at).as_bytes())?;
-    let (path, mut text) = (draft.join(folder::RESTORED_RECORDS), String::new());
+    atomic_file::replace(
+        &draft.join(data_folder::BACKED_UP),
+        format!("{}\n", label.made_at).as_bytes(),
+    )?;
+    let (path, mut text) = (draft.join(data_folder::RESTORED_RECORDS), String::new());
     if !path.exists() {
         text.push_str(
             "this backup contains no signed records. Files for which no peer has a record move to \
@@ -131,7 +132,7 @@ fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
         let mut entry = entry.map_err(|error| error.to_string())?;
         let path = entry.path().map_err(|error| error.to_string())?.into_owned();
         if path == Path::new(END) {
-            return durable::sync_all(draft).map(|()| label).map_err(|error| error.to_string());
+            return atomic_file::sync_all(draft).map(|()| label).map_err(|error| error.to_string());
         }
         let kind = entry.header().entry_type();
         let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
@@ -143,8 +144,8 @@ fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
             ));
         }
         let target = draft.join(&path);
-        let written =
-            fs::create_dir_all(durable::folder_of(&target)).and_then(|()| entry.unpack(&target));
+        let written = fs::create_dir_all(atomic_file::folder_of(&target))
+            .and_then(|()| entry.unpack(&target));
         written.map_err(|error| format!("{}: {error}", path.display()))?;
     }
     Err("it is truncated".to_owned())
@@ -180,7 +181,7 @@ fn place(draft: &Path, data: &Path) -> io::Result<Vec<String>> {
             kept.push(beside);
         }
         fs::rename(draft.join(&name), target)?;
-        durable::sync_folder(data)?;
+        atomic_file::sync_folder(data)?;
     }
     fs::remove_dir(draft)?;
     Ok(kept)
@@ -200,6 +201,6 @@ fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
             moved => moved?,
         }
     }
-    durable::sync_folder(target)?;
+    atomic_file::sync_folder(target)?;
     Ok(fs::remove_dir(folder).is_ok())
 }

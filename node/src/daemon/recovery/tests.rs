@@ -1,11 +1,11 @@
 //! End-to-end tests of key recovery across several machines.
 
+use dela_core::identity::Rotation;
 use dela_protocol::agency::RecoveryKeys;
 use dela_protocol::key::PublicKey;
 use dela_protocol::time::Timestamp;
 
 use super::*;
-use crate::identity::Rotation;
 
 /// An agency with its folder, and three who hold recovery keys, of whom two must
 /// agree.

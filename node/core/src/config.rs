@@ -1,0 +1,504 @@
+//! Configuration: the node's settings, their defaults and their command-line flags. Flags override
+//! environment variables (`DELA_*`), which override the settings file.
+//!
+//! Invariant: a misspelt setting never silently falls back to the default. An unknown key in the
+//! file is an error that lists the valid keys. An unknown variable is ignored with a warning,
+//! because container platforms set `DELA_*` variables of their own.
+
+use std::env;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use clap::Args;
+use figment::Figment;
+use figment::providers::{Env, Format as _, Serialized, Toml};
+use serde::{Deserialize, Serialize};
+
+use crate::fetch::{Networks, ParseNetworkError};
+use crate::membership::CardTexts;
+use crate::ops::webhook::{Webhook, WebhookError, WebhookSettings};
+use crate::site::{Site, SiteError, SiteSettings};
+
+/// The name of the settings file in the data folder.
+pub const FILE_NAME: &str = "delad.toml";
+
+/// The settings file that comes with a package. It says where the data folder is.
+const OF_PACKAGE: &str = "/etc/dela/delad.toml";
+
+/// The settings of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Config {
+    /// The data folder: keys, token, store and search index.
+    pub data: PathBuf,
+    /// A file with the passphrase of the agency's keys, which are encrypted where it
+    /// is set. Only this user may be able to read it.
+    pub passphrase_file: Option<PathBuf>,
+    /// Where the HTTP API and the page are served.
+    pub http: SocketAddr,
+    /// Further host names by which clients may address the HTTP side, as they
+    /// write them: `dela.example.org`. Loopback names and the address itself
+    /// are always allowed.
+    pub hosts: Vec<String>,
+    /// Addresses of proxies in front of the HTTP side, whose `X-Forwarded-For` says who
+    /// asks: each client has a share of the node. Those on this machine by default.
+    pub proxies: Vec<String>,
+    /// The address by which clients outside reach the HTTP side, where a proxy
+    /// stands before it: `https://data.example.org`. Links in feeds and
+    /// catalogues begin with it; its host is allowed as those of `hosts` are.
+    pub public_url: Option<String>,
+    /// Where peers reach this node: multiaddresses.
+    pub listen: Vec<String>,
+    /// Peers to connect to and to stay connected with: multiaddresses, best
+    /// with `/p2p/` and the peer id at the end.
+    pub peers: Vec<String>,
+    /// The proxy of HTTP through which this node reaches others at port 443, where it may not
+    /// call them itself: `http://proxy.example:3128`.
+    pub proxy: Option<String>,
+    /// Where others reach this node, if that is not where it listens:
+    /// multiaddresses.
+    pub external_addresses: Vec<String>,
+    /// The name of the agency, for its profile.
+    pub agency: Option<String>,
+    /// The federation to take part in: the id of one with a charter, or the name
+    /// of an open one. All signatures are bound to it: a data folder belongs to
+    /// the federation it began in, and goes on in that where this is not set.
+    pub federation: Option<String>,
+    /// The organisation number of the agency, for its application.
+    pub organisation_number: Option<String>,
+    /// The domain of the agency, for its application: `exempelby.example`.
+    pub domain: Option<String>,
+    /// Whether to find nodes on the local network by multicast DNS.
+    pub mdns: bool,
+    /// Whether to find further nodes by asking peers.
+    pub discover: bool,
+    /// Networks and addresses beside the public ones that sources may be at:
+    /// `10.20.0.0/16`. They are reached only by naming their host as a source.
+    pub source_networks: Vec<String>,
+    /// Networks and addresses beside the public ones at which the links of the own datasets
+    /// are read. What is there becomes public.
+    pub link_networks: Vec<String>,
+    /// How many bytes on the disk the files may take that are read from links.
+    pub link_bytes: u64,
+    /// Whether to count how data are used here, and to have the agency sign the sums.
+    pub count_uses: bool,
+    /// How many bytes of the store are kept in memory.
+    pub cache_bytes: u64,
+    /// What is logged: `info`, or `info,dela_node::network=debug`.
+    pub log: String,
+    /// How log lines are written: `text` or `json`.
+    pub log_format: LogFormat,
+    /// What the agency's site is called, its logo and colour, whom to ask.
+    pub site: SiteSettings,
+    /// Where votes, applications and what cannot wait are told.
+    pub webhook: WebhookSettings,
+}
+
+/// How log lines are written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LogFormat {
+    /// For people.
+    #[default]
+    Text,
+    /// For machines: one JSON object per line.
+    Json,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            data: platform_data_folder(),
+            passphrase_file: None,
+            http: SocketAddr::from(([127, 0, 0, 1], 4800)),
+            hosts: Vec::new(),
+            proxies: vec!["127.0.0.0/8".to_owned(), "::1".to_owned()],
+            public_url: None,
+            listen: vec!["/ip4/0.0.0.0/tcp/4801".to_owned()],
+            peers: Vec::new(),
+            proxy: None,
+            external_addresses: Vec::new(),
+            agency: None,
+            federation: None,
+            organisation_number: None,
+            domain: None,
+            mdns: false,
+            discover: true,
+            source_networks: Vec::new(),
+            link_networks: Vec::new(),
+            link_bytes: crate::links::BYTES_MAX,
+            count_uses: true,
+            cache_bytes: dela_store::Options::default().cache_bytes,
+            // libp2p tells its own name once at the start; so do we.
+            log: "info,libp2p_swarm=warn".to_owned(),
+            log_format: LogFormat::Text,
+            site: SiteSettings::default(),
+            webhook: WebhookSettings::default(),
+        }
+    }
+}
+
+/// The settings that have a flag.
+#[derive(Debug, Clone, Default, Args, Serialize)]
+pub struct Flags {
+    /// Use this data folder for the keys, the store and the search index
+    ///
+    /// The default is `~/.local/share/dela` (or `$XDG_DATA_HOME/dela`), and `~/Library/Application
+    /// Support/dela` on macOS.
+    #[arg(long, global = true, value_name = "DIR")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<PathBuf>,
+    /// Read the passphrase that encrypts the agency's keys from this file
+    #[arg(long, global = true, value_name = "FILE")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passphrase_file: Option<PathBuf>,
+    /// Serve the web UI and the HTTP API on this IP address and port (default: 127.0.0.1:4800)
+    #[arg(long, global = true, value_name = "ADDR")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub http: Option<SocketAddr>,
+    /// Listen for other nodes on this libp2p address; can be repeated (default:
+    /// /ip4/0.0.0.0/tcp/4801)
+    #[arg(long, global = true, value_name = "MULTIADDR")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub listen: Vec<String>,
+    /// Stay connected to the node at this libp2p address, such as /dns4/node.example/tcp/4801; can
+    /// be repeated
+    #[arg(long = "peer", global = true, value_name = "MULTIADDR")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub peers: Vec<String>,
+    /// Set your agency's public name, which is shown with its datasets
+    #[arg(long, global = true, value_name = "NAME")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agency: Option<String>,
+    /// Take part in this federation: the id of one with a charter, or the name of an open one,
+    /// which any agency may join
+    #[arg(long, global = true, value_name = "ID|NAME")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub federation: Option<String>,
+    /// Set the log level or filter, such as `debug` or `info,dela_node::network=debug`
+    #[arg(long, global = true, value_name = "FILTER")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<String>,
+}
+
+/// Why the settings cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    /// A file or variable that cannot be read or holds something else.
+    #[error("invalid settings: {0}")]
+    Invalid(#[from] Box<figment::Error>),
+    /// A file that was named and is not there.
+    #[error("the settings file {0} does not exist")]
+    NoFile(PathBuf),
+    /// A file, or a folder, that this user may not look into.
+    #[error("{path}: {source}; run delad as the node's user")]
+    Unreadable {
+        /// The file.
+        path: PathBuf,
+        /// What the system said.
+        source: std::io::Error,
+    },
+    /// Nobody has said where the data are to lie, and the user has no home.
+    #[error("there is no default data folder because HOME is not set: choose one with --data")]
+    NoHome,
+    /// A federation without a name.
+    #[error("`federation` is empty: set it to a federation's id or name, or remove the setting")]
+    NoFederation,
+    /// An address that is none of the web.
+    #[error(
+        "`public_url` must be an HTTP or HTTPS URL without a query or fragment, such as \
+         https://data.example.org, but is {0}"
+    )]
+    BadPublicUrl(String),
+    /// A proxy that cannot be asked.
+    #[error(
+        "`proxy` must be the URL of an HTTP proxy with a port and no password, such as \
+         http://proxy.example:3128, but is {0}"
+    )]
+    BadProxy(String),
+    /// A network that is none.
+    #[error("`{setting}`: {error}")]
+    BadNetwork {
+        /// The setting.
+        setting: &'static str,
+        /// What is wrong.
+        error: ParseNetworkError,
+    },
+    /// A setting of the site that cannot be used.
+    #[error(transparent)]
+    Site(#[from] SiteError),
+    /// A setting of the webhook that cannot be used.
+    #[error(transparent)]
+    Webhook(#[from] WebhookError),
+    /// A name longer than anybody reads.
+    #[error("`{setting}` is longer than {NAME_CHARS_MAX} characters")]
+    LongName {
+        /// The setting.
+        setting: &'static str,
+    },
+}
+
+/// The longest name of an agency or a federation: every hit of every search on
+/// every node shows the agency's. Real ones stay below a hundred.
+const NAME_CHARS_MAX: usize = 200;
+
+impl Config {
+    /// Joins file, environment and flags.
+    ///
+    /// The file is `file` if given, else `delad.toml` in the data folder if
+    /// there is one; where no data folder is named, that of a package goes before.
+    pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
+        let (data, path) = places(file, flags)?;
+        // What cannot be looked at is not the same as nothing.
+        match std::fs::metadata(&path) {
+            Err(source) if source.kind() == std::io::ErrorKind::PermissionDenied => {
+                return Err(ConfigError::Unreadable { path, source });
+            }
+            _ => {}
+        }
+        let config: Self = Figment::from(Serialized::defaults(Self { data, ..Self::default() }))
+            .merge(Toml::file(path))
+            .merge(Env::prefixed("DELA_").filter(|key| is_setting(key.as_str())))
+            .merge(Serialized::defaults(flags))
+            .extract()
+            .map_err(Box::new)?;
+        if config.data.as_os_str().is_empty() {
+            return Err(ConfigError::NoHome);
+        }
+        if config.federation.as_ref().is_some_and(|name| name.trim().is_empty()) {
+            return Err(ConfigError::NoFederation);
+        }
+        let names = [
+            ("agency", &config.agency),
+            ("federation", &config.federation),
+            ("organisation_number", &config.organisation_number),
+            ("domain", &config.domain),
+        ];
+        for (setting, name) in names {
+            if name.as_ref().is_some_and(|name| name.chars().count() > NAME_CHARS_MAX) {
+                return Err(ConfigError::LongName { setting });
+            }
+        }
+        if let Some(url) = config.public_url.as_deref().filter(|url| !is_web_address(url)) {
+            return Err(ConfigError::BadPublicUrl(url.to_owned()));
+        }
+        config.source_networks()?;
+        config.link_networks()?;
+        config.proxies()?;
+        config.proxy()?;
+        config.site()?;
+        Ok(config)
+    }
+}
+
+impl Config {
+    /// Returns the networks beside the public one that sources may be in.
+    pub fn source_networks(&self) -> Result<Networks, ConfigError> {
+        networks("source_networks", &self.source_networks)
+    }
+
+    /// Returns the networks beside the public one in which links are read.
+    pub fn link_networks(&self) -> Result<Networks, ConfigError> {
+        networks("link_networks", &self.link_networks)
+    }
+
+    /// Returns host and port of the proxy through which others are reached.
+    pub fn proxy(&self) -> Result<Option<String>, ConfigError> {
+        let Some(url) = &self.proxy else { return Ok(None) };
+        let place = url.strip_prefix("http://").map(|rest| rest.trim_end_matches('/'));
+        let is_place = |place: &&str| {
+            let (host, port) = place.rsplit_once(':').unwrap_or_default();
+            let is_plain = |c: char| c.is_ascii_graphic() && !"/?#@".contains(c);
+            !host.is_empty() && host.chars().all(is_plain) && port.parse::<u16>().is_ok()
+        };
+        let place = place.filter(is_place).ok_or_else(|| ConfigError::BadProxy(url.clone()))?;
+        Ok(Some(place.to_owned()))
+    }
+
+    /// Returns whose word it is that counts for who asks over HTTP.
+    pub fn proxies(&self) -> Result<Networks, ConfigError> {
+        networks("proxies", &self.proxies)
+    }
+
+    /// Reads the face of the agency's site: its logo and its texts, too.
+    pub fn site(&self) -> Result<Site, ConfigError> {
+        Ok(Site::read(&self.site, self.agency.as_deref(), &self.data)?)
+    }
+
+    /// Reads where the operator is told of what waits.
+    pub fn webhook(&self) -> Result<Option<Webhook>, ConfigError> {
+        Ok(Webhook::read(&self.webhook, &self.data)?)
+    }
+
+    /// Returns what the agency says on its card.
+    pub fn card(&self) -> CardTexts {
+        CardTexts {
+            name: self.agency.clone(),
+            organisation_number: self.organisation_number.clone(),
+            domain: self.domain.clone(),
+        }
+    }
+}
+
+/// Returns the data folder, and where the settings file is, if it is there.
+pub fn places(file: Option<&Path>, flags: &Flags) -> Result<(PathBuf, PathBuf), ConfigError> {
+    let given = Figment::new()
+        .merge(Env::prefixed("DELA_").only(&["data"]))
+        .merge(Serialized::defaults(flags));
+    let named: Option<PathBuf> = given.extract_inner("data").ok();
+    let of_package = Path::new(OF_PACKAGE);
+    let path = match (file, &named) {
+        (Some(file), _) if !file.is_file() => {
+            return Err(ConfigError::NoFile(file.to_owned()));
+        }
+        (Some(file), _) => file.to_owned(),
+        (None, None) if of_package.is_file() => of_package.to_owned(),
+        (None, named) => named.clone().unwrap_or_else(platform_data_folder).join(FILE_NAME),
+    };
+    let data = named.unwrap_or_else(platform_data_folder);
+    Ok((data, path))
+}
+
+fn networks(setting: &'static str, texts: &[String]) -> Result<Networks, ConfigError> {
+    Networks::read_setting(setting, texts)
+        .map_err(|error| ConfigError::BadNetwork { setting, error })
+}
+
+/// Returns whether this is an address of the web to which a path can be added.
+fn is_web_address(url: &str) -> bool {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+    let host = rest.and_then(|rest| rest.split('/').next()).unwrap_or_default();
+    let is_plain = |c: char| c.is_ascii_graphic() && !"?#@<>\"{}|\\^`".contains(c);
+    !host.is_empty() && !host.starts_with(':') && url.chars().all(is_plain)
+}
+
+/// Returns whether a variable's name, without its prefix, names a setting or a part of one.
+fn is_setting(key: &str) -> bool {
+    static SETTINGS: LazyLock<serde_json::Value> = LazyLock::new(|| {
+        // Without the data folder, whose name need not be valid UTF-8.
+        let defaults = Config { data: PathBuf::new(), ..Config::default() };
+        serde_json::to_value(defaults).expect("the defaults are plain values")
+    });
+    let setting = key.split('.').next().unwrap_or_default();
+    SETTINGS.get(setting.to_ascii_lowercase()).is_some()
+}
+
+/// Returns a warning about the `DELA_*` variables that are ignored, if there are any. It has their
+/// names only: a value may be a secret.
+pub fn unknown_variables() -> Option<String> {
+    let variables = Env::prefixed("DELA_").ignore(&OTHER_VARIABLES);
+    let unknown = variables.iter().filter(|(key, _)| !is_setting(key.as_str()));
+    let mut names: Vec<String> =
+        unknown.map(|(key, _)| format!("DELA_{}", key.as_str().to_ascii_uppercase())).collect();
+    names.sort();
+    (!names.is_empty()).then(|| {
+        format!("ignoring environment variables that match no setting: {}", names.join(", "))
+    })
+}
+
+/// Variables that are the client's or the tests', not the node's.
+const OTHER_VARIABLES: [&str; 5] = ["node", "token", "token_file", "corpus", "update_docs"];
+
+/// Returns the folder where the platform keeps a program's data; an empty path where the user has
+/// no home.
+fn platform_data_folder() -> PathBuf {
+    let home = env::var_os("HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
+    let under_home = |folder| home.map(|home| home.join(folder)).unwrap_or_default();
+    if cfg!(target_os = "macos") {
+        return under_home("Library/Application Support/dela");
+    }
+    match env::var_os("XDG_DATA_HOME").filter(|folder| !folder.is_empty()) {
+        Some(folder) => PathBuf::from(folder).join("dela"),
+        None => under_home(".local/share/dela"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flags_win_over_the_file_and_the_file_over_defaults() {
+        let folder = tempfile::tempdir().unwrap();
+        let text = "http = \"127.0.0.1:5000\"\nagency = \"Exempelby\"\n";
+        std::fs::write(folder.path().join(FILE_NAME), text).unwrap();
+        let flags = Flags {
+            data: Some(folder.path().to_owned()),
+            agency: Some("Provköping".to_owned()),
+            ..Flags::default()
+        };
+        let config = Config::load(None, &flags).unwrap();
+        assert_eq!(config.http.port(), 5000);
+        assert_eq!(config.agency.as_deref(), Some("Provköping"));
+        assert_eq!(config.federation, None);
+    }
+
+    #[test]
+    fn a_misspelt_key_is_named_with_the_known_ones() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(FILE_NAME), "htp = \"127.0.0.1:5000\"\n").unwrap();
+        let flags = Flags { data: Some(folder.path().to_owned()), ..Flags::default() };
+        let error = Config::load(None, &flags).unwrap_err().to_string();
+        assert!(error.contains("htp") && error.contains("`http`"), "{error}");
+    }
+
+    #[test]
+    fn a_package_brings_settings_that_can_be_used_as_they_are_shown() {
+        let text = include_str!("../../../packaging/delad.toml");
+        let is_setting = |line: &&str| line.starts_with(char::is_alphabetic);
+        let shown =
+            text.lines().map(|line| line.strip_prefix('#').filter(is_setting).unwrap_or(line));
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(FILE_NAME);
+        std::fs::write(&file, shown.collect::<Vec<_>>().join("\n")).unwrap();
+        let config = Config::load(Some(&file), &Flags::default()).unwrap();
+        assert_eq!(config.data, Path::new("/var/lib/dela"));
+        assert!(config.agency.is_some() && config.passphrase_file.is_some());
+    }
+
+    #[test]
+    fn a_name_has_a_length_that_can_be_shown() {
+        let folder = tempfile::tempdir().unwrap();
+        let load = |length: usize| {
+            let agency = Some("ö".repeat(length));
+            let data = Some(folder.path().to_owned());
+            Config::load(None, &Flags { data, agency, ..Flags::default() })
+        };
+        assert!(load(NAME_CHARS_MAX).is_ok());
+        let error = load(NAME_CHARS_MAX + 1).unwrap_err().to_string();
+        assert_eq!(error, "`agency` is longer than 200 characters");
+    }
+
+    #[test]
+    fn the_public_address_is_one_that_a_path_can_be_added_to() {
+        for good in ["https://data.example.org", "http://192.0.2.7:8080/dela/"] {
+            assert!(is_web_address(good), "{good}");
+        }
+        for bad in ["data.example.org", "https://", "https://:80/", "https://a/?b", "ftp://a", ""] {
+            assert!(!is_web_address(bad), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_proxy_is_a_host_with_a_port() {
+        let place = |url: &str| {
+            Config { proxy: Some(url.to_owned()), ..Config::default() }.proxy().ok().flatten()
+        };
+        assert_eq!(place("http://proxy.example:3128/").as_deref(), Some("proxy.example:3128"));
+        assert_eq!(place("http://[2001:db8::1]:80").as_deref(), Some("[2001:db8::1]:80"));
+        for bad in ["proxy.example:3128", "https://a:1", "http://a", "http://a:b@c:1", "http://:1"]
+        {
+            assert_eq!(place(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_named_file_must_be_there() {
+        let missing = Path::new("no-such-file.toml");
+        assert!(matches!(
+            Config::load(Some(missing), &Flags::default()),
+            Err(ConfigError::NoFile(_))
+        ));
+    }
+}

@@ -1,0 +1,4 @@
+//! The interface to the driver loop: commands go in, and status snapshots come out.
+
+pub mod command;
+pub mod status;

@@ -1,0 +1,126 @@
+//! The first publication after startup: the agency's profile, its records from a restored backup,
+//! and its records from a federation that it has left.
+//!
+//! Invariant: these are published once, in a single publication, as soon as the agency may publish
+//! in its current federation.
+
+use dela_protocol::agency::profile_iri;
+use dela_protocol::head::Head;
+use dela_protocol::id::{AgencyId, Digest, EntityId};
+use dela_protocol::record::{Position, RecordKind, Statement};
+use dela_protocol::replica::{Output, PublishError, Replica};
+use dela_protocol::time::Timestamp;
+use dela_store::{Reader, SledStore, StoreError};
+
+use crate::control::status::Arrival;
+use crate::membership::moving::Carry;
+use crate::publish::own_records::Restored;
+
+/// What is to be published at a start.
+#[derive(Debug)]
+pub struct Opening {
+    agency: AgencyId,
+    profile: Option<Statement>,
+    /// Whether the profile has a name that somebody chose.
+    is_named: bool,
+    carry: Option<Carry>,
+    restored: Option<Restored>,
+    /// Why it was refused, what the council had decided by then, and how far the
+    /// agency had published.
+    refused: Option<(String, (Digest, Position))>,
+}
+
+impl Opening {
+    /// Who the agency is, where that is not published as it is now, whether that has
+    /// a name that somebody chose, and what is to be carried here.
+    pub fn new(
+        agency: AgencyId,
+        profile: Option<Statement>,
+        is_named: bool,
+        carry: Option<Carry>,
+    ) -> Self {
+        Self { agency, profile, is_named, carry, restored: None, refused: None }
+    }
+
+    /// Also publishes the records of a restored backup that the store lacks.
+    pub fn restoring(self, restored: Option<Restored>) -> Self {
+        Self { restored, ..self }
+    }
+
+    /// Returns whether there is nothing left to be said.
+    pub fn is_said(&self) -> bool {
+        self.profile.is_none() && self.carry.is_none() && self.restored.is_none()
+    }
+
+    /// Returns whether the node has come here from another federation.
+    pub fn has_moved(&self) -> bool {
+        self.carry.is_some()
+    }
+
+    /// Returns how it is with what the node has brought along.
+    pub fn arrival(&self) -> Arrival {
+        match (&self.carry, &self.refused) {
+            (None, _) => Arrival::Complete,
+            (Some(_), None) => Arrival::Waiting,
+            (Some(carry), Some((reason, _))) => Arrival::Refused(format!(
+                "the agency's catalogue from {} cannot be published in this federation: {reason}. \
+                 The council can raise the agency's quota, or the node can move back",
+                carry.from()
+            )),
+        }
+    }
+
+    /// Publishes it, unless the agency has to wait or it was refused and nothing was
+    /// decided or published since; returns what is to be done for others to hear of it.
+    pub fn publish(
+        &mut self,
+        replica: &mut Replica<SledStore>,
+        here: &Reader,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, StoreError> {
+        if self.is_said() || replica.recovery().is_some() {
+            return Ok(Vec::new());
+        }
+        let own = here.catalogue(&self.agency);
+        let published = own.and_then(|own| own.head.as_ref().map(Head::position));
+        let decided = (replica.federation().digest(), published.unwrap_or(Position::START));
+        if self.refused.as_ref().is_some_and(|(_, then)| *then == decided) {
+            return Ok(Vec::new());
+        }
+        let profile = EntityId::of(&self.agency, &profile_iri(&self.agency));
+        if !self.is_named && here.newest(&profile)?.is_some() {
+            self.profile = None; // It has come back meanwhile, with the name it had.
+        }
+        let mut statements = match &self.restored {
+            Some(restored) => restored.statements(here)?,
+            None => Vec::new(),
+        };
+        // A name from the settings wins over the backup's, and that over a made-up one.
+        let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
+        statements.extend(self.profile.clone().filter(|_| self.is_named || !has_name));
+        if let Some(carry) = &self.carry {
+            statements.extend(carry.statements(self.agency, here)?);
+        }
+        match replica.publish(statements, now) {
+            Ok((published, outputs)) => {
+                self.profile = None;
+                if let Some(restored) = self.restored.take() {
+                    tracing::info!(signed_again = published.signed, "restored the backup");
+                    restored.done();
+                }
+                if let Some(carry) = self.carry.take() {
+                    let (from, signed) = (carry.from().to_string(), published.signed);
+                    tracing::info!(from, signed, "republished the catalogue after the move");
+                    carry.done();
+                }
+                Ok(outputs)
+            }
+            Err(PublishError::Store(error)) => Err(error),
+            Err(error) => {
+                tracing::error!(%error, "cannot publish the agency's pending records");
+                self.refused = Some((error.to_string(), decided));
+                Ok(Vec::new())
+            }
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! Moderation: hiding and unhiding individual entries on this node.
+//!
+//! Invariant: the file of hidden entries is authoritative, even after a crash. An entry is added to
+//! the file before it is removed from the search index, and is queued for indexing again before it
+//! is removed from the file.
+
+use dela_protocol::api::{HiddenEntry, HiddenList};
+use dela_protocol::dcat::Resource;
+use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
+use dela_protocol::time::Timestamp;
+use tokio::sync::oneshot;
+
+use super::{Council, CouncilError};
+use crate::control::command::Command;
+use crate::query::DatasetName;
+use crate::query::hidden::Hidden;
+
+impl Council {
+    /// Returns what an entry would be hidden as.
+    ///
+    /// # Errors
+    ///
+    /// When there is no such entry, or no reason that people can read.
+    pub fn to_hide(
+        &self,
+        name: &DatasetName,
+        reason: &str,
+        now: Timestamp,
+    ) -> Result<HiddenEntry, CouncilError> {
+        let reason = reason.trim();
+        let is_readable = !reason.is_empty()
+            && reason.len() <= REASON_BYTES_MAX
+            && !reason.contains(|c: char| c.is_control() && c != '\n');
+        if !is_readable {
+            return Err(CouncilError::NoReason);
+        }
+        let described = self.index.described(name)?;
+        let resource = Resource::of(&described.description);
+        let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
+        Ok(HiddenEntry {
+            id: described.record.entity(),
+            agency: described.record.agency(),
+            title: title.chars().take(TITLE_CHARS_MAX).collect(),
+            iri: resource.iri,
+            reason: reason.to_owned(),
+            at: now,
+        })
+    }
+
+    /// Hides an entry at this node. It is held and passed on as before.
+    ///
+    /// # Errors
+    ///
+    /// When so many are hidden already, or the list cannot be kept.
+    pub async fn hide(&self, entry: HiddenEntry) -> Result<HiddenEntry, CouncilError> {
+        let council = self.clone();
+        // To its end, also where the client has gone meanwhile.
+        let hidden = tokio::spawn(async move {
+            let _turn = council.rotating.lock().await;
+            let mut list = council.index.hidden().list();
+            list.hidden.retain(|one| one.id != entry.id);
+            if list.hidden.len() >= HIDDEN_MAX {
+                return Err(CouncilError::HidesTooMany);
+            }
+            list.hidden.push(entry.clone());
+            council.keep_hidden(list.clone()).await?;
+            council.index.hidden().replace(&list);
+            council.look_again(&entry).await?;
+            Ok(entry)
+        });
+        hidden.await.map_err(|_| CouncilError::Stopped)?
+    }
+
+    /// Shows an entry again, and returns what it was hidden as.
+    ///
+    /// # Errors
+    ///
+    /// When no one entry of that name is hidden.
+    pub async fn show_again(&self, name: &DatasetName) -> Result<HiddenEntry, CouncilError> {
+        let entry = self.index.hidden_as(name)?;
+        let council = self.clone();
+        let shown = tokio::spawn(async move {
+            let _turn = council.rotating.lock().await;
+            let before = council.index.hidden().list();
+            let mut list = before.clone();
+            list.hidden.retain(|one| one.id != entry.id);
+            council.index.hidden().replace(&list);
+            council.look_again(&entry).await?;
+            if let Err(error) = council.keep_hidden(list).await {
+                council.index.hidden().replace(&before);
+                council.look_again(&entry).await?;
+                return Err(error);
+            }
+            Ok(entry)
+        });
+        shown.await.map_err(|_| CouncilError::Stopped)?
+    }
+
+    async fn keep_hidden(&self, list: HiddenList) -> Result<(), CouncilError> {
+        let folder = self.keys().folder.clone();
+        let kept = tokio::task::spawn_blocking(move || Hidden::write(&folder, &list)).await;
+        Ok(kept.map_err(|_| CouncilError::Stopped)??)
+    }
+
+    /// Has the search, and whoever follows the changes, look at an entry again.
+    async fn look_again(&self, entry: &HiddenEntry) -> Result<(), CouncilError> {
+        let (reply, answer) = oneshot::channel();
+        let command = Command::Shown { agency: entry.agency, entity: entry.id, reply };
+        self.commands.send(command).await.map_err(|_| CouncilError::Stopped)?;
+        Ok(answer.await.map_err(|_| CouncilError::Stopped)??)
+    }
+}
+
+/// How much of a title is kept, to know the entry by: two lines.
+const TITLE_CHARS_MAX: usize = 200;

@@ -1,0 +1,95 @@
+//! Previews the impact of a motion or vote, so that people can review it before they decide.
+//!
+//! Invariant: the preview applies the act to a copy of the federation's state and uses the same
+//! tally as a real vote. Nothing that is signed for a preview leaves the node.
+
+use dela_protocol::api::{Foresight, MotionKind, MotionView, NewMotion, NewVote, Voted};
+use dela_protocol::federation::{Act, Federation, MotionState};
+use dela_protocol::id::{AgencyId, MotionId};
+use dela_protocol::time::Timestamp;
+
+use super::{Council, CouncilError, report};
+use crate::control::command::CommandRefused;
+use crate::query::IndexError;
+
+impl Council {
+    /// Returns how a motion would stand, had this node's seat moved it.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::move_motion`]: what would be refused is refused here.
+    pub fn foresee_motion(&self, new: NewMotion, now: Timestamp) -> Result<Voted, CouncilError> {
+        let (motion, acts) = self.sign_motion(new, now)?;
+        self.foresee(Some(motion), &acts)
+    }
+
+    /// Returns how a motion would stand, had this node's seat voted so.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::vote`].
+    pub fn foresee_vote(&self, new: &NewVote, now: Timestamp) -> Result<Voted, CouncilError> {
+        let (motion, act) = self.sign_vote(new, now)?;
+        let mut voted = self.foresee(motion, &[act])?;
+        if let Some(foresight) = voted.foresight.as_mut().filter(|_| !new.is_for) {
+            foresight.loses = None;
+        }
+        Ok(voted)
+    }
+
+    /// Returns what this node's agency is called.
+    pub fn own_name(&self) -> String {
+        self.keys().name()
+    }
+
+    /// Returns how many datasets its agency has; `None` while that cannot be told.
+    pub fn datasets_of_own(&self) -> Option<u64> {
+        self.datasets_of(self.index.own())
+    }
+
+    /// Returns how many motions wait for the vote of this node's agency.
+    pub fn awaiting_own(&self) -> usize {
+        let (federation, own) = (self.index.live_federation(), self.index.own());
+        let waits = |state: &MotionState<'_>| state.awaited.iter().any(|seat| seat.agency == own);
+        federation.motions().iter().filter(|state| waits(state)).count()
+    }
+
+    fn foresee(&self, motion: Option<MotionId>, acts: &[Act]) -> Result<Voted, CouncilError> {
+        let present = self.index.live_federation();
+        let mut federation = Federation::clone(&present);
+        let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
+        let taken = federation.take(&acts);
+        taken.map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+        let voted = self.named(report::voted(&federation, motion));
+        let foresight = Foresight {
+            datasets: voted.motion.as_ref().and_then(|motion| self.datasets_of(motion.agency?)),
+            loses: voted.motion.as_ref().and_then(|motion| self.loses(&present, motion)),
+        };
+        Ok(Voted { foresight: Some(foresight), ..voted })
+    }
+
+    /// Returns how many datasets this node shows of an agency; `None` while it cannot
+    /// tell.
+    fn datasets_of(&self, agency: AgencyId) -> Option<u64> {
+        match self.index.agency(&agency) {
+            Ok(agency) => Some(agency.datasets),
+            Err(IndexError::NoAgency(_)) => Some(0),
+            Err(_) => None,
+        }
+    }
+
+    /// Returns the name of who loses by a motion what it cannot take back by itself.
+    fn loses(&self, present: &Federation, motion: &MotionView) -> Option<String> {
+        match (motion.kind, &motion.charter) {
+            (MotionKind::Revoke, _) => Some(motion.name.clone()),
+            (MotionKind::Amend, Some(next)) => {
+                let own = self.index.own();
+                let seats = &present.charter()?.statement().seats;
+                let seat = seats.iter().find(|seat| seat.agency == own)?;
+                let stays = next.seats.iter().any(|seat| seat.agency == own);
+                (!stays).then(|| seat.name.clone())
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! Resigning from the federation, which needs only the agency's own signature.
+//!
+//! Invariant: an agency with a council seat first proposes a charter without that seat, and the
+//! proposal counts as its vote. The remaining seats can therefore still reach decisions, even if
+//! the charter requires unanimity.
+
+use dela_protocol::api::{NewMotion, NewResignation, Resignation};
+use dela_protocol::federation::charter::Charter;
+use dela_protocol::federation::decision::Vote;
+use dela_protocol::federation::{Act, Federation, Member, Standing};
+use dela_protocol::id::{AgencyId, MotionId};
+use dela_protocol::time::Timestamp;
+
+use super::{Council, CouncilError, report};
+use crate::control::command::CommandRefused;
+
+impl Council {
+    /// Returns what would follow, had the agency resigned.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::resign`]: what would be refused is refused here.
+    pub fn foresee_resignation(
+        &self,
+        new: NewResignation,
+        now: Timestamp,
+    ) -> Result<Resignation, CouncilError> {
+        let (amendment, acts) = self.sign_resignation(new, now)?;
+        self.resigned(amendment, &acts)
+    }
+
+    /// Ends the agency's membership, at once and without anybody's vote.
+    ///
+    /// # Errors
+    ///
+    /// When there is nothing to resign from, or nobody could decide anything afterwards
+    /// and that is not meant.
+    pub async fn resign(
+        &self,
+        new: NewResignation,
+        now: Timestamp,
+    ) -> Result<Resignation, CouncilError> {
+        let (amendment, acts) = self.sign_resignation(new, now)?;
+        let resigned = self.resigned(amendment, &acts)?;
+        self.take(&acts).await?;
+        Ok(resigned)
+    }
+
+    /// Signs that the agency resigns, after a charter without its seat if it has one.
+    fn sign_resignation(
+        &self,
+        new: NewResignation,
+        now: Timestamp,
+    ) -> Result<(Option<MotionId>, Vec<Act>), CouncilError> {
+        let federation = self.index.live_federation();
+        let (own, key) = (self.index.own(), self.keys().council.clone());
+        if federation.is_open() {
+            return Err(CouncilError::Open);
+        }
+        let is_in =
+            |member: &&Member| matches!(member.standing, Standing::Member | Standing::Suspended);
+        let member = federation.member(&own).filter(is_in);
+        let member =
+            member.ok_or(CouncilError::NothingToLeave("this node's agency is not a member"))?;
+        if !federation.members().any(|(id, member)| *id != own && is_in(&member)) {
+            return Err(CouncilError::NothingToLeave("the federation has no other members"));
+        }
+        if member.card.statement().council_key != key.public() {
+            return Err(CouncilError::OtherKey);
+        }
+        let seat = federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
+        let (amendment, mut acts) = match seat {
+            None => (None, Vec::new()),
+            Some(charter) => match others(&federation, charter, &own) {
+                seats if seats.is_empty() && !new.anyway => return Err(CouncilError::LastSeat),
+                seats if seats.is_empty() => (None, Vec::new()),
+                seats => {
+                    let (motion, acts) = self.sign_motion(without(seats, new.anyway), now)?;
+                    (Some(motion), acts)
+                }
+            },
+        };
+        let subject = member.card.resignation();
+        acts.push(Act::Vote(Vote::sign(&key, &federation.id(), subject, true, now)));
+        Ok((amendment, acts))
+    }
+
+    /// Tells what these acts make of the agency, and of the council it sat on.
+    fn resigned(
+        &self,
+        amendment: Option<MotionId>,
+        acts: &[Act],
+    ) -> Result<Resignation, CouncilError> {
+        let mut federation = Federation::clone(&self.index.live_federation());
+        let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
+        let taken = federation.take(&acts);
+        taken.map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+        Ok(Resignation {
+            agency: self.index.own(),
+            name: self.own_name(),
+            datasets: self.datasets_of_own(),
+            amendment: report::voted(&federation, amendment).motion,
+        })
+    }
+}
+
+/// Returns who has a seat and stays.
+fn others(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<String> {
+    let stays = |agency: &AgencyId| {
+        let member = federation.member(agency);
+        agency != own && member.is_some_and(|one| one.standing != Standing::Resigned)
+    };
+    let seats = charter.statement().seats.iter().map(|seat| seat.agency);
+    seats.filter(stays).map(|agency| agency.to_string()).collect()
+}
+
+/// Returns the amendment that leaves the council to these.
+fn without(seats: Vec<String>, anyway: bool) -> NewMotion {
+    NewMotion::Amend {
+        seats: Some(seats),
+        name: None,
+        purpose: None,
+        admit: None,
+        revoke: None,
+        amend: None,
+        anyway,
+        guests_read: None,
+        reason: String::new(),
+    }
+}

@@ -1,0 +1,222 @@
+//! Domain verification: checks that the domain on an agency's card confirms the agency.
+//!
+//! An agency claims a domain on its signed card. The domain confirms the claim with a document at
+//! `https://<domain>/.well-known/dela.json` (RFC 8615), or with a DNS TXT record at
+//! `_dela.<domain>`. Either is sufficient, because both require control of the domain.
+//!
+//! Invariants: each node runs its own checks, on request, and shows each result with its date. A
+//! result never affects replication or council decisions, because nodes with different views of the
+//! web would diverge.
+
+use core::time::Duration;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
+
+use dela_catalogue::fetch::{Answer, Fetch, FetchError, Request};
+use dela_protocol::api::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof};
+use dela_protocol::id::AgencyId;
+use dela_protocol::time::Timestamp;
+use tokio_util::sync::CancellationToken;
+
+use crate::fetch::{Limits, Networks, Web};
+
+mod dns;
+
+pub use dns::{Dns, Names};
+
+/// The file in the data folder with the last check of each agency.
+const FILE_NAME: &str = "domains";
+
+/// The longest document that is read: a thousand ids.
+const BYTES_MAX: usize = 80 * 1024;
+
+/// How many checks are kept: as many agencies as a federation is meant for, twice.
+const KEPT_MAX: usize = 4_000;
+
+/// How long the web may take to answer; somebody waits.
+const LIMITS: Limits = Limits {
+    connect: Duration::from_secs(10),
+    pause: Duration::from_secs(10),
+    document: Duration::from_secs(20),
+};
+
+/// What a text in the DNS begins with.
+const TEXT_PREFIX: &str = "dela-agency=";
+
+/// Why a domain was not asked.
+#[derive(Debug, thiserror::Error)]
+pub enum DomainError {
+    /// An agency whose card names none.
+    #[error("{0} has no domain on its agency card")]
+    None(String),
+    /// Something that is no domain.
+    #[error("{0} is not a domain name: expected a name like exempelby.example")]
+    Malformed(String),
+}
+
+/// What this node has found out about domains. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Domains {
+    file: Option<PathBuf>,
+    networks: Networks,
+    contact: Option<String>,
+    checks: Arc<Mutex<BTreeMap<AgencyId, DomainCheck>>>,
+    stop: CancellationToken,
+}
+
+impl Domains {
+    /// What was found out before, in a data folder. A file that cannot be read
+    /// says nothing: everything can be asked again.
+    pub fn open(
+        folder: &Path,
+        networks: Networks,
+        contact: Option<String>,
+        stop: CancellationToken,
+    ) -> Self {
+        let file = folder.join(FILE_NAME);
+        let read = fs::read(&file).ok();
+        let checks = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        let checks = Arc::new(Mutex::new(checks));
+        Self { file: Some(file), networks, contact, checks, stop }
+    }
+
+    /// Returns what was last found out about the domain that an agency names now.
+    pub fn last(&self, agency: &AgencyId, domain: &str) -> Option<DomainCheck> {
+        let checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        checks.get(agency).filter(|check| check.domain == domain).cloned()
+    }
+
+    /// Asks a domain whether an agency is its own, by web and DNS. Blocks for up
+    /// to half a minute.
+    ///
+    /// # Errors
+    ///
+    /// When there is no domain to ask. One that does not answer is an answer too.
+    pub fn check(
+        &self,
+        agency: AgencyId,
+        domain: &str,
+        now: Timestamp,
+    ) -> Result<DomainCheck, DomainError> {
+        let host = host(domain)?;
+        let address = well_known(&host);
+        let deadline = Instant::now() + LIMITS.document;
+        let (networks, stop) = (self.networks.clone(), self.stop.clone());
+        let contact = self.contact.as_deref();
+        let web = Web::new(&address, networks, LIMITS, deadline, stop, contact);
+        let check = DomainCheck {
+            domain: domain.to_owned(),
+            at: now,
+            web: ask_web(&web, &address, agency),
+            dns: ask_dns(&Dns, &host, agency),
+        };
+        self.keep(agency, check.clone());
+        Ok(check)
+    }
+
+    fn keep(&self, agency: AgencyId, check: DomainCheck) {
+        let mut checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        checks.insert(agency, check);
+        while checks.len() > KEPT_MAX {
+            let oldest = checks.iter().min_by_key(|(_, check)| check.at).map(|(id, _)| *id);
+            drop(oldest.and_then(|oldest| checks.remove(&oldest)));
+        }
+        let Some(file) = &self.file else { return };
+        let written = serde_json::to_vec(&*checks).map_err(std::io::Error::from);
+        if let Err(error) = written.and_then(|bytes| dela_os::atomic_file::replace(file, &bytes)) {
+            tracing::warn!(
+                file = %file.display(), %error,
+                "could not save the result of a domain check"
+            );
+        }
+    }
+}
+
+/// Returns the document by which a domain says that an agency is its own.
+pub fn proof(agency: AgencyId) -> DomainProof {
+    DomainProof { agencies: vec![agency.to_string()], text: format!("{TEXT_PREFIX}{agency}") }
+}
+
+/// Returns the address of the document at a domain.
+fn well_known(host: &str) -> String {
+    format!("https://{host}/.well-known/dela.json")
+}
+
+/// Returns a domain as the DNS has it.
+fn host(domain: &str) -> Result<String, DomainError> {
+    let malformed = || DomainError::Malformed(domain.to_owned());
+    let host = idna::domain_to_ascii_strict(domain.trim()).map_err(|_| malformed())?;
+    let labels: Vec<&str> = host.split('.').collect();
+    let is_label = |label: &&str| !label.is_empty() && label.len() <= 63;
+    let is_address = labels.last().is_none_or(|top| top.starts_with(|c: char| c.is_ascii_digit()));
+    if labels.len() < 2 || host.len() > 253 || is_address || !labels.iter().all(is_label) {
+        return Err(malformed());
+    }
+    Ok(host)
+}
+
+fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
+    let accept = "application/json";
+    let request = Request { address, accept, bytes_max: BYTES_MAX, known: None };
+    let document = match web.get(&request) {
+        Ok(Answer::Found(document)) => document,
+        Ok(Answer::NotModified) => {
+            return answer(DomainOutcome::Failed, "the server sent no document");
+        }
+        Err(FetchError::Status { status: 404 | 410, .. }) => {
+            return answer(DomainOutcome::Missing, &format!("no document was found at {address}"));
+        }
+        Err(error) => return answer(DomainOutcome::Failed, &error.to_string()),
+    };
+    if !document.address.starts_with("https://") {
+        let reason = format!(
+            "{address} redirects to {}, which is not https and could be forged",
+            document.address
+        );
+        return answer(DomainOutcome::Failed, &reason);
+    }
+    match serde_json::from_slice::<DomainProof>(&document.body) {
+        Ok(proof) => judge(&proof.agencies, agency, address),
+        Err(error) => answer(
+            DomainOutcome::Failed,
+            &format!("{address} is not a valid domain proof: {error}"),
+        ),
+    }
+}
+
+fn ask_dns(names: &impl Names, host: &str, agency: AgencyId) -> DomainAnswer {
+    let name = format!("_dela.{host}.");
+    let texts = match names.texts(&name) {
+        Ok(texts) => texts,
+        Err(reason) => return answer(DomainOutcome::Failed, &format!("{name}: {reason}")),
+    };
+    let named: Vec<String> = texts
+        .iter()
+        .filter_map(|text| text.trim().strip_prefix(TEXT_PREFIX))
+        .map(|id| id.trim().to_owned())
+        .collect();
+    if named.is_empty() {
+        let reason = format!("{name} has no TXT record that begins with {TEXT_PREFIX}");
+        return answer(DomainOutcome::Missing, &reason);
+    }
+    judge(&named, agency, &name)
+}
+
+fn judge(named: &[String], agency: AgencyId, place: &str) -> DomainAnswer {
+    if named.iter().any(|id| id.eq_ignore_ascii_case(&agency.to_string())) {
+        return answer(DomainOutcome::Confirmed, "");
+    }
+    let first: String = named.first().map(|id| id.chars().take(8).collect()).unwrap_or_default();
+    answer(DomainOutcome::Other, &format!("{place} lists only other agencies: {first}…"))
+}
+
+fn answer(outcome: DomainOutcome, detail: &str) -> DomainAnswer {
+    let detail = detail.chars().filter(|c| !c.is_control()).take(400).collect();
+    DomainAnswer { outcome, detail }
+}
+
+#[cfg(test)]
+mod tests;

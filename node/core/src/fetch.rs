@@ -1,0 +1,19 @@
+//! The outbound HTTP client, with SSRF protection: implements [`dela_catalogue::fetch`].
+
+use dela_catalogue::fetch::FetchError;
+
+pub(crate) mod backoff;
+mod local_node;
+mod networks;
+mod url_check;
+mod web;
+
+pub use local_node::ask_own;
+pub use networks::{Network, Networks, ParseNetworkError, is_public};
+pub use web::{Limits, Web};
+
+/// Refuses an address that is none of the web's, or has a secret in it; whether
+/// it leads inside is known when it is asked.
+pub fn check_address(address: &str) -> Result<(), FetchError> {
+    url_check::Address::read(address).map(drop)
+}

@@ -1,0 +1,33 @@
+//! An HTTP client for `delad` subcommands that query the node running on this machine.
+
+use core::time::Duration;
+use std::io::{self, Read};
+use std::net::SocketAddr;
+
+use dela_protocol::api::Problem;
+
+/// How long it may take to begin its answer.
+const ANSWER_WITHIN: Duration = Duration::from_secs(60);
+
+/// Returns what it answers at a path, as it comes, and no more than so many bytes.
+pub fn ask_own(
+    http: SocketAddr,
+    path: &str,
+    token: Option<&str>,
+    bytes_max: u64,
+) -> io::Result<impl Read + use<>> {
+    let config = ureq::Agent::config_builder().timeout_recv_response(Some(ANSWER_WITHIN));
+    let agent: ureq::Agent =
+        config.proxy(None).http_status_as_error(false).max_redirects(0).build().into();
+    let mut request = agent.get(format!("http://{http}{path}"));
+    if let Some(token) = token {
+        request = request.header("authorization", format!("Bearer {token}"));
+    }
+    let mut answer = request.call().map_err(io::Error::other)?;
+    if !answer.status().is_success() {
+        let problem = answer.body_mut().read_json::<Problem>();
+        let status = answer.status();
+        return Err(io::Error::other(problem.map_or_else(|_| status.to_string(), |it| it.detail)));
+    }
+    Ok(answer.into_body().into_with_config().limit(bytes_max).reader())
+}

@@ -1,0 +1,443 @@
+//! The HTTP client: implements [`Fetch`] with ureq, with SSRF protection and timeouts.
+//!
+//! IP addresses are checked in the resolver, so the address that was checked is the one that is
+//! connected to, even if DNS returns another one later (DNS rebinding). This module follows
+//! redirects itself, instead of ureq, and validates each one like the original request.
+//!
+//! Invariants, in addition to those of the trait:
+//! - A private address is connected to only if the operator has listed it and its host is the one
+//!   in the source's URL. Neither a redirect nor a link in a catalogue can lead to a private
+//!   network.
+//! - No proxy, cookie or credential is taken from the environment or from a response.
+//! - There is a timeout on the DNS lookup, the connection, the response, each read, and the request
+//!   as a whole.
+
+use core::net::IpAddr;
+use core::time::Duration;
+use std::fs::File;
+use std::io::{self, Read as _, Write};
+use std::time::{Instant, SystemTime};
+
+use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
+use tokio_util::sync::CancellationToken;
+use ureq::config::Config;
+use ureq::http::{HeaderMap, Response, StatusCode, Uri, header};
+use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
+use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
+use ureq::{Agent, Body};
+
+use super::url_check::Address;
+use super::{Networks, is_public, url_check};
+
+/// How often an address may lead on; browsers follow 20, catalogues need 2: to
+/// https, and to where they have moved.
+const REDIRECTS_MAX: usize = 5;
+
+/// The most bytes before the body: sites with many cookies send 16 KB.
+const HEADER_BYTES_MAX: usize = 64 * 1024;
+
+/// The longest validator kept: an `ETag` is a hash, a few are two.
+const VALIDATOR_BYTES_MAX: usize = 1024;
+
+/// The longest that a server can ask to be left alone: what is longer is a
+/// mistake, and would make the source forgotten.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// How many bytes are read between two looks at the clock.
+const CHUNK_BYTES: usize = 64 * 1024;
+
+/// How long the parts of an answer may take.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Limits {
+    /// To find the host and connect, TLS included.
+    pub connect: Duration,
+    /// Before the first bytes of an answer, and between any two pieces of it.
+    /// Portals that make a whole catalogue on demand take a minute or two.
+    pub pause: Duration,
+    /// One document, with its redirects: 64 MiB over 2 Mbit/s.
+    pub document: Duration,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            connect: Duration::from_secs(20),
+            pause: Duration::from_secs(2 * 60),
+            document: Duration::from_secs(5 * 60),
+        }
+    }
+}
+
+/// The web, as one run of one source sees it.
+#[derive(Debug)]
+pub struct Web {
+    agent: Agent,
+    limits: Limits,
+    deadline: Instant,
+    stop: CancellationToken,
+}
+
+impl Web {
+    /// Opens the web for the source at `address`, the host of which may be
+    /// private if it is in `networks`. Nothing is asked after `deadline`, or
+    /// when `stop` is cancelled. `contact` is where those who are asked can
+    /// read who asks.
+    pub fn new(
+        address: &str,
+        networks: Networks,
+        limits: Limits,
+        deadline: Instant,
+        stop: CancellationToken,
+        contact: Option<&str>,
+    ) -> Self {
+        let named = address.parse().map(|uri| url_check::host(&uri)).unwrap_or_default();
+        let version = env!("CARGO_PKG_VERSION");
+        let config = Config::builder()
+            .user_agent(match contact {
+                Some(contact) => format!("Dela/{version} (+{contact})"),
+                None => format!("Dela/{version} (open data catalogue)"),
+            })
+            .http_status_as_error(false)
+            .proxy(None)
+            .max_redirects(0)
+            .max_redirects_will_error(false)
+            .max_response_header_size(HEADER_BYTES_MAX)
+            .timeout_resolve(Some(limits.connect))
+            .timeout_connect(Some(limits.connect))
+            .timeout_recv_response(Some(limits.pause))
+            .timeout_per_read(Some(limits.pause))
+            .build();
+        let resolver = Gate { inner: DefaultResolver::default(), networks, named };
+        let agent = Agent::with_parts(config, DefaultConnector::default(), resolver);
+        Self { agent, limits, deadline, stop }
+    }
+
+    /// Gets a document into a file, or puts a question to a service, in JSON, and gets its answer:
+    /// the body may be longer than there is memory, and the document that is returned has none.
+    pub(crate) fn save(
+        &self,
+        request: &Request<'_>,
+        question: Option<&str>,
+        to: &mut File,
+    ) -> Result<Answer, FetchError> {
+        Ok(self.follow(request, question, to)?.0)
+    }
+
+    /// Hands over a message in JSON, and follows nowhere: it is for this address alone.
+    pub(crate) fn hand_over(
+        &self,
+        address: &str,
+        headers: &[(&str, String)],
+        message: &str,
+    ) -> Result<(), FetchError> {
+        let address = Address::read(address)?;
+        let left = self.left(&address, self.deadline)?;
+        let mut asked = self.agent.post(address.as_str()).content_type("application/json");
+        for (name, value) in headers {
+            asked = asked.header(*name, value);
+        }
+        let answer = asked.config().timeout_global(Some(left)).build().send(message);
+        let answer = answer.map_err(|error| failure(&address, 0, error))?;
+        let status = answer.status();
+        if status.is_success() { Ok(()) } else { Err(refusal(&address, status, answer.headers())) }
+    }
+
+    /// Asks, also where the first address leads, and writes the body to `to`. Returns the answer
+    /// and its `Link` headers.
+    fn follow(
+        &self,
+        request: &Request<'_>,
+        question: Option<&str>,
+        to: &mut dyn Write,
+    ) -> Result<(Answer, Vec<String>), FetchError> {
+        let deadline = self.deadline.min(Instant::now() + self.limits.document);
+        let first = Address::read(request.address)?;
+        let mut address = first.clone();
+        for _ in 0..=REDIRECTS_MAX {
+            match self.ask(&address, request, question, deadline, to)? {
+                Step::Answered(answer, links) => return Ok((answer, links)),
+                Step::Elsewhere(next) => address = next,
+            }
+        }
+        Err(FetchError::Refused {
+            address: first.shown(),
+            reason: format!("it redirects more than {REDIRECTS_MAX} times"),
+        })
+    }
+
+    /// Sends one question, and returns what comes before the body.
+    fn send(
+        &self,
+        address: &Address,
+        request: &Request<'_>,
+        question: Option<&str>,
+        left: Duration,
+    ) -> Result<Response<Body>, ureq::Error> {
+        if let Some(question) = question {
+            let asked = self.agent.post(address.as_str()).content_type("application/json");
+            let asked = asked.header(header::ACCEPT, request.accept);
+            return asked.config().timeout_global(Some(left)).build().send(question);
+        }
+        let mut asked = self.agent.get(address.as_str()).header(header::ACCEPT, request.accept);
+        if let Some(known) = request.known {
+            if let Some(etag) = &known.etag {
+                asked = asked.header(header::IF_NONE_MATCH, etag);
+            }
+            if let Some(modified) = &known.last_modified {
+                asked = asked.header(header::IF_MODIFIED_SINCE, modified);
+            }
+        }
+        asked.config().timeout_global(Some(left)).build().call()
+    }
+
+    /// Asks one address, without following where it leads.
+    fn ask(
+        &self,
+        address: &Address,
+        request: &Request<'_>,
+        question: Option<&str>,
+        deadline: Instant,
+        to: &mut dyn Write,
+    ) -> Result<Step, FetchError> {
+        let left = self.left(address, deadline)?;
+        let mut response = self
+            .send(address, request, question, left)
+            .map_err(|error| failure(address, request.bytes_max, error))?;
+        let status = response.status();
+        match status {
+            StatusCode::OK => {}
+            StatusCode::NOT_MODIFIED if request.known.is_some() => {
+                return Ok(Step::Answered(Answer::NotModified, Vec::new()));
+            }
+            _ if is_redirect(status) => {
+                let location = text(response.headers(), header::LOCATION).unwrap_or_default();
+                return Ok(Step::Elsewhere(address.onward(&location)?));
+            }
+            _ => return Err(refusal(address, status, response.headers())),
+        }
+        let headers = response.headers();
+        let document = Document {
+            address: address.as_str().to_owned(),
+            media_type: text(headers, header::CONTENT_TYPE),
+            validators: Validators {
+                etag: text(headers, header::ETAG).filter(|etag| is_short(etag)),
+                last_modified: text(headers, header::LAST_MODIFIED).filter(|text| is_short(text)),
+            },
+            body: Vec::new(),
+        };
+        let links = headers.get_all(header::LINK).iter();
+        let links =
+            links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect();
+        // What ureq has unpacked, it no longer mentions.
+        if let Some(coding) = text(headers, header::CONTENT_ENCODING)
+            && !coding.eq_ignore_ascii_case("identity")
+        {
+            let coding: String = coding.chars().take(40).collect();
+            let reason =
+                format!("the response has the content encoding {coding}, which was not requested");
+            return Err(unreachable(address, reason));
+        }
+        self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
+        Ok(Step::Answered(Answer::Found(document), links))
+    }
+
+    /// Reads a body to its end, which must come in time.
+    fn body(
+        &self,
+        address: &Address,
+        body: &mut Body,
+        bytes_max: usize,
+        deadline: Instant,
+        to: &mut dyn Write,
+    ) -> Result<(), FetchError> {
+        let too_long = || FetchError::TooLong { address: address.shown(), bytes_max };
+        let said = body.content_length().and_then(|length| usize::try_from(length).ok());
+        if said.is_some_and(|length| length > bytes_max) {
+            return Err(too_long());
+        }
+        let mut bytes = 0;
+        let mut chunk = vec![0; CHUNK_BYTES];
+        let mut reader = body.with_config().limit(u64::MAX).reader();
+        loop {
+            self.left(address, deadline)?;
+            let read = match reader.read(&mut chunk) {
+                Ok(0) => return Ok(()),
+                Ok(read) => read,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                Err(error) => return Err(failure(address, bytes_max, error.into())),
+            };
+            bytes += read;
+            if bytes > bytes_max {
+                return Err(too_long());
+            }
+            to.write_all(chunk.get(..read).unwrap_or_default()).map_err(|error| {
+                let reason = format!("the response cannot be saved on this node: {error}");
+                FetchError::Refused { address: address.shown(), reason }
+            })?;
+        }
+    }
+
+    /// Returns how much time is left.
+    fn left(&self, address: &Address, deadline: Instant) -> Result<Duration, FetchError> {
+        if self.stop.is_cancelled() {
+            return Err(unreachable(address, "the run was cancelled"));
+        }
+        let left = deadline.saturating_duration_since(Instant::now());
+        if left.is_zero() {
+            return Err(unreachable(address, "the request timed out"));
+        }
+        Ok(left)
+    }
+}
+
+impl Fetch for Web {
+    fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+        Ok(self.get_with_links(request)?.0)
+    }
+
+    fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
+        let mut body = Vec::new();
+        Ok(match self.follow(request, None, &mut body)? {
+            (Answer::Found(document), links) => {
+                (Answer::Found(Document { body, ..document }), links)
+            }
+            not_modified @ (Answer::NotModified, _) => not_modified,
+        })
+    }
+}
+
+/// What one question led to.
+enum Step {
+    Answered(Answer, Vec<String>),
+    Elsewhere(Address),
+}
+
+/// Returns whether a status leads to another address. The national portal does
+/// not follow 302; much of the web sends it and means 307, and following it
+/// harms nobody.
+fn is_redirect(status: StatusCode) -> bool {
+    matches!(status.as_u16(), 301 | 302 | 303 | 307 | 308)
+}
+
+fn is_short(text: &str) -> bool {
+    text.len() <= VALIDATOR_BYTES_MAX
+}
+
+fn text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
+    headers.get(name)?.to_str().ok().map(str::to_owned)
+}
+
+fn refusal(address: &Address, status: StatusCode, headers: &HeaderMap) -> FetchError {
+    let retry_after = text(headers, header::RETRY_AFTER).and_then(|text| seconds(&text));
+    FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
+}
+
+/// Reads how long to wait: a number of seconds, or a date.
+fn seconds(text: &str) -> Option<u64> {
+    let text = text.trim();
+    let wait = if let Ok(seconds) = text.parse() {
+        Duration::from_secs(seconds)
+    } else {
+        let until = httpdate::parse_http_date(text).ok()?;
+        until.duration_since(SystemTime::now()).unwrap_or_default()
+    };
+    Some(wait.min(RETRY_AFTER_MAX).as_secs())
+}
+
+fn unreachable(address: &Address, reason: impl Into<String>) -> FetchError {
+    FetchError::Unreachable { address: address.shown(), reason: reason.into() }
+}
+
+/// Says in words of people why there is no answer.
+fn failure(address: &Address, bytes_max: usize, error: ureq::Error) -> FetchError {
+    let said = |text: &str| unreachable(address, text);
+    match error {
+        ureq::Error::Other(other) => match other.downcast::<Inside>() {
+            Ok(inside) => {
+                FetchError::Refused { address: address.shown(), reason: inside.to_string() }
+            }
+            Err(other) => unreachable(address, other.to_string()),
+        },
+        ureq::Error::BodyExceedsLimit(_) => {
+            FetchError::TooLong { address: address.shown(), bytes_max }
+        }
+        ureq::Error::Timeout(_) => said("the request timed out"),
+        ureq::Error::HostNotFound => said("the host name could not be resolved"),
+        ureq::Error::ConnectionFailed => said("the connection failed"),
+        ureq::Error::Decompress(_, error) => {
+            said(&format!("the response cannot be decompressed: {error}"))
+        }
+        ureq::Error::Io(error) => match error.kind() {
+            io::ErrorKind::ConnectionRefused => said("the connection was refused"),
+            io::ErrorKind::UnexpectedEof
+            | io::ErrorKind::ConnectionReset
+            | io::ErrorKind::ConnectionAborted
+            | io::ErrorKind::BrokenPipe => {
+                said("the connection closed before the response was complete")
+            }
+            _ => unreachable(address, error.to_string()),
+        },
+        other => unreachable(address, other.to_string()),
+    }
+}
+
+/// The host is at an address that is not to be connected to.
+#[derive(Debug, thiserror::Error)]
+enum Inside {
+    #[error("the host resolves to {0}, which is not a public address and is not listed in `{1}`")]
+    NotListed(IpAddr, &'static str),
+    #[error(
+        "the host resolves to {0}, which is not a public address, and it is not the host in the \
+         source's own URL"
+    )]
+    NotNamed(IpAddr),
+}
+
+/// Looks names up, and lets only addresses through that may be connected to.
+#[derive(Debug)]
+struct Gate {
+    inner: DefaultResolver,
+    networks: Networks,
+    named: String,
+}
+
+impl Gate {
+    fn refuse_private(&self, host: &str, address: IpAddr) -> Result<(), Inside> {
+        if is_public(address) {
+            Ok(())
+        } else if !self.networks.contains(address) {
+            Err(Inside::NotListed(address, self.networks.setting()))
+        } else if host != self.named {
+            Err(Inside::NotNamed(address))
+        } else {
+            Ok(())
+        }
+    }
+}
+
+impl Resolver for Gate {
+    fn resolve(
+        &self,
+        uri: &Uri,
+        config: &Config,
+        timeout: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+        let found = self.inner.resolve(uri, config, timeout)?;
+        let host = url_check::host(uri);
+        let mut passed = self.empty();
+        let mut refused = None;
+        for address in &found {
+            match self.refuse_private(&host, address.ip()) {
+                Ok(()) => passed.push(*address),
+                Err(inside) => refused = Some(inside),
+            }
+        }
+        match refused {
+            Some(inside) if passed.is_empty() => Err(ureq::Error::Other(Box::new(inside))),
+            _ => Ok(passed),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,342 @@
+//! Resumable uploads from the agency's own users, in progress or waiting for confirmation. They are
+//! not visible to anyone else.
+//!
+//! An interrupted upload resumes where it stopped, even after a restart. It is stored among the
+//! agency's files under a name that includes its expected length, and its current size is the
+//! offset. There is no other state.
+//!
+//! Invariants:
+//! - Uploads are limited in number, total size and age, with lower limits for API clients than for
+//!   the web UI, and all accepted uploads fit on the disk.
+//! - Each byte is written at a fixed offset, so concurrent uploads of the same file are safe.
+//! - An upload that is named by a hash is rejected unless its content has that hash.
+
+use std::fmt::{self, Display};
+use std::fs::{self, File};
+use std::io;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use data_encoding::HEXLOWER;
+use dela_files::{Draft, Files, Received};
+use dela_protocol::id::FileId;
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use tokio_util::sync::CancellationToken;
+
+/// How many files wait here, and of how many bytes: some for each of the people who share an
+/// agency's data.
+const ALL: Room = Room { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };
+
+/// How much of that programs may take: one that begins uploads without end shuts out nobody who
+/// chooses a file on the page.
+const FOR_PROGRAMS: Room = Room { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
+
+/// How long one waits with which nobody goes on: whoever lost the connection in the evening
+/// goes on in the morning.
+const KEPT_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// How long it waits where others need its room.
+const KEPT_IF_FULL: Duration = Duration::from_secs(60 * 60);
+
+/// How often is looked whether one has waited too long.
+const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
+
+/// The end of the name of an upload.
+const UPLOAD: &str = ".upload";
+
+/// How many bytes a name has that is no hash: nobody guesses it.
+const NAME_BYTES: usize = 16;
+
+/// How much may wait.
+#[derive(Debug, Clone, Copy)]
+struct Room {
+    files: usize,
+    bytes: u64,
+}
+
+/// By what an upload is called: the hash of its bytes, or a name that was made up, and how many
+/// they are to be.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UploadId {
+    name: String,
+    /// How many bytes it is to have.
+    pub bytes: u64,
+}
+
+/// What is wrong with an upload.
+#[derive(Debug, thiserror::Error)]
+pub enum UploadError {
+    /// No node shares so much.
+    #[error(
+        "the file is larger than the limit of {} MiB for shared files",
+        SHARED_FILE_BYTES_MAX >> 20
+    )]
+    TooLarge,
+    /// Others take all the room.
+    #[error("there is no room for more pending uploads")]
+    Full,
+    /// There is none of that name.
+    #[error("there is no such upload")]
+    NotFound,
+    /// It goes on somewhere else.
+    #[error("{0} bytes of the upload have been received, so it must resume at that offset")]
+    Elsewhere(u64),
+    /// Not all of it has come.
+    #[error("the upload is incomplete: {arrived} of {bytes} bytes have been received")]
+    NotWhole {
+        /// How many have.
+        arrived: u64,
+        /// How many there are to be.
+        bytes: u64,
+    },
+    /// Other bytes have come than were announced.
+    #[error("the upload does not match its declared hash")]
+    Others,
+    /// The disk fails or is full.
+    #[error("the node cannot store the file: {0}")]
+    Disk(#[from] io::Error),
+}
+
+impl Display for UploadId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.name, self.bytes)
+    }
+}
+
+impl FromStr for UploadId {
+    type Err = UploadError;
+
+    fn from_str(text: &str) -> Result<Self, UploadError> {
+        let (name, bytes) = text.split_once('-').ok_or(UploadError::NotFound)?;
+        let is_made_up = HEXLOWER.decode(name.as_bytes()).is_ok_and(|it| it.len() == NAME_BYTES);
+        let id = Self {
+            name: name.to_owned(),
+            bytes: bytes.parse().map_err(|_| UploadError::NotFound)?,
+        };
+        // Each has one name only.
+        let is_one = (is_made_up || id.file().is_some()) && id.to_string() == text;
+        if is_one { Ok(id) } else { Err(UploadError::NotFound) }
+    }
+}
+
+impl UploadId {
+    /// Returns the hash of its bytes, if they were named by it.
+    fn file(&self) -> Option<FileId> {
+        self.name.parse().ok().filter(|file: &FileId| file.to_string() == self.name)
+    }
+}
+
+/// The uploads of one node. Cloning shares them.
+#[derive(Debug, Clone)]
+pub struct Uploads {
+    files: Files,
+    beginning: Arc<Mutex<()>>,
+}
+
+impl Uploads {
+    /// Keeps uploads among the agency's files.
+    pub fn among(files: Files) -> Self {
+        Self { files, beginning: Arc::default() }
+    }
+
+    /// Begins an upload of so many bytes, or finds the one of the same file that was begun.
+    pub fn begin(&self, file: Option<FileId>, bytes: u64) -> Result<UploadId, UploadError> {
+        self.begin_within(FOR_PROGRAMS, file, bytes)
+    }
+
+    fn begin_within(
+        &self,
+        room: Room,
+        file: Option<FileId>,
+        bytes: u64,
+    ) -> Result<UploadId, UploadError> {
+        if bytes > SHARED_FILE_BYTES_MAX {
+            return Err(UploadError::TooLarge);
+        }
+        let name = file.map_or_else(made_up, |file| Ok(file.to_string()))?;
+        let id = UploadId { name, bytes };
+        let _alone = self.beginning.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.arrived(&id).is_ok() {
+            return Ok(id);
+        }
+        for idle_max in [KEPT_FOR, KEPT_IF_FULL] {
+            let others = self.retain(idle_max)?;
+            let all = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;
+            if others.len() < room.files && all <= room.bytes {
+                let missing = others.iter().map(|(other, arrived)| other.bytes - arrived);
+                self.files.demand_room(missing.sum::<u64>() + bytes)?;
+                File::create(self.place(&id))?;
+                return Ok(id);
+            }
+        }
+        Err(UploadError::Full)
+    }
+
+    /// Has a file wait that somebody chose on the page.
+    pub fn hold(&self, received: &Received) -> Result<UploadId, UploadError> {
+        let id = self.begin_within(ALL, Some(received.file), received.bytes)?;
+        fs::rename(received.draft.path(), self.place(&id))?;
+        Ok(id)
+    }
+
+    /// Returns how much of an upload has come.
+    pub fn arrived(&self, id: &UploadId) -> Result<u64, UploadError> {
+        match self.place(id).metadata() {
+            Ok(is) => Ok(is.len().min(id.bytes)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(UploadError::NotFound),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Opens an upload to write on after `offset`, where it must have come to.
+    pub fn go_on(&self, id: &UploadId, offset: u64) -> Result<File, UploadError> {
+        let arrived = self.arrived(id)?;
+        if arrived != offset {
+            return Err(UploadError::Elsewhere(arrived));
+        }
+        let mut file = File::options().write(true).open(self.place(id))?;
+        io::Seek::seek(&mut file, io::SeekFrom::Start(offset))?;
+        Ok(file)
+    }
+
+    /// Takes up an upload that has come whole. It waits on until it is kept or forgotten.
+    pub fn whole(&self, id: &UploadId) -> Result<Received, UploadError> {
+        let arrived = self.arrived(id)?;
+        if arrived < id.bytes {
+            return Err(UploadError::NotWhole { arrived, bytes: id.bytes });
+        }
+        let received = Files::received(Draft::waiting(self.place(id)))?;
+        if id.file().is_some_and(|file| file != received.file) {
+            self.forget(id);
+            return Err(UploadError::Others);
+        }
+        Ok(received)
+    }
+
+    /// Removes an upload, if it is there.
+    pub fn forget(&self, id: &UploadId) {
+        // Where that fails, it is removed when it has waited long enough.
+        fs::remove_file(self.place(id)).ok();
+    }
+
+    fn place(&self, id: &UploadId) -> PathBuf {
+        self.files.folder().join(format!("{id}{UPLOAD}"))
+    }
+
+    /// Removes what has waited longer; returns the others, and how much of each has come.
+    fn retain(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
+        let mut kept = Vec::new();
+        for entry in fs::read_dir(self.files.folder())? {
+            let entry = entry?;
+            let name = entry.file_name();
+            let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
+            let Some(id): Option<UploadId> = id else { continue };
+            let is = entry.metadata()?;
+            // A clock that was set back removes nothing.
+            if is.modified()?.elapsed().unwrap_or_default() > idle_max {
+                fs::remove_file(entry.path())?;
+            } else {
+                kept.push((id.clone(), is.len().min(id.bytes)));
+            }
+        }
+        Ok(kept)
+    }
+
+    /// Removes what has waited too long, until `stop` is cancelled.
+    pub async fn tidy(self, stop: CancellationToken) {
+        let mut hours = tokio::time::interval(TIDIED_EVERY);
+        while stop.run_until_cancelled(hours.tick()).await.is_some() {
+            let uploads = self.clone();
+            let tidied = tokio::task::spawn_blocking(move || uploads.retain(KEPT_FOR)).await;
+            if let Ok(Err(error)) = tidied {
+                tracing::debug!(%error, "could not remove expired uploads");
+            }
+        }
+    }
+}
+
+/// Makes up a name.
+fn made_up() -> io::Result<String> {
+    let mut bytes = [0; NAME_BYTES];
+    getrandom::fill(&mut bytes).map_err(io::Error::other)?;
+    Ok(HEXLOWER.encode(&bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+    use std::time::SystemTime;
+
+    use super::*;
+
+    fn uploads() -> (tempfile::TempDir, Uploads) {
+        let folder = tempfile::tempdir().unwrap();
+        let uploads = Uploads::among(Files::own(folder.path()).unwrap());
+        (folder, uploads)
+    }
+
+    fn hash(text: &str) -> FileId {
+        FileId::from_bytes(*blake3::hash(text.as_bytes()).as_bytes())
+    }
+
+    #[test]
+    fn an_upload_goes_on_where_it_broke_off_also_after_a_restart() {
+        let (folder, uploads) = uploads();
+        let id = uploads.begin(Some(hash("abcdef")), 6).unwrap();
+        uploads.go_on(&id, 0).unwrap().write_all(b"abc").unwrap();
+        assert!(matches!(uploads.whole(&id), Err(UploadError::NotWhole { arrived: 3, bytes: 6 })));
+
+        let again = Uploads::among(Files::own(folder.path()).unwrap());
+        assert_eq!(again.begin(Some(hash("abcdef")), 6).unwrap(), id, "it is found by its hash");
+        assert_eq!(again.arrived(&id).unwrap(), 3);
+        assert!(matches!(again.go_on(&id, 2), Err(UploadError::Elsewhere(3))));
+        again.go_on(&id, 3).unwrap().write_all(b"def").unwrap();
+        assert_eq!(again.whole(&id).unwrap().file, hash("abcdef"));
+        assert_eq!(again.whole(&id).unwrap().bytes, 6, "it waits until it is forgotten");
+        again.forget(&id);
+        assert!(matches!(again.whole(&id), Err(UploadError::NotFound)));
+    }
+
+    #[test]
+    fn other_bytes_than_were_announced_are_not_taken() {
+        let (_folder, uploads) = uploads();
+        let id = uploads.begin(Some(hash("abc")), 3).unwrap();
+        uploads.go_on(&id, 0).unwrap().write_all(b"xyz").unwrap();
+        assert!(matches!(uploads.whole(&id), Err(UploadError::Others)));
+        assert!(matches!(uploads.arrived(&id), Err(UploadError::NotFound)));
+    }
+
+    #[test]
+    fn thousands_that_are_begun_take_no_more_than_there_is_and_old_ones_give_way() {
+        let (folder, uploads) = uploads();
+        let begun = (0..2_000).filter_map(|_| uploads.begin(None, 1).ok()).count();
+        assert_eq!(begun, 64, "as docs/reference/http-api.md promises");
+        let chosen = uploads.files.draft();
+        fs::write(chosen.path(), "abc").unwrap();
+        uploads.hold(&Files::received(chosen).unwrap()).unwrap();
+        assert!(matches!(
+            uploads.begin(None, SHARED_FILE_BYTES_MAX + 1),
+            Err(UploadError::TooLarge)
+        ));
+        for entry in fs::read_dir(folder.path().join("files")).unwrap() {
+            let file = File::options().write(true).open(entry.unwrap().path()).unwrap();
+            file.set_modified(SystemTime::now() - 2 * KEPT_IF_FULL).unwrap();
+        }
+        uploads.begin(None, 1).unwrap();
+        assert_eq!(fs::read_dir(folder.path().join("files")).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn a_name_leads_to_no_other_file() {
+        let name = "0".repeat(32);
+        for wrong in
+            ["", "-", "../key-1", "0-1", &name, &format!("{name}-01"), &format!("{name}-+1")]
+        {
+            assert!(wrong.parse::<UploadId>().is_err(), "{wrong}");
+        }
+        assert!(format!("{name}-1").parse::<UploadId>().is_ok());
+        assert!(format!("{name}{name}-1").parse::<UploadId>().is_ok());
+    }
+}

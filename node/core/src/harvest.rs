@@ -1,0 +1,5 @@
+//! Harvesting: scheduled imports of remote catalogues, and the link checker.
+
+pub mod link_checker;
+pub(crate) mod link_fetch;
+pub mod source;

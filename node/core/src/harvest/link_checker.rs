@@ -1,0 +1,370 @@
+//! The link checker: one task that fetches one link at a time, with a rate limit per host.
+//!
+//! Invariants:
+//! - A fetched file is recorded before it is signed, so after a crash it is still known to have
+//!   come from a link.
+//! - A local failure on the node never counts against a link.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use dela_catalogue::fetch::{FetchError, Validators};
+use dela_catalogue::links::{LeadsTo, links};
+use dela_catalogue::vocabulary::{is_restricted, web_address};
+use dela_files::Received;
+use dela_os::clock::now;
+use dela_protocol::api::LinkState;
+use dela_protocol::dcat::Resource;
+use dela_protocol::description::Description;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, SHARED_FILE_BYTES_MAX};
+use dela_protocol::record::{Position, RecordKind};
+use dela_protocol::time::Timestamp;
+use tokio::sync::Mutex;
+use tokio_util::sync::CancellationToken;
+
+use super::link_fetch::{Found, Visit};
+use crate::fetch::{Limits, Networks, Web};
+use crate::links::Links;
+use crate::links::entry::{Entry, Seen, Shared, Wanted};
+use crate::publish::{LinkedFile, PublishError, Publisher, blocking};
+use crate::query::{Index, IndexError};
+
+/// How often is looked which links there are: after an import the first are read within
+/// minutes, and a catalogue of thousands is gone through in a tenth of a second.
+const FOLLOWED_EVERY: Duration = Duration::from_secs(5 * 60);
+
+/// How long the task sleeps at most, whatever the clock does.
+const LOOK_EVERY: Duration = Duration::from_secs(60);
+
+/// Links that take longer could keep all others waiting: their server rests for as long.
+const SLOW: Duration = Duration::from_secs(10);
+
+/// How long a host is left alone that cannot be reached: its other links cannot either.
+const UNREACHABLE_REST: Duration = Duration::from_secs(10 * 60);
+
+/// How long a table counts as read of which the server says the same as before. Its numbers may
+/// be others all the same: some are corrected.
+const TABLE_KNOWN_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// How long a file counts as read of which the server says that it has not changed, in case it
+/// is wrong about that.
+const FILE_KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// How links are reached.
+#[derive(Debug, Clone)]
+pub struct LinkReach {
+    /// Which private addresses they may be at.
+    pub networks: Networks,
+    /// How long the parts of an answer may take.
+    pub limits: Limits,
+    /// How long a host is left alone between two questions: statistics are given out ten times
+    /// in ten seconds at most.
+    pub pause: Duration,
+    /// Where those who are asked can read who asks.
+    pub contact: Option<String>,
+}
+
+impl Default for LinkReach {
+    fn default() -> Self {
+        // The longest file, over 4 Mbit/s.
+        let limits = Limits { document: Duration::from_secs(10 * 60), ..Limits::default() };
+        let pause = Duration::from_secs(2);
+        Self { networks: Networks::default(), limits, pause, contact: None }
+    }
+}
+
+/// Reads the links of the agency's datasets. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct LinkReader {
+    links: Links,
+    index: Index,
+    publisher: Publisher,
+    reach: Arc<LinkReach>,
+    followed: Arc<Mutex<Option<Followed>>>,
+    stop: CancellationToken,
+}
+
+/// When links were last looked up.
+#[derive(Debug, Clone, Copy)]
+struct Followed {
+    at: Timestamp,
+    /// Where the own catalogue stood.
+    position: Option<Position>,
+    /// The count of events after which the links are looked up at once.
+    turns: u64,
+}
+
+impl LinkReader {
+    /// Joins what reading links needs; nothing is asked until [`start`](Self::start).
+    pub fn new(
+        links: Links,
+        index: Index,
+        publisher: Publisher,
+        reach: LinkReach,
+        stop: CancellationToken,
+    ) -> Self {
+        Self { links, index, publisher, reach: Arc::new(reach), followed: Arc::default(), stop }
+    }
+
+    /// Returns what is known of the links.
+    pub fn links(&self) -> &Links {
+        &self.links
+    }
+
+    /// Begins to ask the links when they are due, until the node stops.
+    pub fn start(&self) {
+        let reader = self.clone();
+        tokio::spawn(async move {
+            while !reader.stop.is_cancelled() {
+                let Some(wait) = reader.step(now()).await else { continue };
+                tokio::select! {
+                    () = reader.stop.cancelled() => {}
+                    () = reader.links.inner.changed.notified() => {}
+                    () = tokio::time::sleep(wait.min(LOOK_EVERY)) => {}
+                }
+            }
+        });
+    }
+
+    /// Does the next thing that is to be done at a time, and returns how long there is no other
+    /// once there is none.
+    pub async fn step(&self, now: Timestamp) -> Option<Duration> {
+        if self.publisher.refuse_while_recovering().is_err() {
+            return Some(LOOK_EVERY);
+        }
+        if let Err(error) = self.follow(now).await {
+            tracing::warn!(%error, "could not list the links in the agency's datasets");
+            return Some(LOOK_EVERY);
+        }
+        match self.links.due(now) {
+            Err(wait) => Some(wait),
+            Ok(entry) => {
+                self.visit(entry, now).await;
+                None
+            }
+        }
+    }
+
+    /// Finds out which links there are, where that may have changed, and takes back the files
+    /// of those that are no more.
+    async fn follow(&self, now: Timestamp) -> Result<(), PublishError> {
+        let mut followed = self.followed.lock().await;
+        let index = self.index.clone();
+        let position = blocking(move || Ok(index.own_position()?)).await?;
+        let (is_on, turns) = self.links.turns();
+        let is_known = |last: &Followed| {
+            let is_soon = now.since(last.at) < FOLLOWED_EVERY;
+            last.turns == turns && (last.position == position || is_soon)
+        };
+        if followed.as_ref().is_some_and(is_known) {
+            return Ok(());
+        }
+        let (index, links) = (self.index.clone(), self.links.clone());
+        let gone = blocking(move || {
+            let wanted = if is_on { wanted(&index)? } else { Vec::new() };
+            Ok(links.follow(wanted, now))
+        });
+        let gone = gone.await?;
+        let linked = gone.iter().filter(|entry| !entry.ours.is_empty()).map(|entry| LinkedFile {
+            dataset: entry.wanted.dataset,
+            name: entry.wanted.file_name.clone(),
+            is: entry.ours.clone(),
+        });
+        self.publisher.take_back_linked(linked.collect()).await?;
+        let links = self.links.clone();
+        let has_gone = !gone.is_empty();
+        blocking(move || links.forget(&gone).map_err(PublishError::Disk)).await?;
+        // One that is called otherwise now comes back under its new name at once.
+        *followed = Some(Followed { at: now, position, turns }).filter(|_| !(has_gone && is_on));
+        Ok(())
+    }
+
+    /// Asks a link, and takes in what is there.
+    async fn visit(&self, entry: Entry, now: Timestamp) {
+        let begun = Instant::now();
+        let seen = self.see(&entry, now).await;
+        if self.stop.is_cancelled() {
+            // Its end is no fault of the link.
+            return;
+        }
+        let rest = match &seen {
+            Seen::Failed(FetchError::Unreachable { .. }) => UNREACHABLE_REST,
+            Seen::NotNow(wait) => *wait,
+            // One that takes long leaves as much time to the others.
+            _ if begun.elapsed() > SLOW => begun.elapsed(),
+            _ => self.reach.pause,
+        };
+        if !rest.is_zero() {
+            self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
+        }
+        tracing::debug!(address = entry.wanted.address, ?seen, "checked a link");
+        let chance = getrandom::u64().unwrap_or_default();
+        let links = self.links.clone();
+        let noted = blocking(move || {
+            let noted = links.update(&entry.id, |entry| entry.see(seen, now, chance));
+            noted.map_err(PublishError::Disk)
+        });
+        if let Err(error) = noted.await {
+            tracing::warn!(%error, "could not save the result of a link check");
+        }
+    }
+
+    async fn see(&self, entry: &Entry, now: Timestamp) -> Seen {
+        let room = self.links.room();
+        let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
+        match self.ask(entry, bytes_max, now).await {
+            Ok(Ok(Found::Same)) => Seen::Unchanged(None),
+            Ok(Ok(Found::NoFile(validators))) => Seen::Other(LinkState::Page, None, validators),
+            Ok(Ok(Found::File(received, ..))) if received.bytes > room => {
+                Seen::Other(LinkState::NoRoom, None, Validators::default())
+            }
+            Ok(Ok(Found::File(received, media_type, validators))) => {
+                self.share(entry, received, media_type, validators, now).await
+            }
+            Ok(Err(FetchError::TooLong { .. })) => {
+                let is_full = room < SHARED_FILE_BYTES_MAX;
+                let state = if is_full { LinkState::NoRoom } else { LinkState::TooLarge };
+                Seen::Other(state, None, Validators::default())
+            }
+            Ok(Err(error @ FetchError::Refused { .. })) => {
+                Seen::Other(LinkState::Refused, Some(error.to_string()), Validators::default())
+            }
+            Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
+                Seen::NotNow(retry_after.map_or(UNREACHABLE_REST, Duration::from_secs))
+            }
+            Ok(Err(error)) => Seen::Failed(error),
+            Err(error) => {
+                tracing::warn!(
+                    %error,
+                    "could not check a link because of a local error; will retry"
+                );
+                Seen::NotNow(Duration::ZERO)
+            }
+        }
+    }
+
+    /// Asks a link.
+    async fn ask(
+        &self,
+        entry: &Entry,
+        bytes_max: u64,
+        now: Timestamp,
+    ) -> std::io::Result<Result<Found, FetchError>> {
+        let files = self.publisher.files().clone();
+        files.demand_room(0)?;
+        let is_table = entry.wanted.leads_to == LeadsTo::Table;
+        let known_for = if is_table { TABLE_KNOWN_FOR } else { FILE_KNOWN_FOR };
+        let known = entry.known(now, known_for).cloned();
+        let address = entry.wanted.address.clone();
+        let LinkReach { networks, limits, pause, contact } = &*self.reach;
+        let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
+        let deadline = Instant::now() + limits.document;
+        let web = Web::new(&address, networks, *limits, deadline, stop, contact);
+        let visit = Visit { web, address, known, bytes_max, pause: *pause, files };
+        if is_table { visit.table(self.publisher.readers()).await } else { visit.file().await }
+    }
+
+    /// Shares a file, unless there is a reason not to.
+    async fn share(
+        &self,
+        entry: &Entry,
+        received: Received,
+        media_type: Option<String>,
+        validators: Validators,
+        now: Timestamp,
+    ) -> Seen {
+        let file = received.file;
+        if entry.shared_at.is_some() && entry.ours.first() == Some(&file) {
+            return Seen::Unchanged(Some(validators));
+        }
+        if !entry.may_share(now) {
+            return Seen::Early;
+        }
+        let (links, id) = (self.links.clone(), entry.id.clone());
+        let noted = blocking(move || {
+            links.update(&id, |entry| entry.will_share(file)).map_err(PublishError::Disk)
+        });
+        if noted.await.is_err() {
+            return Seen::NotNow(Duration::ZERO);
+        }
+        let mut sharing = entry.clone();
+        sharing.will_share(file);
+        let Wanted { dataset, file_name, .. } = entry.wanted.clone();
+        // Half of the room is for what files were before.
+        let has_room = self.links.room() > self.links.inner.bytes_max / 2;
+        let kept = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
+        let judge = move |is: Option<FileId>| sharing.is_ours(is).then_some(kept);
+        let (named, media_type) = ((dataset, file_name.as_str()), media_type.as_deref());
+        let is_new = match self.publisher.put_linked(received, named, media_type, judge).await {
+            Ok(is_new) => is_new,
+            Err(error) => return refused(error, validators),
+        };
+        let bytes = self.publisher.bytes_of(dataset, &file_name).await.unwrap_or_default();
+        Seen::Shared(Shared { file, is_new, bytes, validators })
+    }
+}
+
+/// Says why a file that was read is not shared.
+fn refused(error: PublishError, validators: Validators) -> Seen {
+    match error {
+        PublishError::Sensitive { findings, .. } => {
+            let said: Vec<&str> = findings.iter().map(|one| &*one.message.english).collect();
+            Seen::Other(LinkState::Sensitive, Some(said.join("; ")), validators)
+        }
+        PublishError::OtherFile => Seen::Other(LinkState::ByHand, None, validators),
+        PublishError::TooManyFiles => {
+            Seen::Other(LinkState::Refused, Some(error.to_string()), validators)
+        }
+        error => {
+            tracing::warn!(%error, "could not share the file fetched from a link; will retry");
+            Seen::NotNow(Duration::ZERO)
+        }
+    }
+}
+
+/// Returns the links of the agency's datasets, except those with restricted access.
+fn wanted(index: &Index) -> Result<Vec<Wanted>, PublishError> {
+    let mut all = Vec::new();
+    for record in index.reader().records(&index.own()) {
+        let record = record.map_err(IndexError::from)?;
+        if record.kind() == RecordKind::Dataset
+            && let Ok(description) = Description::decode(record.body())
+            && !is_restricted(&description)
+        {
+            of_dataset(record.entity(), &Resource::of(&description), &mut all);
+        }
+    }
+    Ok(all)
+}
+
+/// Adds the links of a dataset, each once.
+fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<Wanted>) {
+    let first = all.len();
+    let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
+    for link in links(resource) {
+        let names = |raw: &[String]| {
+            u64::from(raw.iter().any(|raw| web_address(raw).as_deref() == Some(&*link.address)))
+        };
+        let access = names(&link.distribution.access_url);
+        let download = names(&link.distribution.download_url);
+        let known = all.iter_mut().skip(first).find(|one| one.address == link.address);
+        if let Some(known) = known {
+            known.access += access;
+            known.download += download;
+            continue;
+        }
+        all.push(Wanted {
+            dataset,
+            title: title.chars().take(TITLE_CHARS_MAX).collect(),
+            address: link.address,
+            leads_to: link.leads_to,
+            file_name: link.file_name,
+            access,
+            download,
+        });
+    }
+}
+
+/// How many letters of a title are kept, to know the dataset by.
+const TITLE_CHARS_MAX: usize = 200;

@@ -1,0 +1,174 @@
+//! The state of one source: its settings, the entries that it manages, and its latest results.
+//!
+//! Invariant: the stored error belongs to the last run, and a successful run clears it. A run
+//! counts as failed from its start until it ends. A source that crashes the process is therefore
+//! not harvested again at every start, and no manual reset is needed.
+
+use core::time::Duration;
+use std::collections::{BTreeSet, VecDeque};
+
+use dela_catalogue::fetch::Validators;
+use dela_protocol::api::{
+    DatasetFiles, Source, SourceError, SourceKind, SourceRun, SourceState, Waiting,
+};
+use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::shrink_guard::Memory;
+
+/// How many runs are remembered: five days at the usual interval.
+const RUNS_MAX: usize = 20;
+
+/// How long an answer counts that was read whole. After that the source is
+/// asked without "only if it changed", in case its server is wrong about that,
+/// or somebody changed by hand what the source keeps.
+const WHOLE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// One source, as it is written down.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Entry {
+    pub(crate) id: String,
+    pub(super) address: String,
+    #[serde(default)]
+    pub(super) kind: SourceKind,
+    pub(super) every_minutes: u32,
+    pub(super) grace_hours: u32,
+    /// Whether an answer with errors is refused whole.
+    #[serde(default)]
+    pub(super) strict: bool,
+    /// Whether a vanished dataset is withdrawn even if it has uploaded files.
+    #[serde(default)]
+    pub(super) withdraw_files: bool,
+    /// The vanished datasets that stay published for their uploaded files.
+    #[serde(default)]
+    pub(super) kept_for_files: Vec<DatasetFiles>,
+    pub(super) paused: bool,
+    pub(super) added_at: Timestamp,
+    pub(super) attempted_at: Option<Timestamp>,
+    pub(super) succeeded_at: Option<Timestamp>,
+    pub(super) next_run_at: Timestamp,
+    pub(super) failures: u32,
+    /// How many runs in a row have begun and not ended.
+    #[serde(default)]
+    pub(super) unended: u32,
+    pub(super) error: Option<SourceError>,
+    /// What the last whole answer can be recognised by, and when it came.
+    pub(super) validators: Option<(Validators, Timestamp)>,
+    /// What it brought and is not withdrawn.
+    pub(super) share: BTreeSet<EntityId>,
+    pub(super) memory: Memory,
+    pub(super) waiting: Option<Waiting>,
+    /// The newest first.
+    pub(super) runs: VecDeque<SourceRun>,
+}
+
+impl Entry {
+    /// Returns a source that is asked at once.
+    pub(super) fn new(id: String, address: String, now: Timestamp) -> Self {
+        Self {
+            id,
+            address,
+            kind: SourceKind::Auto,
+            every_minutes: 0,
+            grace_hours: 0,
+            strict: false,
+            withdraw_files: false,
+            kept_for_files: Vec::new(),
+            paused: false,
+            added_at: now,
+            attempted_at: None,
+            succeeded_at: None,
+            next_run_at: now,
+            failures: 0,
+            unended: 0,
+            error: None,
+            validators: None,
+            share: BTreeSet::new(),
+            memory: Memory::default(),
+            waiting: None,
+            runs: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn every(&self) -> Duration {
+        Duration::from_secs(u64::from(self.every_minutes) * 60)
+    }
+
+    pub(super) fn grace(&self) -> Duration {
+        Duration::from_secs(u64::from(self.grace_hours) * 60 * 60)
+    }
+
+    /// Returns what to recognise the last answer by, where the same answer
+    /// again would change nothing.
+    pub(super) fn known(&self, now: Timestamp) -> Option<&Validators> {
+        let (validators, at) = self.validators.as_ref()?;
+        let counts = now >= *at && now.since(*at) < WHOLE_EVERY;
+        Some(validators).filter(|_| counts && self.memory.missing.is_empty())
+    }
+
+    /// Remembers a run.
+    pub(super) fn remember(&mut self, run: SourceRun) {
+        self.runs.push_front(run);
+        self.runs.truncate(RUNS_MAX);
+    }
+
+    /// Returns what is wrong, as far as is known of the last run.
+    fn error(&self, is_running: bool) -> Option<SourceError> {
+        if self.unended == 0 || is_running {
+            return self.error.clone();
+        }
+        Some(SourceError {
+            reason: "the node stopped while it was harvesting this source".to_owned(),
+            hint: Some(
+                "if it happens again, look for the cause in the node's log, and remove or pause \
+                 the source"
+                    .to_owned(),
+            ),
+            line: None,
+            findings: Vec::new(),
+        })
+    }
+
+    fn state(&self, error: Option<&SourceError>) -> SourceState {
+        let suspicion = self.waiting.as_ref().and_then(|waiting| waiting.suspicion);
+        if let Some(error) = error {
+            if error.findings.is_empty() { SourceState::Failing } else { SourceState::Refused }
+        } else if suspicion.is_some() {
+            SourceState::Suspicious
+        } else if self.waiting.is_some() {
+            SourceState::Waiting
+        } else if self.paused {
+            SourceState::Paused
+        } else if self.attempted_at.is_none() {
+            SourceState::New
+        } else {
+            SourceState::InStep
+        }
+    }
+
+    /// Returns the source as it is told.
+    pub(super) fn view(&self, running_since: Option<Timestamp>) -> Source {
+        let error = self.error(running_since.is_some());
+        Source {
+            id: self.id.clone(),
+            address: self.address.clone(),
+            kind: self.kind,
+            every_minutes: self.every_minutes,
+            grace_hours: self.grace_hours,
+            strict: self.strict,
+            paused: self.paused,
+            added_at: self.added_at,
+            state: self.state(error.as_ref()),
+            records: u64::try_from(self.share.len()).unwrap_or(u64::MAX),
+            running_since,
+            attempted_at: self.attempted_at,
+            succeeded_at: self.succeeded_at,
+            next_run_at: Some(self.next_run_at).filter(|_| !self.paused),
+            error,
+            failures: self.failures.saturating_add(self.unended),
+            waiting: self.waiting.clone(),
+            runs: self.runs.iter().cloned().collect(),
+        }
+    }
+}

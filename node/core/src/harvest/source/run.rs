@@ -1,0 +1,459 @@
+//! One harvest run: fetches a source, validates the result and publishes it.
+//!
+//! Invariant: the entries that the source will manage are saved before they are published, and the
+//! result of the run is saved afterwards. If the process dies in between, the source's next run is
+//! delayed, and the source still manages everything that it published.
+
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_catalogue::check::CheckOptions;
+use dela_catalogue::fetch::Validators;
+use dela_catalogue::reading::{Place, Reading, Unreadable};
+use dela_os::clock::now;
+use dela_protocol::api::{
+    Extended, ImportFiles, ImportReport, Outcome, SourceError, SourceReport, SourceRun, Waiting,
+};
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::RecordKind;
+use dela_protocol::time::Timestamp;
+use tokio_util::sync::CancellationToken;
+
+use super::scheduler::Reach;
+use super::shrink_guard::{Memory, Missing, Verdict};
+use super::{Begun, SourceFault, Sources, shrink_guard};
+use crate::control::command::PublishRefused;
+use crate::fetch::backoff;
+use crate::fetch::backoff::Ended;
+use crate::publish::{
+    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw,
+    identity_numbers, refuse_errors,
+};
+use crate::sandbox::NOT_STARTED_HINT;
+
+/// The report of a run, with its effects on uploaded files.
+pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
+
+/// Why a run failed.
+#[derive(Debug)]
+struct Failure {
+    error: SourceError,
+    may_pass: bool,
+    retry_after: Option<Duration>,
+    /// Whether it is the node that cannot, so that nothing is said of the source.
+    is_stopping: bool,
+}
+
+impl From<Unreadable> for Failure {
+    fn from(error: Unreadable) -> Self {
+        Self {
+            error: SourceError {
+                reason: error.message,
+                hint: Some(error.hint).filter(|hint| !hint.is_empty()),
+                line: error.line,
+                findings: Vec::new(),
+            },
+            may_pass: error.may_pass,
+            retry_after: error.retry_after.map(Duration::from_secs),
+            is_stopping: false,
+        }
+    }
+}
+
+impl From<PublishError> for Failure {
+    fn from(error: PublishError) -> Self {
+        let hint = match &error {
+            PublishError::Refused(PublishRefused::Recovering { .. }) => {
+                "wait until a peer that holds the catalogue is connected; `dela status` shows the \
+                 progress"
+            }
+            PublishError::Refused(
+                PublishRefused::TooMany { .. } | PublishRefused::TooMuch { .. },
+            ) => "split the catalogue between several agencies, each with its own node",
+            PublishError::Refused(PublishRefused::Clock(_)) => HINT_CLOCK,
+            PublishError::Refused(PublishRefused::NoRoom) => HINT_DISK,
+            PublishError::Faulty { .. } => {
+                "fix the errors in the source, or accept them with `dela sources set SOURCE \
+                 --lenient`"
+            }
+            _ => "see the node's log",
+        };
+        let reason = error.to_string();
+        let is_stopping = matches!(error, PublishError::Stopped);
+        let findings = match error {
+            PublishError::Faulty { findings, .. } => findings,
+            _ => Vec::new(),
+        };
+        Self {
+            // Errors stay until somebody mends them.
+            may_pass: findings.is_empty(),
+            retry_after: None,
+            is_stopping,
+            error: SourceError { reason, hint: Some(hint.to_owned()), line: None, findings },
+        }
+    }
+}
+
+impl From<SourceFault> for Failure {
+    fn from(fault: SourceFault) -> Self {
+        let hint = match fault {
+            SourceFault::Reader(_) => Some(NOT_STARTED_HINT.to_owned()),
+            SourceFault::File(_) => Some("check that the disk is writable and not full".to_owned()),
+            SourceFault::Cancelled => {
+                Some("the node will harvest the source again on schedule".to_owned())
+            }
+            _ => None,
+        };
+        Self {
+            // Who ended it does not want it again in five minutes.
+            may_pass: !matches!(fault, SourceFault::Cancelled),
+            retry_after: None,
+            is_stopping: matches!(fault, SourceFault::Stopped),
+            error: SourceError {
+                reason: fault.to_string(),
+                hint,
+                line: None,
+                findings: Vec::new(),
+            },
+        }
+    }
+}
+
+/// What a run did to a source.
+#[derive(Debug, Default)]
+struct Taken {
+    outcome: Option<Outcome>,
+    report: Option<ImportReport>,
+    files: ImportFiles,
+    left: u64,
+    share: BTreeSet<EntityId>,
+    memory: Memory,
+    waiting: Option<Waiting>,
+    validators: Option<Validators>,
+}
+
+/// One run, going on.
+#[derive(Debug)]
+pub(super) struct Attempt<'a> {
+    pub(super) begun: Begun,
+    pub(super) publisher: &'a Publisher,
+    pub(super) own: AgencyId,
+    pub(super) reach: &'a Reach,
+    /// Whether only to tell what would change.
+    pub(super) dry_run: bool,
+    /// Whether to read all of it, changed or not.
+    pub(super) whole: bool,
+    /// Whether this run withdraws vanished datasets that have uploaded files.
+    pub(super) withdraw_files: bool,
+    /// A number by chance.
+    pub(super) chance: u64,
+}
+
+impl Attempt<'_> {
+    /// Runs to the end, and writes down how it went; not where the end is that of
+    /// the node, which is no fault of the source.
+    pub(super) async fn complete(
+        self,
+        node_stop: &CancellationToken,
+    ) -> Result<RunOutcome, SourceFault> {
+        let started = std::time::Instant::now();
+        self.begin().await?;
+        let taken = self.attempt().await;
+        if taken.is_err() && node_stop.is_cancelled() {
+            self.take_back();
+            return Err(SourceFault::Stopped);
+        }
+        let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.finish(taken, took_ms).await
+    }
+
+    /// Writes down that the run begins: what is read may end the process.
+    async fn begin(&self) -> Result<(), SourceFault> {
+        if self.dry_run {
+            return Ok(()); // Nobody repeats it by itself.
+        }
+        let (sources, id) = (self.begun.sources.clone(), self.begun.entry.id.clone());
+        let (started_at, chance) = (self.begun.started_at, self.chance);
+        apart(move || sources.will_read(&id, started_at, chance)).await
+    }
+
+    /// Makes the source due again, as it was before a run that the node's own end
+    /// has cut short.
+    fn take_back(&self) {
+        if self.dry_run {
+            return;
+        }
+        let before = &self.begun.entry;
+        let undone = self.begun.sources.update(&before.id, |entry| {
+            (entry.unended, entry.next_run_at) = (before.unended, before.next_run_at);
+        });
+        if let Err(error) = undone {
+            tracing::debug!(
+                source = before.id, %error,
+                "could not restore a source's schedule; its next harvest is delayed"
+            );
+        }
+    }
+
+    async fn attempt(&self) -> Result<Taken, Failure> {
+        let entry = &self.begun.entry;
+        // Nothing is asked for that could not be published.
+        self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
+        let known = entry.known(self.begun.started_at).filter(|_| !self.whole).cloned();
+        let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
+        let CheckOptions { profile, language } = CheckOptions::default();
+        let check = Some(profile).filter(|_| entry.strict);
+        let task = self.publisher.task(place, language, check);
+        let read = self.reach.read(self.publisher.readers(), task, self.begun.stop.clone());
+        match read.await?? {
+            None => Ok(Taken {
+                outcome: Some(Outcome::NotModified),
+                share: entry.share.clone(),
+                validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
+                ..Taken::default()
+            }),
+            Some(reading) => {
+                refuse_errors(reading.account.findings(), profile)?;
+                self.take_in(reading).await
+            }
+        }
+    }
+
+    async fn take_in(&self, reading: Reading) -> Result<Taken, Failure> {
+        let validators = reading.account.validators.clone();
+        let turn = self.publisher.turn().await?;
+        let id = &self.begun.entry.id;
+        let held = Arc::new(turn.held().await?);
+        let entries = self.entries(&reading);
+        let mut verdict = self.judge(&held, &entries);
+        let part = Part {
+            left: self.publisher.shares().before(id),
+            withdraw: Withdraw::These(verdict.withdraw.clone()),
+            hold_new: verdict.hold_new,
+            uploads: UploadPolicy::from_flag(
+                self.withdraw_files || self.begun.entry.withdraw_files,
+            ),
+        };
+        let is_new = |entity: &EntityId| held.kind(entity).is_none();
+        let mut share: BTreeSet<EntityId> = entries.into_keys().collect();
+        if verdict.hold_new {
+            share.retain(|entity| !is_new(entity));
+        }
+        let reading = Arc::new(reading);
+        let mut planned =
+            turn.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
+        let language = CheckOptions::default().language;
+        let private =
+            apart(move || Ok(identity_numbers::warnings(&reading.statements, language))).await?;
+        for warning in
+            private.iter().filter(|_| planned.report.created + planned.report.changed > 0)
+        {
+            tracing::warn!(source = id, entry = warning.subject, "{}", warning.message);
+        }
+        planned.report.warnings.splice(..0, private);
+        for kept in &planned.files.kept_for_files {
+            // Its grace period is over, so it stays due at every run without raising suspicion.
+            let due = Missing { since: self.begun.started_at, answers: 1, agreed: true };
+            verdict.memory.missing.insert(kept.id, due);
+        }
+        share.extend(verdict.memory.missing.keys());
+        let (left, held_back) = (planned.left, planned.held_back);
+        if !self.dry_run {
+            self.write_ahead(&share).await?;
+        }
+        let Extended { base: report, more: files } = turn.carry_out(planned).await?;
+        let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
+        Ok(Taken {
+            outcome: Some(Outcome::TakenIn),
+            report: Some(report),
+            files,
+            left,
+            share,
+            // An answer that is in doubt is to be heard again, not referred to.
+            validators: Some(validators).filter(|_| waiting.is_none()),
+            memory: verdict.memory,
+            waiting,
+        })
+    }
+
+    fn entries(&self, reading: &Reading) -> BTreeMap<EntityId, RecordKind> {
+        let entries = reading.statements.iter();
+        entries.map(|entry| (entry.entity(&self.own), entry.kind)).collect()
+    }
+
+    fn judge(&self, held: &Held, entries: &BTreeMap<EntityId, RecordKind>) -> Verdict {
+        let entry = &self.begun.entry;
+        let beside = self.publisher.shares().beside(&entry.id);
+        let kept: BTreeMap<EntityId, RecordKind> = entry
+            .share
+            .iter()
+            .filter(|entity| !beside.contains(entity))
+            .filter_map(|entity| Some((*entity, held.kind(entity)?)))
+            .collect();
+        let new = entries
+            .iter()
+            .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
+        let new_datasets = u64::try_from(new.count()).unwrap_or(u64::MAX);
+        let answer = shrink_guard::Answer { kept: &kept, entries, new_datasets };
+        shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at)
+    }
+
+    /// Writes down what the source is about to keep, beside what it keeps.
+    async fn write_ahead(&self, share: &BTreeSet<EntityId>) -> Result<(), Failure> {
+        if share.is_subset(&self.begun.entry.share) {
+            return Ok(());
+        }
+        let more = share.clone();
+        let id = self.begun.entry.id.clone();
+        let sources = self.begun.sources.clone();
+        apart(move || sources.update(&id, |entry| entry.share.extend(more))).await?;
+        Ok(())
+    }
+
+    async fn finish(
+        self,
+        taken: Result<Taken, Failure>,
+        took_ms: u64,
+    ) -> Result<RunOutcome, SourceFault> {
+        let (taken, failure) = match taken {
+            Ok(taken) => (taken, None),
+            Err(failure) if failure.is_stopping => {
+                self.take_back();
+                return Err(SourceFault::Stopped);
+            }
+            Err(failure) => (Taken::default(), Some(failure)),
+        };
+        let counted = taken.report.as_ref();
+        let count = |of: fn(&ImportReport) -> u64| counted.map_or(0, of);
+        let run = SourceRun {
+            started_at: self.begun.started_at,
+            took_ms,
+            outcome: taken.outcome.unwrap_or(Outcome::Failed),
+            created: count(|report| report.created),
+            changed: count(|report| report.changed),
+            withdrawn: count(|report| report.withdrawn),
+            unchanged: count(|report| report.unchanged),
+            left: taken.left,
+            error: failure.as_ref().map(|failure| failure.error.clone()),
+        };
+        let (report, more) = (taken.report.clone(), taken.files.clone());
+        let id = self.begun.entry.id.clone();
+        let sources = self.begun.sources.clone();
+        if self.dry_run {
+            let mut source = sources.source(&id)?;
+            source.waiting = taken.waiting;
+            return Ok(Extended { base: SourceReport { run, report, source }, more });
+        }
+        log(&id, &run, taken.waiting.as_ref());
+        let chance = self.chance;
+        let remembered = run.clone();
+        apart(move || write_down(&sources, &id, remembered, taken, failure, chance)).await?;
+        let sources = self.begun.sources.clone();
+        let id = self.begun.entry.id.clone();
+        // It is no longer being asked when it is told how it went.
+        drop(self);
+        Ok(Extended { base: SourceReport { run, report, source: sources.source(&id)? }, more })
+    }
+}
+
+/// Writes down how a run went.
+fn write_down(
+    sources: &Sources,
+    id: &str,
+    run: SourceRun,
+    taken: Taken,
+    failure: Option<Failure>,
+    chance: u64,
+) -> Result<(), SourceFault> {
+    let now = now();
+    sources.update(id, move |entry| {
+        entry.attempted_at = Some(run.started_at);
+        entry.unended = 0;
+        let ended = if let Some(failure) = failure {
+            entry.failures = entry.failures.saturating_add(1);
+            entry.error = Some(failure.error);
+            let (may_pass, retry_after) = (failure.may_pass, failure.retry_after);
+            Ended::Badly { failures: entry.failures, may_pass, retry_after }
+        } else {
+            entry.failures = 0;
+            entry.error = None;
+            entry.succeeded_at = Some(now);
+            take(entry, taken, &run);
+            Ended::Well
+        };
+        entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
+        entry.remember(run);
+    })?;
+    Ok(())
+}
+
+/// Takes over what a run that went well found.
+fn take(entry: &mut super::entry::Entry, taken: Taken, run: &SourceRun) {
+    if run.outcome == Outcome::NotModified {
+        return;
+    }
+    entry.share = taken.share;
+    let kept = taken.files.kept_for_files;
+    for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
+        tracing::warn!(
+            source = entry.id, dataset = %new.id, title = new.title,
+            "a dataset disappeared from its source but is kept, because it has uploaded files"
+        );
+    }
+    entry.kept_for_files = kept;
+    // Somebody may have agreed while it was running, to what was missing before.
+    let agreed = core::mem::take(&mut entry.memory.missing);
+    entry.memory = taken.memory;
+    for (id, missing) in &mut entry.memory.missing {
+        missing.agreed |= agreed.get(id).is_some_and(|before| before.agreed);
+    }
+    entry.waiting = taken.waiting;
+    entry.validators = taken
+        .validators
+        .filter(|validators| *validators != Validators::default())
+        .map(|validators| (validators, run.started_at));
+}
+
+/// Says in the log how a run went, once.
+fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
+    if let Some(error) = &run.error {
+        let hint = error.hint.as_deref().unwrap_or_default();
+        let what = if error.findings.is_empty() {
+            "could not harvest a source"
+        } else {
+            "rejected a harvest because of validation errors"
+        };
+        tracing::warn!(source = id, reason = error.reason, hint, "{what}");
+        return;
+    }
+    match waiting.filter(|waiting| waiting.suspicion.is_some()) {
+        Some(waiting) => tracing::warn!(
+            source = id,
+            missing = waiting.records,
+            held_back = waiting.held_back,
+            "many records are missing from a source; run `dela sources accept` if this is \
+             intended"
+        ),
+        None if run.created + run.changed + run.withdrawn > 0 => tracing::info!(
+            source = id,
+            created = run.created,
+            changed = run.changed,
+            withdrawn = run.withdrawn,
+            "harvested a source"
+        ),
+        None => tracing::debug!(source = id, "a source has not changed"),
+    }
+}
+
+/// Does what waits for the disk away from the event loop.
+pub(super) async fn apart<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, SourceFault> + Send + 'static,
+) -> Result<T, SourceFault> {
+    tokio::task::spawn_blocking(work).await.map_err(|_| SourceFault::Stopped)?
+}
+
+/// Returns the moment, for who has no reason to ask the driver.
+pub(super) fn moment() -> Timestamp {
+    now()
+}

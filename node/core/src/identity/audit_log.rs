@@ -1,0 +1,261 @@
+//! The audit log: records each action on this node, its user and its result.
+//!
+//! Invariants:
+//! - The log is append-only. Entries are numbered, so a deleted entry leaves a visible gap.
+//! - The log contains no secrets, and no request content other than names.
+//! - Its size is limited: when the newer of its two files is full, the older one is deleted.
+//!   Entries for rejected requests have a rate limit, so that they cannot push out other entries.
+
+use core::time::Duration;
+use std::collections::{BTreeMap, VecDeque};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use dela_os::{atomic_file, data_folder};
+use dela_protocol::api::{Deed, Trace as Answer};
+use dela_protocol::bucket::Bucket;
+
+/// How long each of the two files may be: some 15,000 deeds, which is years of what people do,
+/// or a month of a program that publishes every few minutes.
+const HALF_BYTES_MAX: u64 = 2 * 1024 * 1024;
+
+/// How much of what somebody is refused is noted in an hour: whoever looks for what a token opens
+/// is seen by less. All of it is in the log.
+const REFUSED_AN_HOUR: u64 = 100;
+
+/// The end of the name of the older half.
+const BEFORE: &str = "before";
+
+/// The longest name that is noted of what something was done to: as long as most IRIs.
+pub const ABOUT_CHARS_MAX: usize = 200;
+
+/// What was done. Cloning shares it.
+#[derive(Debug, Clone, Default)]
+pub struct Trace {
+    notes: Arc<Mutex<Notes>>,
+}
+
+#[derive(Debug, Default)]
+struct Notes {
+    /// None where nothing is kept, as in tests.
+    open: Option<Half>,
+    last: u64,
+    /// What each may still be refused and have noted.
+    refused: BTreeMap<String, Bucket>,
+}
+
+impl Notes {
+    /// Returns whether there is room for what was refused, or for what was done.
+    fn has_room_for(&mut self, deed: &Deed) -> bool {
+        if deed.status.is_none_or(|status| status < 400) {
+            return true;
+        }
+        self.refused.retain(|_, budget| !budget.is_full(deed.at));
+        let budget = || Bucket::new(REFUSED_AN_HOUR, REFUSED_AN_HOUR, Duration::from_secs(60 * 60));
+        self.refused.entry(deed.who.clone()).or_insert_with(budget).take(1, deed.at)
+    }
+}
+
+/// The newer half.
+#[derive(Debug)]
+struct Half {
+    path: PathBuf,
+    file: File,
+    bytes: u64,
+}
+
+impl Trace {
+    /// Opens the trace of a data folder.
+    ///
+    /// # Errors
+    ///
+    /// When a file cannot be read or written.
+    pub fn open(data: &Path) -> io::Result<Self> {
+        let path = data.join(data_folder::TRACE);
+        let half = Half::open(path)?;
+        let last = half.last()?;
+        Ok(Self {
+            notes: Arc::new(Mutex::new(Notes { open: Some(half), last, ..Notes::default() })),
+        })
+    }
+
+    /// Notes what was done. It is in the node's log too, which others
+    /// may keep.
+    pub fn note(&self, deed: Deed) {
+        let Deed { who, method, path, about, status, dry_run, .. } = &deed;
+        tracing::info!(who, method, path, about, status, dry_run, "a token was used");
+        let mut notes = self.notes();
+        if !notes.has_room_for(&deed) {
+            return;
+        }
+        let deed = Deed { number: notes.last.saturating_add(1), ..deed };
+        notes.last = deed.number;
+        let Some(half) = &mut notes.open else { return };
+        if let Err(error) = half.write(&deed) {
+            tracing::error!(%error, "could not write to the audit log");
+        }
+    }
+
+    /// Returns what was done before a number, or last, the last first.
+    ///
+    /// # Errors
+    ///
+    /// When a file cannot be read.
+    pub fn read(&self, before: Option<u64>, limit: usize) -> io::Result<Answer> {
+        let halves = {
+            let notes = self.notes();
+            let Some(half) = &notes.open else { return Ok(Answer::default()) };
+            [half.before(), half.path.clone()].map(File::open)
+        };
+        // One more, to know whether there are more.
+        let mut found = VecDeque::with_capacity(limit.saturating_add(1));
+        for half in halves {
+            let half = match half {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                half => half?,
+            };
+            for deed in deeds(half) {
+                let deed = deed?;
+                if before.is_some_and(|before| deed.number >= before) {
+                    break;
+                }
+                if found.len() > limit {
+                    found.pop_front();
+                }
+                found.push_back(deed);
+            }
+        }
+        let has_more = found.len() > limit;
+        let deeds: Vec<Deed> = found.into_iter().rev().take(limit).collect();
+        let next = deeds.last().filter(|_| has_more).map(|deed| deed.number);
+        Ok(Answer { deeds, next })
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads what a file has. A line that is none, as a crash leaves it, is passed over.
+fn deeds(file: File) -> impl Iterator<Item = io::Result<Deed>> {
+    let lines = BufReader::new(file).split(b'\n');
+    lines.filter_map(|line| line.map(|line| serde_json::from_slice(&line).ok()).transpose())
+}
+
+impl Half {
+    fn open(path: PathBuf) -> io::Result<Self> {
+        let mut options = OpenOptions::new();
+        options.create(true).append(true);
+        atomic_file::set_mode(&mut options, 0o600);
+        let file = options.open(&path)?;
+        let bytes = file.metadata()?.len();
+        Ok(Self { path, file, bytes })
+    }
+
+    fn before(&self) -> PathBuf {
+        self.path.with_extension(BEFORE)
+    }
+
+    /// Returns the last number there is.
+    fn last(&self) -> io::Result<u64> {
+        for path in [self.path.clone(), self.before()] {
+            match File::open(path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                file => {
+                    if let Some(last) = deeds(file?).last() {
+                        return Ok(last?.number);
+                    }
+                }
+            }
+        }
+        Ok(0)
+    }
+
+    fn write(&mut self, deed: &Deed) -> io::Result<()> {
+        if self.bytes >= HALF_BYTES_MAX {
+            fs::rename(&self.path, self.before())?;
+            *self = Self::open(self.path.clone())?;
+        }
+        // The end of a line first: what a crash has cut off stands alone.
+        let mut line = b"\n".to_vec();
+        serde_json::to_writer(&mut line, deed)?;
+        self.file.write_all(&line)?;
+        self.bytes = self.bytes.saturating_add(u64::try_from(line.len()).unwrap_or(u64::MAX));
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::time::Timestamp;
+
+    use super::*;
+
+    fn deed(about: String) -> Deed {
+        Deed {
+            number: 0,
+            at: Timestamp::default(),
+            who: "Åsa".to_owned(),
+            method: "DELETE".to_owned(),
+            path: "/api/v1/datasets/{id}".to_owned(),
+            about: Some(about),
+            dry_run: false,
+            status: Some(200),
+        }
+    }
+
+    fn numbers(answer: &Answer) -> Vec<u64> {
+        answer.deeds.iter().map(|deed| deed.number).collect()
+    }
+
+    #[test]
+    fn what_was_done_is_read_back_page_by_page_also_after_a_restart_and_a_crash() {
+        let folder = tempfile::tempdir().unwrap();
+        let trace = Trace::open(folder.path()).unwrap();
+        assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
+        (1..=4).for_each(|number| trace.note(deed(number.to_string())));
+        // Half a line is all that was written of the fifth.
+        let mut file = OpenOptions::new().append(true).open(folder.path().join("trace")).unwrap();
+        file.write_all(b"\n{\"number\":5,\"at").unwrap();
+        let trace = Trace::open(folder.path()).unwrap();
+        trace.note(deed("5".to_owned()));
+        let last = trace.read(None, 2).unwrap();
+        assert_eq!((numbers(&last), last.next), (vec![5, 4], Some(4)));
+        assert_eq!(last.deeds[0].about.as_deref(), Some("5"));
+        let rest = trace.read(last.next, 3).unwrap();
+        assert_eq!((numbers(&rest), rest.next), (vec![3, 2, 1], None));
+    }
+
+    #[test]
+    fn who_is_refused_without_end_pushes_nothing_out() {
+        let folder = tempfile::tempdir().unwrap();
+        let trace = Trace::open(folder.path()).unwrap();
+        let refused =
+            |who: &str| Deed { who: who.to_owned(), status: Some(403), ..deed("all".to_owned()) };
+        trace.note(deed("one".to_owned()));
+        (0..500).for_each(|_| trace.note(refused("Åsa")));
+        trace.note(refused("Björn"));
+        let kept = trace.read(None, 1_000).unwrap();
+        assert_eq!(kept.deeds.len(), 102);
+        assert_eq!((&*kept.deeds[0].who, kept.deeds[0].number), ("Björn", 102));
+    }
+
+    #[test]
+    fn the_older_half_goes_when_the_newer_one_is_full() {
+        let folder = tempfile::tempdir().unwrap();
+        let trace = Trace::open(folder.path()).unwrap();
+        let long = "x".repeat(200 * 1024);
+        (0..40).for_each(|_| trace.note(deed(long.clone())));
+        let bytes: u64 = fs::read_dir(folder.path())
+            .unwrap()
+            .map(|entry| entry.unwrap().metadata().unwrap().len())
+            .sum();
+        assert!(bytes < 2 * HALF_BYTES_MAX + 2 * 300 * 1024, "{bytes}");
+        let kept = numbers(&trace.read(None, 100).unwrap());
+        assert_eq!(kept[0], 40);
+        assert!(kept.len() > 10 && kept.len() < 25, "{kept:?}");
+        assert_eq!(Trace::open(folder.path()).unwrap().notes().last, 40);
+    }
+}

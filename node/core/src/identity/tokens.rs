@@ -1,0 +1,297 @@
+//! Named API tokens, which give people and programs other than the operator access to this node.
+//!
+//! Invariants:
+//! - A token is shown once, when it is created. Only its hash is stored, and hashes are compared in
+//!   constant time. A token has 256 bits, so the hash needs no salt.
+//! - A revoked or expired token stops working immediately, including in web UI sessions, because
+//!   every request is checked here.
+//! - The file is written atomically, and the node refuses to start if it is unreadable.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
+
+use data_encoding::HEXLOWER;
+use dela_os::{atomic_file, data_folder};
+use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::policy;
+use crate::policy::PolicyFileError;
+
+/// How many tokens with a name there can be: the people who publish for an agency, and the
+/// programs, are a handful; each is compared at every request.
+pub const TOKENS_MAX: usize = 64;
+
+/// The longest name: it stands in a column of a table.
+pub const NAME_CHARS_MAX: usize = 64;
+
+/// How the operator's own token, the one in the data folder, is called in the trace.
+pub const OPERATOR: &str = "operator";
+
+/// Who holds a token.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Holder {
+    /// The name of the token.
+    pub name: String,
+    /// What it lets do.
+    pub role: Role,
+}
+
+/// The tokens with a name. Cloning shares them.
+#[derive(Debug, Clone, Default)]
+pub struct Tokens {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug, Default)]
+struct Inner {
+    /// None where nothing is kept, as in tests.
+    file: Option<PathBuf>,
+    kept: RwLock<Vec<Kept>>,
+    /// Held by who changes them: they are asked for meanwhile.
+    changing: Mutex<()>,
+}
+
+/// A token as it is kept.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Kept {
+    name: String,
+    role: Role,
+    made_at: Timestamp,
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    until: Option<String>,
+    #[serde(with = "as_text")]
+    hash: blake3::Hash,
+}
+
+/// A hash as 64 hexadecimal digits.
+mod as_text {
+    use serde::de::Error as _;
+    use serde::{Deserialize as _, Deserializer, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(hash: &blake3::Hash, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&hash.to_hex())
+    }
+
+    pub(super) fn deserialize<'a, D: Deserializer<'a>>(of: D) -> Result<blake3::Hash, D::Error> {
+        blake3::Hash::from_hex(String::deserialize(of)?).map_err(D::Error::custom)
+    }
+}
+
+/// Why there is no new token, or none less.
+#[derive(Debug, thiserror::Error)]
+pub enum TokenFault {
+    /// A name that cannot be shown, or is the operator's.
+    #[error(
+        "a token name must have 1 to {NAME_CHARS_MAX} letters, digits, spaces or the characters - \
+         _ . @, and cannot be `{OPERATOR}`"
+    )]
+    BadName,
+    /// An end that is no day to come.
+    #[error("expiry date {0} must be a valid date in the future")]
+    BadEnd(String),
+    /// A name that is taken.
+    #[error("a token named {0} already exists")]
+    Known(String),
+    /// More than there can be.
+    #[error("the limit of {TOKENS_MAX} tokens has been reached")]
+    TooMany,
+    /// A name that no token has.
+    #[error("there is no token named {0}")]
+    NotFound(String),
+    /// The system gave no random bytes, or the file cannot be written.
+    #[error("cannot save the tokens: {0}")]
+    File(#[from] io::Error),
+}
+
+impl Tokens {
+    /// Reads the tokens of a data folder.
+    ///
+    /// # Errors
+    ///
+    /// When the file holds something else.
+    pub fn open(data: &Path) -> Result<Self, PolicyFileError> {
+        let file = data.join(data_folder::TOKENS);
+        let kept = policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
+        let inner = Inner { file: Some(file), kept: RwLock::new(kept), changing: Mutex::default() };
+        Ok(Self { inner: Arc::new(inner) })
+    }
+
+    /// Returns who holds the token with that hash, as long as it opens anything.
+    pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<Holder> {
+        let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
+        let found = kept.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
+        Some(Holder { name: found.name.clone(), role: found.role })
+    }
+
+    /// Returns all, also those that have ended.
+    pub fn list(&self, now: Timestamp) -> TokenList {
+        let mut tokens: Vec<_> = self.read().iter().map(|one| one.named(now)).collect();
+        tokens.sort_by(|a, b| a.name.cmp(&b.name));
+        TokenList { tokens }
+    }
+
+    /// Makes a token.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be as it is wanted, or not be kept. Nothing is changed then.
+    pub fn add(&self, new: NewToken, now: Timestamp) -> Result<MadeToken, TokenFault> {
+        let name = new.name.trim().to_owned();
+        let is_shown = |c: char| c.is_alphanumeric() || " -_.@".contains(c);
+        let is_short = (1..=NAME_CHARS_MAX).contains(&name.chars().count());
+        if !is_short || !name.chars().all(is_shown) || name.eq_ignore_ascii_case(OPERATOR) {
+            return Err(TokenFault::BadName);
+        }
+        let until = new.until.filter(|day| !day.is_empty());
+        if let Some(day) = until.as_ref().filter(|last| !is_day(last) || is_over(last, now)) {
+            return Err(TokenFault::BadEnd(day.chars().take(NAME_CHARS_MAX).collect()));
+        }
+        let mut secret = [0; 32];
+        getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
+        let token = HEXLOWER.encode(&secret);
+        let hash = blake3::hash(token.as_bytes());
+        let made = Kept { name, role: new.role, made_at: now, until, hash };
+        let named = made.named(now);
+        self.change(|kept| {
+            if kept.iter().any(|one| one.name == made.name) {
+                return Err(TokenFault::Known(made.name));
+            }
+            if kept.len() >= TOKENS_MAX {
+                return Err(TokenFault::TooMany);
+            }
+            kept.push(made);
+            Ok(())
+        })?;
+        Ok(MadeToken { token, named })
+    }
+
+    /// Ends a token at once.
+    ///
+    /// # Errors
+    ///
+    /// When there is none of that name, or the file cannot be written: it goes on then.
+    pub fn revoke(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
+        self.change(|kept| {
+            let found = kept.iter().position(|one| one.name == name);
+            let place = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+            Ok(kept.remove(place).named(now))
+        })
+    }
+
+    fn read(&self) -> Vec<Kept> {
+        self.inner.kept.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Changes the tokens, first in the file and then here.
+    fn change<T>(
+        &self,
+        change: impl FnOnce(&mut Vec<Kept>) -> Result<T, TokenFault>,
+    ) -> Result<T, TokenFault> {
+        let _changing = self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.read();
+        let changed = change(&mut kept)?;
+        if let Some(file) = &self.inner.file {
+            let text = serde_json::to_vec_pretty(&kept).map_err(io::Error::from)?;
+            atomic_file::replace_private(file, &text)?;
+        }
+        *self.inner.kept.write().unwrap_or_else(PoisonError::into_inner) = kept;
+        Ok(changed)
+    }
+}
+
+impl Kept {
+    fn has_ended(&self, now: Timestamp) -> bool {
+        self.until.as_ref().is_some_and(|last| is_over(last, now))
+    }
+
+    fn named(&self, now: Timestamp) -> NamedToken {
+        NamedToken {
+            name: self.name.clone(),
+            role: self.role,
+            made_at: self.made_at,
+            until: self.until.clone(),
+            has_ended: self.has_ended(now),
+        }
+    }
+}
+
+fn is_day(text: &str) -> bool {
+    text.len() == "2027-03-31".len()
+        && Timestamp::parse_rfc3339(&format!("{text}T00:00:00Z")).is_some()
+}
+
+/// Returns whether a day is over. Days are in the order of their text.
+fn is_over(last: &str, now: Timestamp) -> bool {
+    now.to_string().get(..last.len()).is_none_or(|today| today > last)
+}
+
+#[cfg(test)]
+mod tests {
+    use core::time::Duration;
+
+    use super::*;
+
+    /// The beginning of 2026-11-30.
+    fn today() -> Timestamp {
+        Timestamp::parse_rfc3339("2026-11-30T00:00:00Z").unwrap()
+    }
+
+    fn new(name: &str, role: Role, until: Option<&str>) -> NewToken {
+        NewToken { name: name.to_owned(), role, until: until.map(str::to_owned) }
+    }
+
+    fn holder(tokens: &Tokens, token: &str, now: Timestamp) -> Option<(String, Role)> {
+        let holder = tokens.holder(&blake3::hash(token.as_bytes()), now);
+        holder.map(|holder| (holder.name, holder.role))
+    }
+
+    #[test]
+    fn a_token_is_kept_as_a_hash_and_opens_until_it_ends_or_is_revoked() {
+        let folder = tempfile::tempdir().unwrap();
+        let tokens = Tokens::open(folder.path()).unwrap();
+        let made = tokens.add(new(" Åsa ", Role::Publish, Some("2026-12-01")), today()).unwrap();
+        let import = tokens.add(new("import", Role::Read, None), today()).unwrap();
+        let text = std::fs::read_to_string(folder.path().join(data_folder::TOKENS)).unwrap();
+        assert!(text.contains("Åsa") && !text.contains(&made.token), "{text}");
+        // As after a restart.
+        let tokens = Tokens::open(folder.path()).unwrap();
+        let after = |hours: u64| today().after(Duration::from_secs(hours * 60 * 60));
+        let publishes = Some(("Åsa".to_owned(), Role::Publish));
+        assert_eq!(holder(&tokens, &made.token, today()), publishes);
+        assert_eq!(holder(&tokens, &made.token, after(47)), publishes);
+        assert_eq!(holder(&tokens, &made.token, after(48)), None);
+        assert!(tokens.list(after(48)).tokens[1].has_ended);
+        assert_eq!(holder(&tokens, "", today()), None);
+        assert!(holder(&tokens, &import.token, after(1_000_000)).is_some());
+        tokens.revoke("import", today()).unwrap();
+        assert_eq!(holder(&tokens, &import.token, today()), None);
+        assert!(matches!(tokens.revoke("import", today()), Err(TokenFault::NotFound(_))));
+        assert_eq!(Tokens::open(folder.path()).unwrap().list(today()).tokens.len(), 1);
+    }
+
+    #[test]
+    fn what_cannot_be_a_token_changes_nothing() {
+        let tokens = Tokens::default();
+        for name in ["", " ", "Operator", "a\nb", "a/b", "\u{202e}x", &"a".repeat(65)] {
+            let refused = tokens.add(new(name, Role::Read, None), today());
+            assert!(matches!(refused, Err(TokenFault::BadName)), "{name:?}");
+        }
+        for day in ["2026-11-29", "2026-13-01", "2027", "i morgon", "2027-01-01T00:00:00Z"] {
+            let refused = tokens.add(new("a", Role::Read, Some(day)), today());
+            assert!(matches!(refused, Err(TokenFault::BadEnd(_))), "{day}");
+        }
+        tokens.add(new("a", Role::Read, Some("2026-11-30")), today()).unwrap();
+        let again = tokens.add(new("a", Role::Govern, None), today());
+        assert!(matches!(again, Err(TokenFault::Known(_))));
+        for number in 1..TOKENS_MAX {
+            tokens.add(new(&number.to_string(), Role::Read, None), today()).unwrap();
+        }
+        let more = tokens.add(new("b", Role::Read, None), today());
+        assert!(matches!(more, Err(TokenFault::TooMany)));
+        assert_eq!(tokens.list(today()).tokens.len(), TOKENS_MAX);
+    }
+}

@@ -1,0 +1,22 @@
+//! The services of a node, grouped by subsystem. This crate knows nothing about HTTP.
+//!
+//! Imports between the subsystems run one way; ARCHITECTURE.md lists the order.
+
+pub mod config;
+pub mod control;
+pub mod driver;
+pub mod federation;
+pub mod fetch;
+pub mod files;
+pub mod harvest;
+pub mod identity;
+pub mod links;
+pub mod membership;
+pub mod ops;
+pub mod policy;
+pub mod publish;
+pub mod query;
+pub mod sandbox;
+pub mod site;
+pub mod telemetry;
+pub mod usage;

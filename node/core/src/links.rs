@@ -1,0 +1,276 @@
+//! Link checking: fetches the URLs in the distributions of this agency's datasets, and shares the
+//! files found there.
+//!
+//! [`Links`] stores the results, and [`LinkReader`] makes the requests. [`dela_catalogue::links`]
+//! defines the name of a fetched file, so that all nodes agree on it.
+//!
+//! Invariants:
+//! - No link is fetched until the publisher enables link checking. A fetched file is shared while
+//!   checking is enabled and its link is in the description, and is then removed.
+//! - A file uploaded manually under the same name is kept, and a file removed manually is not
+//!   shared again automatically.
+//! - A link is reported as broken or working only if it has been checked.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use dela_os::state_file;
+use dela_protocol::api::{LinkList, LinkState};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use tokio::sync::Notify;
+
+use crate::fetch::backoff;
+
+pub(crate) mod entry;
+#[cfg(test)]
+mod tests;
+
+use entry::{Entry, Wanted};
+
+/// The most links that are read: five times those of Sweden's largest catalogue. Each has a
+/// file of half a kilobyte, and is asked once a day.
+const LINKS_MAX: usize = 10_000;
+
+/// How many bytes the files may take if nothing else is said: two thousand tables of official
+/// statistics with their editions, on a disk of twenty gigabytes.
+pub const BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
+
+/// How often a link is asked: a node signs one edition a day at most.
+const EVERY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// What the first line of a link's file names.
+const FORM: &str = "dela link 1";
+
+/// The file that is there while links are read.
+const ON: &str = "on";
+
+/// The links of the agency's datasets. Cloning shares them.
+#[derive(Debug, Clone)]
+pub struct Links {
+    pub(crate) inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+pub struct Inner {
+    folder: PathBuf,
+    pub(crate) bytes_max: u64,
+    state: Mutex<State>,
+    /// Told when there is something to do sooner than was thought.
+    pub(crate) changed: Notify,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    is_on: bool,
+    /// Counts the events after which the links are looked up at once.
+    turns: u64,
+    entries: BTreeMap<String, Entry>,
+    /// Until when the hosts are left alone that were just asked.
+    resting: BTreeMap<String, Timestamp>,
+}
+
+/// Of how many distributions it is known whether their addresses answer.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Tested {
+    /// Those whose access address answers, and those whose does not.
+    pub(crate) access: (u64, u64),
+    /// The same of download addresses.
+    pub(crate) download: (u64, u64),
+}
+
+impl Links {
+    /// Opens what is known of links, whose files may take so many bytes. A file that cannot be
+    /// read is told of and left out: its link is asked anew.
+    pub fn open(folder: &Path, bytes_max: u64) -> io::Result<Self> {
+        std::fs::create_dir_all(folder)?;
+        let mut state = State::default();
+        for found in std::fs::read_dir(folder)? {
+            let path = found?.path();
+            if path.file_name().is_some_and(|name| name == ON) {
+                state.is_on = true;
+            } else if path.extension().is_none() {
+                match state_file::read::<Entry>(&path, FORM) {
+                    Ok(entry) => drop(state.entries.insert(entry.id.clone(), entry)),
+                    Err(error) => tracing::warn!(
+                        file = %path.display(), %error,
+                        "could not read the saved state of a link; the link will be checked again"
+                    ),
+                }
+            }
+        }
+        let (folder, state) = (folder.to_owned(), Mutex::new(state));
+        let inner = Inner { folder, bytes_max, state, changed: Notify::new() };
+        Ok(Self { inner: Arc::new(inner) })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether links are read.
+    pub fn is_on(&self) -> bool {
+        self.state().is_on
+    }
+
+    /// The same, and how often that was said since the node started.
+    pub(crate) fn turns(&self) -> (bool, u64) {
+        let state = self.state();
+        (state.is_on, state.turns)
+    }
+
+    /// Has links read from now on, all of them at once; or no more, and what was read taken
+    /// back.
+    pub fn turn(&self, is_on: bool, now: Timestamp) -> io::Result<()> {
+        let mut state = self.state();
+        let path = self.inner.folder.join(ON);
+        if is_on {
+            state_file::write(&path, FORM, &now)?;
+        } else {
+            state_file::remove(&path)?;
+        }
+        state.is_on = is_on;
+        state.turns += 1;
+        state.resting.clear();
+        state.entries.values_mut().for_each(|entry| entry.begin_anew(now));
+        self.inner.changed.notify_one();
+        Ok(())
+    }
+
+    /// Returns all links, those first of which something is to be told.
+    pub fn list(&self) -> LinkList {
+        let state = self.state();
+        let mut links: Vec<_> = state.entries.values().map(Entry::view).collect();
+        links.sort_by(|a, b| (a.state, &a.title, &a.address).cmp(&(b.state, &b.title, &b.address)));
+        let bytes_max = self.inner.bytes_max;
+        LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
+    }
+
+    /// Has the links looked up again at once, because a dataset with files has changed.
+    pub(crate) fn refresh(&self) {
+        self.state().turns += 1;
+        self.inner.changed.notify_one();
+    }
+
+    /// Returns whether these bytes were read from a link, as the file `name` of a dataset.
+    pub(crate) fn has_read(&self, dataset: &EntityId, name: &str, file: &FileId) -> bool {
+        self.state().entries.values().any(|Entry { wanted, ours, .. }| {
+            wanted.dataset == *dataset && wanted.file_name == name && ours.contains(file)
+        })
+    }
+
+    /// Returns whether an address of a dataset answers, where it was asked.
+    pub(crate) fn answers(&self, dataset: &EntityId, address: &str) -> Option<bool> {
+        let state = self.state();
+        state.entries.get(&entry::id_of(dataset, address)).and_then(Entry::answers)
+    }
+
+    /// Returns of how many distributions it is known whether they can be had.
+    pub(crate) fn tested(&self) -> Tested {
+        let mut tested = Tested::default();
+        for entry in self.state().entries.values() {
+            let Some(answers) = entry.answers() else { continue };
+            let add = |(met, missed): &mut (u64, u64), count| {
+                *(if answers { met } else { missed }) += count;
+            };
+            add(&mut tested.access, entry.wanted.access);
+            add(&mut tested.download, entry.wanted.download);
+        }
+        tested
+    }
+
+    /// Returns how many bytes there are left for files. The tables of the last one may go beyond
+    /// them: how many they take is known once it is read.
+    pub(crate) fn room(&self) -> u64 {
+        self.inner.bytes_max.saturating_sub(self.state().bytes())
+    }
+
+    /// Takes over which links there are, and returns those that are no more. A new one is written
+    /// down once something is known of it.
+    pub(crate) fn follow(&self, wanted: Vec<Wanted>, now: Timestamp) -> Vec<Entry> {
+        if wanted.len() > LINKS_MAX {
+            tracing::warn!(
+                links = wanted.len(),
+                "too many links; only the first {LINKS_MAX} are checked"
+            );
+        }
+        let mut wanted: BTreeMap<String, Wanted> =
+            wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();
+        let mut state = self.state();
+        let mut gone = Vec::new();
+        for entry in state.entries.values_mut() {
+            match wanted.remove(&entry.id) {
+                Some(wanted) if wanted.file_name == entry.wanted.file_name => {
+                    entry.wanted = wanted;
+                }
+                // A file that is called otherwise now is another.
+                _ => gone.push(entry.clone()),
+            }
+        }
+        for (id, wanted) in wanted {
+            state.entries.insert(id.clone(), Entry::new(id, wanted, now));
+        }
+        gone
+    }
+
+    /// Forgets links.
+    pub(crate) fn forget(&self, gone: &[Entry]) -> io::Result<()> {
+        let mut state = self.state();
+        for entry in gone {
+            match std::fs::remove_file(self.inner.folder.join(&entry.id)) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                // One that comes back after a crash is forgotten again.
+                _ => drop(state.entries.remove(&entry.id)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the link that is to be asked next, or how long none is.
+    pub(crate) fn due(&self, now: Timestamp) -> Result<Entry, Duration> {
+        let mut state = self.state();
+        let State { is_on, entries, resting, .. } = &mut *state;
+        resting.retain(|_, until| *until > now);
+        let mut next: Option<(Timestamp, &Entry)> = None;
+        for entry in entries.values().filter(|entry| *is_on && entry.is_asked()) {
+            let at = if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
+            let at = resting.get(entry.host()).map_or(at, |until| at.max(*until));
+            let order = |one: &Entry| one.next_at;
+            if next.is_none_or(|(first, other)| (at, order(entry)) < (first, order(other))) {
+                next = Some((at, entry));
+            }
+        }
+        match next {
+            Some((at, entry)) if at <= now => Ok(entry.clone()),
+            Some((at, _)) => Err(at.since(now)),
+            None => Err(EVERY),
+        }
+    }
+
+    /// Leaves a host alone for a while.
+    pub(crate) fn rest(&self, host: &str, until: Timestamp) {
+        self.state().resting.insert(host.to_owned(), until);
+    }
+
+    /// Changes what is known of a link, if it still is one, and writes it down.
+    pub(crate) fn update(&self, id: &str, update: impl FnOnce(&mut Entry)) -> io::Result<()> {
+        let mut state = self.state();
+        let Some(entry) = state.entries.get_mut(id) else { return Ok(()) };
+        update(entry);
+        state_file::write(&self.inner.folder.join(id), FORM, entry)
+    }
+}
+
+impl State {
+    fn bytes(&self) -> u64 {
+        self.entries.values().map(|entry| entry.bytes).sum()
+    }
+}
+
+/// Returns whether the publisher should look at a link.
+pub fn needs_somebody(state: LinkState) -> bool {
+    state <= LinkState::ByHand
+}

@@ -1,0 +1,250 @@
+//! The state of one link: its description, the result of the last check, and the shared file.
+//!
+//! Invariant: the last result is reported until a new response arrives. If the link stops
+//! responding, that is reported as well, with the time when it began.
+
+use core::time::Duration;
+
+use dela_catalogue::fetch::{FetchError, Validators};
+use dela_catalogue::links::LeadsTo;
+use dela_protocol::api::{Link, LinkState};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::EVERY;
+use crate::fetch::backoff;
+use crate::fetch::backoff::Ended;
+
+/// After how many tries without an answer a link is said to be gone.
+const GONE_TRIES: u32 = 3;
+
+/// Over how long at least: a server that fails on a Friday evening is mended on Monday, but one
+/// that nobody has mended on the third day is told.
+const GONE_AFTER: Duration = Duration::from_secs(2 * 24 * 60 * 60);
+
+/// By how much links are asked later than after a day, by chance: they spread over the hours,
+/// and no two editions come within one.
+const SPREAD_MILLIS: u64 = 2 * 60 * 60 * 1000;
+
+/// How long a link rests for which the node itself has no room or time.
+const LATER: Duration = Duration::from_secs(60 * 60);
+
+/// How many hashes are remembered of a file that is being signed: the one before, and those of
+/// which the node did not live to see the end.
+const OURS_MAX: usize = 4;
+
+/// What the description of a dataset says of a link.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Wanted {
+    pub(crate) dataset: EntityId,
+    pub(crate) title: String,
+    pub(crate) address: String,
+    pub(crate) leads_to: LeadsTo,
+    /// What the file is called that is read there.
+    pub(crate) file_name: String,
+    /// How many distributions give it as their access address.
+    pub(crate) access: u64,
+    /// How many as their download address.
+    pub(crate) download: u64,
+}
+
+/// A link, as it is written down.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    pub(crate) id: String,
+    pub(crate) wanted: Wanted,
+    state: LinkState,
+    reason: Option<String>,
+    asked_at: Option<Timestamp>,
+    pub(super) next_at: Timestamp,
+    failures: u32,
+    failing_since: Option<Timestamp>,
+    /// Why the last answer was none.
+    error: Option<String>,
+    /// What the last answer can be recognised by, and when it came.
+    known: Option<(Validators, Timestamp)>,
+    /// What the file is that is shared, and what it was about to be when the node ended.
+    pub(crate) ours: Vec<FileId>,
+    pub(crate) shared_at: Option<Timestamp>,
+    /// How many bytes it takes on the disk.
+    pub(super) bytes: u64,
+}
+
+/// What came of asking a link.
+#[derive(Debug)]
+pub(crate) enum Seen {
+    /// What is there is as it was, to be recognised by this where that is new.
+    Unchanged(Option<Validators>),
+    /// Something of which nothing is shared.
+    Other(LinkState, Option<String>, Validators),
+    /// A file, which is shared.
+    Shared(Shared),
+    /// Another file again, less than a day after the last.
+    Early,
+    /// No answer.
+    Failed(FetchError),
+    /// The node itself could not, or its server asks for patience.
+    NotNow(Duration),
+}
+
+/// A file that is shared.
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) file: FileId,
+    /// Whether it is another than before.
+    pub(crate) is_new: bool,
+    /// How many bytes it takes on the disk, with its editions.
+    pub(crate) bytes: u64,
+    pub(crate) validators: Validators,
+}
+
+/// Makes the id of a link: the same address of the same dataset is the same link.
+pub(super) fn id_of(dataset: &EntityId, address: &str) -> String {
+    let hash = blake3::hash(format!("{dataset} {address}").as_bytes()).to_hex();
+    hash.chars().take(16).collect()
+}
+
+impl Wanted {
+    pub(super) fn id(&self) -> String {
+        id_of(&self.dataset, &self.address)
+    }
+}
+
+impl Entry {
+    /// Returns a link that is asked at once, if it is one that is asked.
+    pub(super) fn new(id: String, wanted: Wanted, now: Timestamp) -> Self {
+        let is_service = wanted.leads_to == LeadsTo::Service;
+        Self {
+            id,
+            wanted,
+            state: if is_service { LinkState::Service } else { LinkState::New },
+            reason: None,
+            asked_at: None,
+            next_at: now,
+            failures: 0,
+            failing_since: None,
+            error: None,
+            known: None,
+            ours: Vec::new(),
+            shared_at: None,
+            bytes: 0,
+        }
+    }
+
+    /// Has it asked at once, and whatever kept its file from being shared looked at again.
+    pub(super) fn begin_anew(&mut self, now: Timestamp) {
+        self.next_at = now;
+        if self.state != LinkState::Shared {
+            self.known = None;
+        }
+        if self.state == LinkState::ByHand {
+            self.ours.clear();
+            self.shared_at = None;
+        }
+    }
+
+    /// Returns whether it is asked at all.
+    pub(super) fn is_asked(&self) -> bool {
+        self.wanted.leads_to != LeadsTo::Service
+    }
+
+    /// Returns whose server it is at.
+    pub(crate) fn host(&self) -> &str {
+        let place = self.wanted.address.split_once("://").map_or("", |(_, place)| place);
+        place.split(['/', '?', '#']).next().unwrap_or_default()
+    }
+
+    /// Returns what to recognise the last answer by, if it is no older than that.
+    pub(crate) fn known(&self, now: Timestamp, for_at_most: Duration) -> Option<&Validators> {
+        let (known, at) = self.known.as_ref()?;
+        Some(known).filter(|_| now >= *at && now.since(*at) < for_at_most)
+    }
+
+    /// Returns whether it is a day since a file was shared from here.
+    pub(crate) fn may_share(&self, now: Timestamp) -> bool {
+        self.shared_at.is_none_or(|at| at > now || now.since(at) >= EVERY)
+    }
+
+    /// Notes that a file is about to be shared: who finds it after a crash knows whose it is.
+    pub(crate) fn will_share(&mut self, file: FileId) {
+        self.ours.insert(0, file);
+        self.ours.truncate(OURS_MAX);
+    }
+
+    /// Returns whether what is shared under its name now is from here.
+    pub(crate) fn is_ours(&self, newest: Option<FileId>) -> bool {
+        newest.map_or(self.shared_at.is_none(), |newest| self.ours.contains(&newest))
+    }
+
+    /// Takes in what was found.
+    pub(crate) fn see(&mut self, seen: Seen, now: Timestamp, chance: u64) {
+        if let Seen::NotNow(wait) = seen {
+            self.next_at = now.after(wait.max(LATER));
+            return;
+        }
+        self.asked_at = Some(now);
+        if let Seen::Failed(error) = seen {
+            self.failures = self.failures.saturating_add(1);
+            self.failing_since.get_or_insert(now);
+            self.error = Some(error.to_string());
+            let retry_after = error.retry_after().map(Duration::from_secs);
+            let (failures, may_pass) = (self.failures, error.may_pass());
+            let ended = Ended::Badly { failures, may_pass, retry_after };
+            self.next_at = backoff::next(now, EVERY, ended, chance);
+            return;
+        }
+        (self.failures, self.failing_since, self.error) = (0, None, None);
+        self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
+        match seen {
+            Seen::Other(state, reason, validators) => {
+                (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
+            }
+            Seen::Shared(Shared { file, is_new, bytes, validators }) => {
+                (self.state, self.reason, self.known) =
+                    (LinkState::Shared, None, Some((validators, now)));
+                self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
+                (self.ours, self.bytes) = (vec![file], bytes);
+            }
+            Seen::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),
+            Seen::Unchanged(Some(validators)) => self.known = Some((validators, now)),
+            Seen::Unchanged(None) | Seen::Failed(_) | Seen::NotNow(_) => {}
+        }
+    }
+
+    fn is_gone(&self) -> bool {
+        let over = self.asked_at.zip(self.failing_since).map(|(last, since)| last.since(since));
+        self.failures >= GONE_TRIES && over.is_some_and(|over| over >= GONE_AFTER)
+    }
+
+    /// Returns whether it answers, where that is known.
+    pub(super) fn answers(&self) -> Option<bool> {
+        match self.state {
+            _ if self.is_gone() => Some(false),
+            _ if self.failures > 0 => None,
+            LinkState::New | LinkState::Service | LinkState::Refused => None,
+            _ => Some(true),
+        }
+    }
+
+    /// Returns the link as it is told.
+    pub(super) fn view(&self) -> Link {
+        let is_shared = self.shared_at.is_some() && self.state != LinkState::ByHand;
+        Link {
+            address: self.wanted.address.clone(),
+            dataset: self.wanted.dataset,
+            title: self.wanted.title.clone(),
+            state: match self.state {
+                _ if self.is_gone() => LinkState::Gone,
+                _ if self.failures > 0 => LinkState::Failing,
+                state => state,
+            },
+            failing_since: self.failing_since,
+            reason: self.error.clone().or_else(|| self.reason.clone()),
+            asked_at: self.asked_at,
+            next_at: Some(self.next_at).filter(|_| self.is_asked()),
+            file_name: Some(self.wanted.file_name.clone()).filter(|_| is_shared),
+            shared_at: self.shared_at.filter(|_| is_shared),
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Alerts: conditions that impair the node, such as clock skew, low disk space, a duplicate node
+//! identity or a flood of agencies. The status, the log and the metrics all use this one list.
+//!
+//! Invariant: an alert is logged only when it starts and when it ends.
+
+use core::time::Duration;
+
+use dela_os::disk::Room;
+use dela_p2p::Reflection;
+use dela_protocol::api::{Trouble, TroubleKind};
+use dela_protocol::limits::{CLOCK_SET_BACK, CLOCK_SKEW_MAX};
+use dela_protocol::presence::Clock;
+use dela_protocol::replica::TurnedAway;
+use dela_protocol::time::Timestamp;
+
+use crate::publish::{HINT_CLOCK, HINT_DISK};
+
+/// How long after the last agency was turned away there is said to be no room.
+const TURNED_AWAY_FOR: Duration = Duration::from_secs(60 * 60);
+
+/// Before a clock is so far ahead that others do not take what is signed by it, nothing
+/// more is signed: what is published takes its time to reach them all.
+const SIGNED_AHEAD_MAX: Duration = Duration::from_secs(CLOCK_SKEW_MAX.as_secs() - 60 * 60);
+
+/// What a node finds when it looks at itself.
+#[derive(Debug, Clone, Copy)]
+pub struct Findings {
+    /// How peers see it.
+    pub reflection: Reflection,
+    /// How much room is on its disk.
+    pub room: Room,
+    /// The agencies that it had no room for.
+    pub turned_away: TurnedAway,
+}
+
+/// The troubles there are.
+#[derive(Debug, Default)]
+pub struct Troubles(Vec<Trouble>);
+
+impl Troubles {
+    /// Takes what was found now.
+    pub fn update(&mut self, found: &Findings, now: Timestamp) {
+        let current = [clock(found), disk(found), identity(found), agencies(found, now)];
+        let current: Vec<Trouble> = current
+            .into_iter()
+            .flatten()
+            .map(|(kind, message, hint)| {
+                let known = self.0.iter().find(|known| known.kind == kind);
+                let since = known.map_or(now, |known| known.since);
+                if known.is_none() {
+                    tracing::error!(trouble = kind.name(), "{message}: {hint}");
+                }
+                Trouble { kind, message, hint, since }
+            })
+            .collect();
+        for ended in &self.0 {
+            if !current.iter().any(|trouble| trouble.kind == ended.kind) {
+                tracing::info!(trouble = ended.kind.name(), "alert resolved: {}", ended.message);
+            }
+        }
+        self.0 = current;
+    }
+
+    /// Returns them.
+    pub fn list(&self) -> &[Trouble] {
+        &self.0
+    }
+}
+
+type Found = (TroubleKind, String, String);
+
+fn clock(found: &Findings) -> Option<Found> {
+    let clock = found.reflection.clock.filter(|clock| clock.off() >= CLOCK_SET_BACK)?;
+    let consequence = match clock {
+        _ if !is_cut_off(clock) => "new records get the wrong date",
+        Clock::Ahead(_) => "the node has stopped publishing because they would reject its records",
+        Clock::Behind(_) => "the node rejects the records that they publish",
+    };
+    let message = format!("the clock is {clock} those of most peers, and {consequence}");
+    Some((TroubleKind::Clock, message, HINT_CLOCK.to_owned()))
+}
+
+/// Returns whether a clock is so far off that a node and its peers do not take what the
+/// other signs.
+fn is_cut_off(clock: Clock) -> bool {
+    clock.off() >= SIGNED_AHEAD_MAX
+}
+
+/// Returns whether this node and its peers do not take what the other signs.
+pub fn is_out_of_step(reflection: &Reflection) -> bool {
+    reflection.clock.is_some_and(is_cut_off)
+}
+
+/// Returns why nothing can be published by this clock, if that is so.
+pub fn refusal(reflection: &Reflection) -> Option<String> {
+    let clock = reflection.clock.filter(|clock| is_cut_off(*clock))?;
+    matches!(clock, Clock::Ahead(_)).then(|| {
+        format!("the node's clock is {clock} those of most peers, so they would reject its records")
+    })
+}
+
+fn disk(found: &Findings) -> Option<Found> {
+    let Room::Short { free, wanted } = found.room else { return None };
+    let mega = |bytes: u64| bytes / (1024 * 1024);
+    let message = format!(
+        "the disk has {} MB free, and the node does not replicate other agencies' records below \
+         {} MB",
+        mega(free),
+        mega(wanted)
+    );
+    Some((TroubleKind::Disk, message, HINT_DISK.to_owned()))
+}
+
+fn identity(found: &Findings) -> Option<Found> {
+    let message = "a second node is running with this node's identity, so records published on \
+                   either may reach no other node";
+    let hint = "stop the copy, but keep its data folder: records published there may exist \
+                nowhere else, and must be published again on the original";
+    found.reflection.is_double.then(|| (TroubleKind::Identity, message.to_owned(), hint.to_owned()))
+}
+
+fn agencies(found: &Findings, now: Timestamp) -> Option<Found> {
+    let TurnedAway { times, last_at } = found.turned_away;
+    last_at.filter(|at| now.since(*at) < TURNED_AWAY_FOR)?;
+    let message = format!(
+        "the agency limit is reached and new agencies were rejected ({times} times): somebody is \
+         probably generating fake agencies"
+    );
+    let hint = "accept only the agencies you list (`dela federation allow`), or found a \
+                federation with a council (`delad found`)";
+    Some((TroubleKind::Agencies, message, hint.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
+
+    #[test]
+    fn a_trouble_is_known_since_it_began_and_gone_when_it_is_over() {
+        let well = Findings {
+            reflection: Reflection { clock: Some(Clock::Ahead(Duration::ZERO)), is_double: false },
+            room: Room::Ample,
+            turned_away: TurnedAway::default(),
+        };
+        let hours = |hours: u64| Duration::from_secs(hours * 60 * 60);
+        let reflection = |clock| Reflection { clock: Some(clock), ..well.reflection };
+        let ill = Findings {
+            reflection: Reflection { is_double: true, ..reflection(Clock::Ahead(hours(26))) },
+            room: Room::Short { free: 1, wanted: 2 },
+            turned_away: TurnedAway { times: 3, last_at: Some(NOW) },
+        };
+        let mut troubles = Troubles::default();
+        troubles.update(&well, NOW);
+        assert_eq!(troubles.list(), []);
+        troubles.update(&ill, NOW);
+        troubles.update(&ill, NOW.after(hours(2)));
+        let kinds: Vec<_> = troubles.list().iter().map(|it| (it.kind, it.since)).collect();
+        let lasting = [TroubleKind::Clock, TroubleKind::Disk, TroubleKind::Identity];
+        assert_eq!(kinds, lasting.map(|kind| (kind, NOW)), "agencies are let in again");
+        troubles.update(&well, NOW.after(hours(3)));
+        assert_eq!(troubles.list(), []);
+
+        assert!(
+            refusal(&ill.reflection).is_some_and(|why| why.contains("26 hours ahead of those"))
+        );
+        // What others do not see of ours, and we of theirs, are two things.
+        assert_eq!(refusal(&reflection(Clock::Behind(hours(26)))), None);
+        assert_eq!(refusal(&reflection(Clock::Ahead(hours(20)))), None);
+    }
+}

@@ -1,0 +1,565 @@
+//! Health checks, each with a hint on how to fix it, for `dela doctor`, the admin UI and the
+//! metrics.
+//!
+//! Invariant: a check never reports a good state that the node cannot verify.
+
+use core::time::Duration;
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use dela_catalogue::language::Language;
+use dela_os::{data_folder, disk};
+use dela_protocol::api::{
+    HealthPart, HealthReport, HealthState, NodeState, PartHealth, Peer, Status, TroubleKind,
+};
+use dela_protocol::time::Timestamp;
+
+use crate::identity;
+use crate::identity::key_file;
+
+pub mod files;
+
+/// After so long, what was changed since the last backup would be missed: sources, files,
+/// settings. Keys seldom change.
+const BACKUP_AGE_MAX: Duration = Duration::from_secs(30 * DAY);
+
+const DAY: u64 = 24 * 60 * 60;
+
+/// Who has waited so long for a first word thinks that there is none.
+const ANSWERED_WITHIN_DAYS: u64 = 7;
+
+/// How much of a disk should be free: below that it is worth a look before it is full.
+const FREE_PERCENT_MIN: u64 = 10;
+
+/// How long others may take to confirm what was published: some rounds of comparing.
+const CONFIRMED_WITHIN: Duration = Duration::from_secs(10 * 60);
+
+/// What a data folder tells of itself.
+#[derive(Debug, Clone, Default)]
+pub struct DataFolder(PathBuf);
+
+impl DataFolder {
+    /// Looks at this folder.
+    pub fn new(folder: &Path) -> Self {
+        Self(folder.to_owned())
+    }
+
+    /// Returns when it was last backed up, if it was.
+    pub fn backed_up_at(&self) -> Option<Timestamp> {
+        let text = fs::read_to_string(self.0.join(data_folder::BACKED_UP)).ok()?;
+        Timestamp::parse_rfc3339(text.trim())
+    }
+
+    /// Records whether the settings were loaded, so that a failed reload shows in the report.
+    pub fn note_reload(&self, has_succeeded: bool) {
+        let path = self.0.join(data_folder::RELOAD_FAILED);
+        let noted = if has_succeeded { fs::remove_file(path) } else { fs::write(path, "") };
+        if let Some(error) = noted.err().filter(|error| error.kind() != ErrorKind::NotFound) {
+            tracing::warn!(%error, "could not record the result of reloading the settings");
+        }
+    }
+
+    /// Returns free and all bytes of its disk, where the system tells.
+    fn space(&self) -> Option<(u64, u64)> {
+        disk::space(&self.0).ok()
+    }
+
+    /// Returns whether all keys of the agency are encrypted.
+    fn has_encrypted_keys(&self) -> bool {
+        let names = key_file::names(&self.0).unwrap_or_default();
+        let mut of_agency = names.iter().filter(|name| *name != identity::NODE_KEY);
+        of_agency.all(|name| key_file::is_encrypted(&self.0.join(name)).unwrap_or(false))
+    }
+
+    /// Returns whether the agency could be recovered without its keys.
+    fn has_recovery_keys(&self) -> bool {
+        identity::stated(&self.0).is_ok_and(|agency| !agency.current().recovery_keys.is_empty())
+    }
+}
+
+/// What is looked at.
+#[derive(Debug)]
+pub struct Examined<'a> {
+    /// The data folder.
+    pub folder: &'a DataFolder,
+    /// How the node is.
+    pub status: &'a Status,
+    /// The nodes it is connected to.
+    pub peers: &'a [Peer],
+    /// When its agency last published or confirmed something, if it ever did.
+    pub published_at: Option<Timestamp>,
+    /// How many motions wait for its vote.
+    pub awaiting: usize,
+    /// How many agencies apply to the council.
+    pub applications: usize,
+    /// Since when people wait for the agency's word, one for each, the first first.
+    pub asked: Vec<Timestamp>,
+}
+
+/// What was found of a part: how it is, what there is to say, and what to do.
+type Found = (HealthState, String, Option<String>);
+
+impl Examined<'_> {
+    /// Returns how all parts are, in a language.
+    pub fn report(&self, now: Timestamp, language: Language) -> HealthReport {
+        let say = Say(language);
+        let parts = HealthPart::ALL.map(|part| {
+            let (state, message, hint) = match part {
+                HealthPart::Service => self.service(say),
+                HealthPart::Clock => self.clock(say),
+                HealthPart::Disk => self.disk(say),
+                HealthPart::Peers => self.peers(say),
+                HealthPart::Reach => self.reach(say),
+                HealthPart::Copies => self.copies(say, now),
+                HealthPart::Sources => self.sources(say),
+                HealthPart::Keys => self.keys(say),
+                HealthPart::Backup => self.backup(say, now),
+                HealthPart::Version => self.version(say),
+                HealthPart::Council => self.council(say),
+                HealthPart::Questions => self.questions(say, now),
+            };
+            PartHealth { part, state, message, hint }
+        });
+        HealthReport { examined_at: now, parts: parts.into() }
+    }
+
+    fn service(&self, say: Say) -> Found {
+        let (state, text) = match self.status.state {
+            NodeState::Ready => {
+                (HealthState::Good, say.of("Noden är i gång.", "The node is up and running."))
+            }
+            NodeState::CatchingUp => (
+                HealthState::Warning,
+                say.of("Noden hämtar vad andra har publicerat.", "The node is catching up."),
+            ),
+            NodeState::Confirming => (
+                HealthState::Warning,
+                say.of(
+                    "Noden väntar på att en annan nod bekräftar organisationens katalog. Till dess \
+                     publicerar den inget.",
+                    "The node is waiting for a peer to confirm the agency's catalogue, and \
+                     publishes nothing until then.",
+                ),
+            ),
+            NodeState::Recovering => (
+                HealthState::Bad,
+                say.of(
+                    "Noden hämtar tillbaka organisationens egen katalog.",
+                    "The node is recovering the agency's own catalogue.",
+                ),
+            ),
+            NodeState::Impaired => (
+                HealthState::Bad,
+                say.of(
+                    "Något hindrar noden från att göra allt den ska; se nedan.",
+                    "The node is not fully operational; see the checks below.",
+                ),
+            ),
+        };
+        let reason = self.status.reason.clone();
+        if !self.folder.0.join(data_folder::RELOAD_FAILED).exists() {
+            return (state, text, reason);
+        }
+        let failed = say.of(
+            "Den senaste omläsningen av inställningarna misslyckades, så de gamla gäller.",
+            "The last reload of the settings failed, so the previous ones still apply.",
+        );
+        let hint = say.of(
+            "Loggen eller `delad config --check` visar felet. Rätta det och läs om igen.",
+            "The log or `delad config --check` shows the error. Correct it and reload again.",
+        );
+        (state.max(HealthState::Warning), format!("{text} {failed}"), reason.or(Some(hint)))
+    }
+
+    fn clock(&self, say: Say) -> Found {
+        let swedish = [
+            "Klockan går fel jämfört med de flesta andra noders.",
+            "Ställ klockan, helst med NTP.",
+        ];
+        if let Some(found) = self.trouble(say, TroubleKind::Clock, swedish) {
+            return found;
+        }
+        if self.peers.is_empty() {
+            let text = say.of(
+                "Ingen annan nod är ansluten att jämföra klockan med.",
+                "The clock cannot be checked, because no other node is connected.",
+            );
+            return (HealthState::Unknown, text, None);
+        }
+        let text = say.of("Klockan går rätt.", "The clock is correct.");
+        (HealthState::Good, text, None)
+    }
+
+    /// Returns a trouble that the node knows of, which it tells in English.
+    fn trouble(&self, say: Say, kind: TroubleKind, swedish: [&str; 2]) -> Option<Found> {
+        let trouble = self.status.troubles.iter().find(|trouble| trouble.kind == kind)?;
+        let [message, hint] = swedish;
+        let hint = say.of(hint, trouble.hint.as_str());
+        Some((HealthState::Bad, say.of(message, trouble.message.as_str()), Some(hint)))
+    }
+
+    fn disk(&self, say: Say) -> Found {
+        let swedish = [
+            "Disken är nästan full, och noden tar inte in vad andra publicerar.",
+            "Gör plats på disken med nodens datamapp.",
+        ];
+        if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
+            return found;
+        }
+        let Some((free, total)) = self.folder.space() else {
+            let text = say.of(
+                "Det går inte att ta reda på hur mycket diskutrymme som är ledigt.",
+                "The operating system does not report the free disk space.",
+            );
+            return (HealthState::Unknown, text, None);
+        };
+        let percent = free.saturating_mul(100) / total.max(1);
+        let gigabytes = free / 1_000_000_000;
+        let text = say.of(
+            format!("{percent} % av disken är ledigt ({gigabytes} GB)."),
+            format!("{percent} % of the disk is free ({gigabytes} GB)."),
+        );
+        if percent >= FREE_PERCENT_MIN {
+            return (HealthState::Good, text, None);
+        }
+        let hint = say.of(
+            "Gör plats i tid: när disken är full tar noden inte in något nytt.",
+            "Free up disk space soon: the node accepts no new records when the disk is full.",
+        );
+        (HealthState::Warning, text, Some(hint))
+    }
+
+    fn peers(&self, say: Say) -> Found {
+        let swedish = [
+            "En andra nod kör med samma identitet, och vad någon av dem publicerar når kanske \
+             ingen.",
+            "Stoppa kopian men spara dess datamapp: det som publicerats där finns kanske ingen \
+             annanstans och måste publiceras igen på originalet.",
+        ];
+        if let Some(found) = self.trouble(say, TroubleKind::Identity, swedish) {
+            return found;
+        }
+        let swedish = [
+            "Någon hittar på organisationer, och det finns inte plats för fler.",
+            "Ta bara emot dem du namnger (`dela federation allow`), eller gå med i en federation \
+             med ett råd.",
+        ];
+        if let Some((_, text, hint)) = self.trouble(say, TroubleKind::Agencies, swedish) {
+            return (HealthState::Warning, text, hint);
+        }
+        if self.peers.is_empty() {
+            let text = say.of("Ingen annan nod är ansluten.", "No other node is connected.");
+            let hint = say.of(
+                "Ange en nod med `peers` i inställningarna, eller gå med i en federation med \
+                 `dela federation join`.",
+                "Add a node to `peers` in the settings, or join a federation with `dela \
+                 federation join`.",
+            );
+            return (HealthState::Warning, text, Some(hint));
+        }
+        let count = self.peers.len();
+        let text =
+            say.of(format!("Anslutna noder: {count}."), format!("Connected nodes: {count}."));
+        (HealthState::Good, text, None)
+    }
+
+    fn reach(&self, say: Say) -> Found {
+        let inbound = self.peers.iter().filter(|peer| !peer.outbound).count();
+        if inbound > 0 {
+            let text = say.of(
+                format!("Andra noder når den här ({inbound} har anslutit själva)."),
+                format!("Other nodes can reach this node (inbound connections: {inbound})."),
+            );
+            return (HealthState::Good, text, None);
+        }
+        let text = say.of(
+            "Ingen ansluten nod har nått den här utifrån. Den deltar ändå, så länge den själv når \
+             någon.",
+            "This node has no inbound connections. It still takes part as long as it can connect \
+             to another node.",
+        );
+        let hint = say.of(
+            "Om andra ska nå den: släpp in porten i `listen` genom brandväggen och ange adressen \
+             som `external_addresses`.",
+            "To accept inbound connections, open the `listen` port in the firewall and add the \
+             public address to `external_addresses`.",
+        );
+        (HealthState::Unknown, text, Some(hint))
+    }
+
+    /// Tells who is known to hold the agency's catalogue.
+    fn copies(&self, say: Say, now: Timestamp) -> Found {
+        let Some(published) = self.published_at else {
+            let text = say.of(
+                "Organisationen har inte publicerat något än.",
+                "The agency has not published anything yet.",
+            );
+            return (HealthState::Good, text, None);
+        };
+        let known = self.peers.iter().filter_map(|peer| peer.knew_own_at);
+        let newest = known.clone().max();
+        let since = known.filter(|at| *at >= published).count();
+        let ago = newest.map(|at| say.ago(now.since(at)));
+        if since > 0 {
+            let ago = ago.unwrap_or_default();
+            let text = say.of(
+                format!(
+                    "{since} av {} anslutna noder har det senaste vi publicerat; en \
+                     bekräftade det för {ago} sedan.",
+                    self.peers.len()
+                ),
+                format!(
+                    "{since} of {} connected nodes have the agency's latest records; the \
+                     last confirmation was {ago} ago.",
+                    self.peers.len()
+                ),
+            );
+            return (HealthState::Good, text, None);
+        }
+        let text = match ago {
+            Some(ago) => say.of(
+                format!(
+                    "Ingen nod har bekräftat det senaste vi publicerat. En tidigare version \
+                     bekräftades för {ago} sedan."
+                ),
+                format!(
+                    "No node has confirmed the agency's latest records. An earlier version was \
+                     confirmed {ago} ago."
+                ),
+            ),
+            None => say.of(
+                "Ingen ansluten nod har bekräftat att den har organisationens katalog: försvinner \
+                 den här maskinen kan katalogen gå förlorad.",
+                "No connected node is known to have the agency's catalogue, so it may be lost if \
+                 this machine fails.",
+            ),
+        };
+        if now.since(published) < CONFIRMED_WITHIN {
+            return (HealthState::Unknown, text, None);
+        }
+        let hint = say.of(
+            "Se till att noden är ansluten till andra. `dela peers` visar vilka.",
+            "Make sure that the node is connected to other nodes. `dela peers` lists them.",
+        );
+        (HealthState::Warning, text, Some(hint))
+    }
+
+    fn sources(&self, say: Say) -> Found {
+        let sources = self.status.sources;
+        let look = Some(say.of("Se `dela sources`.", "See `dela sources`."));
+        let ill = sources.failing + sources.refused + sources.suspicious;
+        match (sources.total, ill) {
+            (0, _) => {
+                (HealthState::Good, say.of("Det finns inga källor.", "There are no sources."), None)
+            }
+            (total, 0) => {
+                let text = say.of(
+                    format!("Källor som läses som de ska: {total}."),
+                    format!("Sources harvested without problems: {total}."),
+                );
+                (HealthState::Good, text, None)
+            }
+            (total, ill) => {
+                let text = say.of(
+                    format!("{ill} av {total} källor behöver ses till."),
+                    format!("{ill} of {total} sources need attention."),
+                );
+                (HealthState::Warning, text, look)
+            }
+        }
+    }
+
+    fn keys(&self, say: Say) -> Found {
+        let (are_encrypted, have_recovery) =
+            (self.folder.has_encrypted_keys(), self.folder.has_recovery_keys());
+        let encrypted = if are_encrypted {
+            say.of("Nycklarna är krypterade.", "The keys are encrypted.")
+        } else {
+            say.of("Nycklarna är inte krypterade.", "The keys are not encrypted.")
+        };
+        if have_recovery {
+            let text = say.of(
+                "Organisationen kan återställas om de går förlorade.",
+                "The agency can be recovered if they are lost.",
+            );
+            return (HealthState::Good, format!("{encrypted} {text}"), None);
+        }
+        let text = say.of(
+            "Om de går förlorade kan organisationen inte återställas.",
+            "The agency cannot be recovered if they are lost.",
+        );
+        let hint = say.of(
+            "Gör återställningsnycklar med `delad recovery`, och lämna dem till kollegor.",
+            "Create recovery keys with `delad recovery`, and give them to colleagues.",
+        );
+        (HealthState::Warning, format!("{encrypted} {text}"), Some(hint))
+    }
+
+    fn backup(&self, say: Say, now: Timestamp) -> Found {
+        let hint = || {
+            let text = say.of(
+                "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
+                "Run `delad backup FILE`, preferably every night, and keep the file on another \
+                 machine.",
+            );
+            Some(text)
+        };
+        let Some(at) = self.status.backed_up_at else {
+            let text = say.of(
+                "Datamappen har aldrig säkerhetskopierats.",
+                "The data folder has never been backed up.",
+            );
+            return (HealthState::Warning, text, hint());
+        };
+        let age = now.since(at);
+        let ago = say.ago(age);
+        let text = say.of(
+            format!("Datamappen säkerhetskopierades för {ago} sedan."),
+            format!("The data folder was backed up {ago} ago."),
+        );
+        if age > BACKUP_AGE_MAX {
+            return (HealthState::Warning, text, hint());
+        }
+        (HealthState::Good, text, None)
+    }
+
+    fn version(&self, say: Say) -> Found {
+        let own = number(&self.status.version);
+        let newer = self.peers.iter().filter_map(|peer| peer.software.as_deref());
+        let newer = newer.filter_map(|software| software.strip_prefix("dela/")).map(number);
+        let newer = newer.filter(|other| *other > own).count();
+        let version = &self.status.version;
+        if newer == 0 {
+            let text = say.of(
+                format!("Noden kör version {version}. Ingen ansluten nod har en nyare."),
+                format!("The node runs version {version}. No connected node has a newer one."),
+            );
+            return (HealthState::Good, text, None);
+        }
+        let text = say.of(
+            format!(
+                "Noden kör version {version}; {newer} av {} anslutna noder har en nyare.",
+                self.peers.len()
+            ),
+            format!(
+                "The node runs version {version}; {newer} of {} connected nodes have a newer one.",
+                self.peers.len()
+            ),
+        );
+        let hint = say.of(
+            "Uppgradera när det passar: närliggande versioner fungerar tillsammans.",
+            "Upgrade when convenient: consecutive versions are compatible.",
+        );
+        (HealthState::Warning, text, Some(hint))
+    }
+
+    fn questions(&self, say: Say, now: Timestamp) -> Found {
+        let Some(first) = self.asked.first() else {
+            let text = say.of("Ingen väntar på svar.", "No questions are waiting for a reply.");
+            return (HealthState::Good, text, None);
+        };
+        let (asked, days) =
+            (self.asked.len(), now.as_millis().saturating_sub(first.as_millis()) / 1_000 / DAY);
+        let text = say.of(
+            format!(
+                "{asked} väntar på organisationens svar; den äldsta har väntat i {days} dagar."
+            ),
+            format!(
+                "Questions waiting for the agency's reply: {asked}. The oldest has waited {days} \
+                 days."
+            ),
+        );
+        if days < ANSWERED_WITHIN_DAYS {
+            return (HealthState::Good, text, None);
+        }
+        let hint = say.of(
+            "Se Frågor och erfarenheter under Dela data; att ni undersöker saken är också ett svar.",
+            "See Questions and notes under Share data. Replying that you are looking into it \
+             also counts.",
+        );
+        (HealthState::Warning, text, Some(hint))
+    }
+
+    fn council(&self, say: Say) -> Found {
+        let (awaiting, applications) = (self.awaiting, self.applications);
+        if awaiting == 0 {
+            let text = say.of(
+                "Inget väntar på organisationens röst.",
+                "No motions are waiting for the agency's vote.",
+            );
+            return (HealthState::Good, text, None);
+        }
+        let text = say.of(
+            format!(
+                "{awaiting} förslag väntar på organisationens röst; {applications} \
+                 organisationer ansöker."
+            ),
+            format!(
+                "Motions waiting for the agency's vote: {awaiting}. Membership applications: \
+                 {applications}."
+            ),
+        );
+        let hint = say.of(
+            "Se `dela federation motions`, eller sidan Federationen under Dela data.",
+            "See `dela federation motions`, or the Federation page under Share data.",
+        );
+        (HealthState::Warning, text, Some(hint))
+    }
+}
+
+/// Returns the numbers of a version, to be compared: `0.2.0 (…)` comes after `0.1.9`.
+fn number(version: &str) -> Vec<u64> {
+    let numbers = version.split(|c: char| !c.is_ascii_digit() && c != '.').next();
+    numbers.unwrap_or_default().split('.').filter_map(|number| number.parse().ok()).collect()
+}
+
+/// Speaks one language.
+#[derive(Debug, Clone, Copy)]
+struct Say(Language);
+
+impl Say {
+    fn of(self, swedish: impl Into<String>, english: impl Into<String>) -> String {
+        match self.0 {
+            Language::Swedish => swedish.into(),
+            Language::English => english.into(),
+        }
+    }
+
+    /// Says how long something took, in its largest unit.
+    fn ago(self, time: Duration) -> String {
+        let seconds = time.as_secs();
+        let (count, swedish, english) = match seconds {
+            0..60 => (seconds, ("sekund", "sekunder"), "second"),
+            60..3_600 => (seconds / 60, ("minut", "minuter"), "minute"),
+            3_600..DAY => (seconds / 3_600, ("timme", "timmar"), "hour"),
+            _ => (seconds / DAY, ("dag", "dagar"), "day"),
+        };
+        let one = count == 1;
+        self.of(
+            format!("{count} {}", if one { swedish.0 } else { swedish.1 }),
+            format!("{count} {english}{}", if one { "" } else { "s" }),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_compared_by_their_numbers() {
+        assert!(number("0.10.0 (abc123)") > number("0.9.9"));
+        assert_eq!(number("0.1.0"), number("0.1.0 (1f2e3d)"));
+        assert!(number("") < number("0.1.0"));
+    }
+
+    #[test]
+    fn time_is_told_in_its_largest_unit() {
+        let english = Say(Language::English);
+        let swedish = Say(Language::Swedish);
+        assert_eq!(english.ago(Duration::from_secs(61)), "1 minute");
+        assert_eq!(swedish.ago(Duration::from_secs(2 * DAY + 5)), "2 dagar");
+        assert_eq!(swedish.ago(Duration::from_secs(3_600)), "1 timme");
+    }
+}

@@ -1,0 +1,116 @@
+//! The health checks `files` and `trash`.
+
+use dela_catalogue::language::Language;
+use dela_files::Condition;
+use dela_protocol::api::{HealthCheck, HealthState};
+
+use super::Say;
+use crate::publish::PublishError;
+use crate::publish::own_files::{BadFile, FileCheck};
+
+/// How many bad files a message names. The log has them all.
+const NAMED_MAX: usize = 10;
+
+/// Returns the checks of the agency's own files and of the trash.
+pub fn checks(
+    check: &Result<FileCheck, PublishError>,
+    is_recovering: bool,
+    language: Language,
+) -> Vec<HealthCheck> {
+    let say = Say(language);
+    match check {
+        Ok(check) => vec![files(check, is_recovering, say), trash(check, say)],
+        Err(error) => {
+            let text = say.of(
+                format!("Filerna kan inte kontrolleras: {error}."),
+                format!("The files cannot be checked: {error}."),
+            );
+            let hint = say.of(
+                "Kontrollera disken och behörigheterna i datamappen.",
+                "Check the disk and the permissions in the data folder.",
+            );
+            vec![HealthCheck::new("files", HealthState::Bad, text, Some(hint))]
+        }
+    }
+}
+
+fn files(check: &FileCheck, is_recovering: bool, say: Say) -> HealthCheck {
+    let result = |state, text, hint| HealthCheck::new("files", state, text, hint);
+    let (all, unchecked, bad) = (check.editions, check.unchecked, check.bad.len());
+    if bad > 0 {
+        let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
+        let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
+        let text = say.of(
+            format!("Delade filer som saknas eller är skadade: {bad} av {all}. {names}."),
+            format!("Shared files that are missing or damaged: {bad} of {all}. {names}."),
+        );
+        let hint = say.of(
+            "Ladda upp filen igen med `dela put FIL --dataset ID`. En tidigare utgåva som inte \
+             finns kvar tar du bort med `dela put --remove NAMN --edition HASH --dataset ID`.",
+            "Upload the file again with `dela put FILE --dataset ID`. If an earlier edition is \
+             permanently lost, remove it with `dela put --remove NAME --edition HASH --dataset \
+             ID`.",
+        );
+        let is_urgent = check.bad.iter().any(|it| it.is_newest);
+        let state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
+        return result(state, text, Some(hint));
+    }
+    if is_recovering {
+        let text = say.of(
+            "Filerna kontrolleras när katalogen har kommit tillbaka.",
+            "The files will be checked once the catalogue has been recovered.",
+        );
+        return result(HealthState::Unknown, text, None);
+    }
+    if unchecked > 0 {
+        let text = say.of(
+            format!("{unchecked} av {all} delade filer är inte kontrollerade än."),
+            format!("{unchecked} of {all} shared files have not been checked yet."),
+        );
+        return result(HealthState::Unknown, text, None);
+    }
+    let text = if all == 0 {
+        say.of("Organisationen delar inga filer.", "The agency shares no files.")
+    } else {
+        say.of(
+            format!("Alla delade filer stämmer med sina signerade kontrollsummor. Utgåvor: {all}."),
+            format!("All shared files match their signed hashes. Editions: {all}."),
+        )
+    };
+    result(HealthState::Good, text, None)
+}
+
+fn name(bad: &BadFile, say: Say) -> String {
+    let fault = match bad.condition {
+        Condition::Missing => say.of("saknas", "missing"),
+        _ => say.of("skadad", "damaged"),
+    };
+    let (name, dataset, hash) = (&bad.name, bad.dataset.short(), bad.edition.file);
+    let edition = if bad.is_newest {
+        String::new()
+    } else {
+        say.of(format!(", tidigare utgåva {hash}"), format!(", earlier edition {hash}"))
+    };
+    say.of(
+        format!("{name} i {dataset}{edition}: {fault}"),
+        format!("{name} in {dataset}{edition}: {fault}"),
+    )
+}
+
+fn trash(check: &FileCheck, say: Say) -> HealthCheck {
+    if check.trashed == 0 {
+        let text = say.of("Papperskorgen är tom.", "The trash is empty.");
+        return HealthCheck::new("trash", HealthState::Good, text, None);
+    }
+    let (count, kilobytes) = (check.trashed, check.trashed_bytes.div_ceil(1_000));
+    let text = say.of(
+        format!("Filer i papperskorgen, som inte delas: {count} ({kilobytes} kB)."),
+        format!("Files in the trash, which are not served: {count} ({kilobytes} kB)."),
+    );
+    let hint = say.of(
+        "Återställ eller radera dem under Papperskorg, eller med `dela trash`.",
+        "`dela trash` lists them, `dela trash restore` recovers one, and `dela trash empty` \
+         deletes them.",
+    );
+    HealthCheck::new("trash", HealthState::Warning, text, Some(hint))
+}

@@ -1,0 +1,393 @@
+//! The webhook: notifies the operator's own service of pending votes, membership applications and
+//! urgent health problems.
+//!
+//! Messages are signed according to [Standard Webhooks](https://www.standardwebhooks.com).
+//!
+//! Invariants:
+//! - A delivered message is not sent again. A failed delivery is retried with the same id and
+//!   exponential backoff.
+//! - Anyone can apply for membership any number of times, so messages have an hourly rate limit.
+//! - Names chosen by untrusted applicants cannot produce chat mentions or disguised links.
+//! - The URL may contain a secret, so it is never logged.
+
+use core::time::Duration;
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use data_encoding::BASE64;
+use dela_catalogue::fetch::FetchError;
+use dela_catalogue::language::Language;
+use dela_os::clock::now;
+use dela_os::{atomic_file, data_folder};
+use dela_protocol::bucket::Bucket;
+use dela_protocol::time::Timestamp;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use sha2::Sha256;
+use tokio_util::sync::CancellationToken;
+use zeroize::Zeroizing;
+
+use crate::fetch::{Limits, Networks, ParseNetworkError, Web, check_address};
+use crate::identity::key_file;
+use crate::identity::key_file::KeyFileError;
+
+/// How often it is looked whether there is something new: people vote in days.
+const LOOK_EVERY: Duration = Duration::from_secs(60);
+
+/// The longest pause after a failure; the first is [`LOOK_EVERY`], and each is twice as long.
+const PAUSE_MAX: Duration = Duration::from_secs(4 * 60 * 60);
+
+/// After so long something that is over and comes again is news: a disk that is full every few
+/// minutes is one thing.
+const NEWS_AFTER: Duration = Duration::from_secs(60 * 60);
+
+/// How many messages an hour has room for: more than a council moves in a month.
+const MESSAGES_AN_HOUR: u64 = 30;
+
+/// How many things are remembered, beyond those that are there still: what is over the longest is
+/// forgotten first.
+const REMEMBERED_MAX: usize = 1_024;
+
+/// How long a program may take to take a message.
+const LIMITS: Limits = Limits {
+    connect: Duration::from_secs(10),
+    pause: Duration::from_secs(15),
+    document: Duration::from_secs(30),
+};
+
+/// The shortest secret, in bytes, as the standard has it.
+const SECRET_BYTES_MIN: usize = 24;
+
+/// The settings of the webhook.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct WebhookSettings {
+    /// The address that messages are sent to; without it nothing is sent.
+    pub url: Option<String>,
+    /// A file with the secret by which they are signed.
+    pub secret_file: Option<PathBuf>,
+    /// Networks and addresses beside the public ones that the address may be at.
+    pub networks: Vec<String>,
+    /// The language of what they say, `sv` or `en`; Swedish without it.
+    pub language: Option<String>,
+}
+
+/// Why the webhook cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum WebhookError {
+    /// An address that cannot be asked.
+    #[error("`webhook.url`: {0}")]
+    Address(FetchError),
+    /// A network that is none.
+    #[error("`webhook.networks`: {0}")]
+    Network(#[from] ParseNetworkError),
+    /// A language that nothing is told in.
+    #[error("`webhook.language` is {0}, but must be sv or en")]
+    Language(String),
+    /// The secret.
+    #[error("`webhook.secret_file`: {0}")]
+    Secret(#[from] KeyFileError),
+    /// A secret that is none.
+    #[error(
+        "`webhook.secret_file`: {0} does not contain a valid secret: expected at least \
+         {SECRET_BYTES_MIN} bytes in base64, such as the output of `openssl rand -base64 32`"
+    )]
+    NoSecret(PathBuf),
+}
+
+/// Where messages go, and how.
+#[derive(Debug, Clone)]
+pub struct Webhook {
+    address: String,
+    secret: Option<Zeroizing<Vec<u8>>>,
+    networks: Networks,
+    language: Language,
+}
+
+/// Something that waits for people.
+#[derive(Debug, Clone)]
+pub struct Notice {
+    /// Names it, as long as it waits.
+    pub id: String,
+    /// What it is: `motion`, `application` or `health`.
+    pub kind: &'static str,
+    /// What it is, in a line.
+    pub title: String,
+    /// More about it; may be empty.
+    pub text: String,
+    /// Since when it waits.
+    pub since: Timestamp,
+    /// What the API tells of it.
+    pub data: Value,
+}
+
+impl Webhook {
+    /// Reads the settings; there is none without an address. Relative paths begin in `data`.
+    ///
+    /// # Errors
+    ///
+    /// When one of the settings cannot be used.
+    pub fn read(settings: &WebhookSettings, data: &Path) -> Result<Option<Self>, WebhookError> {
+        let Some(address) = settings.url.clone() else { return Ok(None) };
+        check_address(&address).map_err(WebhookError::Address)?;
+        let languages = [Language::Swedish, Language::English];
+        let language = match &settings.language {
+            None => Language::Swedish,
+            Some(tag) => languages
+                .into_iter()
+                .find(|known| known.tag() == tag)
+                .ok_or_else(|| WebhookError::Language(tag.clone()))?,
+        };
+        let file = settings.secret_file.as_ref().map(|file| data.join(file));
+        Ok(Some(Self {
+            address,
+            secret: file.map(|file| read_secret(&file)).transpose()?,
+            networks: Networks::read_setting("webhook.networks", &settings.networks)?,
+            language,
+        }))
+    }
+
+    /// Returns the language to tell in.
+    pub fn language(&self) -> Language {
+        self.language
+    }
+
+    /// Sends a message.
+    fn send(
+        &self,
+        id: &str,
+        notice: &Notice,
+        at: Timestamp,
+        stop: &CancellationToken,
+    ) -> Result<(), FetchError> {
+        let Notice { kind, title, text, since, data, .. } = notice;
+        let said = if text.is_empty() { title.clone() } else { format!("{title}\n{text}") };
+        let said = for_chat(&said);
+        let body = json!({ "type": kind, "timestamp": since, "text": said, "data": data });
+        let (body, seconds) = (body.to_string(), at.as_millis() / 1_000);
+        let mut headers = vec![("webhook-id", id.to_owned())];
+        headers.push(("webhook-timestamp", seconds.to_string()));
+        let signed = self.secret.as_ref().map(|secret| signature(secret, id, seconds, &body));
+        headers.extend(signed.map(|signed| ("webhook-signature", signed)));
+        let (networks, deadline) = (self.networks.clone(), Instant::now() + LIMITS.document);
+        let web = Web::new(&self.address, networks, LIMITS, deadline, stop.clone(), None);
+        web.hand_over(&self.address, &headers, &body)
+    }
+}
+
+/// Reads a secret in base64, with or without what the standard has in front.
+fn read_secret(file: &Path) -> Result<Zeroizing<Vec<u8>>, WebhookError> {
+    let text = key_file::read_secret(file)?;
+    let secret = BASE64.decode(text.strip_prefix("whsec_").unwrap_or(&text).as_bytes());
+    let secret = secret.ok().filter(|secret| secret.len() >= SECRET_BYTES_MIN);
+    secret.map(Zeroizing::new).ok_or_else(|| WebhookError::NoSecret(file.to_owned()))
+}
+
+/// Puts others in the place of the signs by which chats call people and hide where links lead.
+fn for_chat(text: &str) -> String {
+    let plain = |sign| match sign {
+        '@' => '＠',
+        '<' | '[' => '(',
+        '>' | ']' => ')',
+        other => other,
+    };
+    text.chars().map(plain).collect()
+}
+
+fn signature(secret: &[u8], id: &str, seconds: u64, body: &str) -> String {
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("a key of HMAC has any length");
+    mac.update(format!("{id}.{seconds}.{body}").as_bytes());
+    format!("v1,{}", BASE64.encode(&mac.finalize().into_bytes()))
+}
+
+/// What is remembered of something that waits, or did.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct Known {
+    /// When it was first seen: with its id this names the message.
+    at: Timestamp,
+    is_sent: bool,
+    /// Since when it does not wait any more.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    gone_at: Option<Timestamp>,
+}
+
+/// Tells what is new.
+#[derive(Debug)]
+pub struct Teller {
+    webhook: Webhook,
+    file: PathBuf,
+    known: BTreeMap<String, Known>,
+    budget: Bucket,
+    failures: u32,
+    next_try: Timestamp,
+    stop: CancellationToken,
+}
+
+impl Teller {
+    /// Goes on from what was told before, by a data folder. A file that cannot be read says
+    /// nothing: what waits is told once more.
+    pub fn open(webhook: Webhook, data: &Path, stop: CancellationToken) -> Self {
+        let file = data.join(data_folder::TOLD);
+        let read = std::fs::read(&file).ok();
+        let known = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        let budget = Bucket::new(MESSAGES_AN_HOUR, MESSAGES_AN_HOUR, Duration::from_secs(60 * 60));
+        Self { webhook, file, known, budget, failures: 0, next_try: Timestamp::default(), stop }
+    }
+
+    /// Tells what of this is new. Blocks while it is sent.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be kept what was told: nothing more is sent then.
+    pub fn tell(&mut self, notices: &[Notice], now: Timestamp) -> io::Result<()> {
+        if self.note(notices, now) {
+            self.keep()?;
+        }
+        for notice in notices {
+            let Some(known) = self.known.get(&notice.id).filter(|known| !known.is_sent) else {
+                continue;
+            };
+            if now < self.next_try || !self.budget.take(1, now) {
+                break;
+            }
+            let id = format!("{}-{}", notice.id, known.at.as_millis());
+            if let Err(error) = self.webhook.send(&id, notice, now, &self.stop) {
+                self.failures = self.failures.saturating_add(1);
+                let doubled = 2_u32.saturating_pow(self.failures.min(16) - 1);
+                let pause = LOOK_EVERY.saturating_mul(doubled).min(PAUSE_MAX);
+                self.next_try = now.after(pause);
+                let (seconds, reason) = (pause.as_secs(), why(&error));
+                tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
+                break;
+            }
+            self.failures = 0;
+            if let Some(known) = self.known.get_mut(&notice.id) {
+                known.is_sent = true;
+            }
+            self.keep()?;
+        }
+        Ok(())
+    }
+
+    /// Notes what waits now and what does not any more; returns whether anything is different.
+    fn note(&mut self, notices: &[Notice], now: Timestamp) -> bool {
+        let before = self.known.len();
+        let mut is_changed = false;
+        for notice in notices {
+            let known = self.known.entry(notice.id.clone()).or_insert_with(|| {
+                is_changed = true;
+                Known { at: now, is_sent: false, gone_at: None }
+            });
+            is_changed |= known.gone_at.take().is_some();
+        }
+        let waiting: std::collections::BTreeSet<&str> =
+            notices.iter().map(|notice| notice.id.as_str()).collect();
+        for (id, known) in &mut self.known {
+            if !waiting.contains(id.as_str()) && known.gone_at.is_none() {
+                known.gone_at = Some(now);
+                is_changed = true;
+            }
+        }
+        let is_news = |gone: Timestamp| now.since(gone) >= NEWS_AFTER;
+        self.known.retain(|_, known| !known.gone_at.is_some_and(is_news));
+        while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {
+            let gone = self.known.iter().filter_map(|(id, known)| Some((known.gone_at?, id)));
+            let Some(oldest) = gone.min().map(|(_, id)| id.clone()) else { break };
+            self.known.remove(&oldest);
+        }
+        is_changed || self.known.len() != before
+    }
+
+    fn keep(&self) -> io::Result<()> {
+        atomic_file::replace(&self.file, &serde_json::to_vec(&self.known)?)
+    }
+}
+
+/// Says why a message was not taken, without the address.
+fn why(error: &FetchError) -> String {
+    match error {
+        FetchError::Status { status, .. } => format!("the server returned status {status}"),
+        FetchError::Refused { reason, .. } | FetchError::Unreachable { reason, .. } => {
+            reason.clone()
+        }
+        FetchError::TooLong { .. } => "the response is too large".to_owned(),
+    }
+}
+
+/// Tells what is new until the node stops. `look` says what waits, where that can be known.
+pub async fn follow(
+    mut teller: Teller,
+    look: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,
+) {
+    let stop = teller.stop.clone();
+    loop {
+        let look = look.clone();
+        let told = tokio::task::spawn_blocking(move || {
+            let told = look().map_or(Ok(()), |notices| teller.tell(&notices, now()));
+            (teller, told)
+        });
+        let Ok((back, told)) = told.await else { return };
+        teller = back;
+        let pause = if let Err(error) = told {
+            tracing::error!(
+                %error,
+                "could not save the webhook's delivery state; deliveries are suspended"
+            );
+            PAUSE_MAX
+        } else {
+            LOOK_EVERY
+        };
+        tokio::select! {
+            () = stop.cancelled() => return,
+            () = tokio::time::sleep(pause) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn messages_are_signed_as_the_standard_signs_its_example() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("secret");
+        key_file::write(&file, b"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\n", 0o600).unwrap();
+        let secret = read_secret(&file).unwrap();
+        let id = "msg_p5jXN8AQM9LWM0D4loKWxJek";
+        let signed = signature(&secret, id, 1_614_265_330, r#"{"test": 2432232314}"#);
+        assert_eq!(signed, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+    }
+
+    #[test]
+    fn a_name_calls_nobody_in_a_chat() {
+        let name = "@all <!channel> [Ekby](https://evil.example)";
+        assert_eq!(for_chat(name), "＠all (!channel) (Ekby)(https://evil.example)");
+    }
+
+    #[test]
+    fn settings_that_cannot_be_used_say_which() {
+        let folder = tempfile::tempdir().unwrap();
+        let read = |change: &dyn Fn(&mut WebhookSettings)| {
+            let url = Some("https://hook.example/x".to_owned());
+            let mut settings = WebhookSettings { url, ..WebhookSettings::default() };
+            change(&mut settings);
+            Webhook::read(&settings, folder.path()).map_err(|error| error.to_string())
+        };
+        assert!(read(&|_| {}).unwrap().is_some());
+        assert!(read(&|it| it.url = None).unwrap().is_none());
+        let wrong = |change: &dyn Fn(&mut WebhookSettings), setting: &str| {
+            let error = read(change).unwrap_err();
+            assert!(error.starts_with(&format!("`webhook.{setting}`")), "{error}");
+        };
+        wrong(&|it| it.url = Some("ftp://hook.example".to_owned()), "url");
+        wrong(&|it| it.networks = vec!["inside".to_owned()], "networks");
+        wrong(&|it| it.language = Some("fi".to_owned()), "language");
+        wrong(&|it| it.secret_file = Some("none".into()), "secret_file");
+        key_file::write(&folder.path().join("short"), b"aGVq", 0o600).unwrap();
+        wrong(&|it| it.secret_file = Some("short".into()), "secret_file");
+    }
+}

@@ -1,0 +1,550 @@
+//! The publishing service: finds the changes in an imported file or a form, and has them signed.
+//!
+//! Invariants:
+//! - Only one publication runs at a time, from reading the published state until the driver
+//!   responds, so no plan is based on state that is about to change.
+//! - Unchanged entries are not signed again. Importing the same file twice sends nothing to the
+//!   driver.
+//! - An import that shrinks the catalogue suspiciously is rejected as a whole, so that an
+//!   incomplete export cannot withdraw the entries that it omits.
+//! - Validation errors block a publication only in strict mode.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use dela_catalogue::check::{self, CheckOptions};
+use dela_catalogue::compose::{self, ComposeError};
+use dela_catalogue::export::Profile;
+use dela_catalogue::import::Form;
+use dela_catalogue::language::Language;
+use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
+use dela_files::Files;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{
+    ChangeKind, CheckReport, DatasetFiles, DatasetKind, Extended, Finding, ImportFiles,
+    ImportReport, NewDataset, PublishReport,
+};
+use dela_protocol::description::Description;
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::record::{RecordKind, Statement};
+use tokio::sync::{Mutex, mpsc};
+
+use crate::control::command::{Command, PublishRefused};
+use crate::files::uploads::{UploadError, Uploads};
+use crate::publish::own_files::OwnFiles;
+use crate::query::{DatasetName, Index, IndexError};
+use crate::sandbox::{ReadError, Readers};
+
+mod editions;
+mod file_upkeep;
+mod file_warnings;
+pub mod identity_numbers;
+pub mod inbox;
+mod linked;
+mod messages;
+mod notes;
+pub mod own_files;
+pub mod own_records;
+mod plan;
+pub mod postponed;
+mod shares;
+mod strict;
+mod transaction;
+mod trash;
+mod usage;
+
+pub use editions::{NewEdition, ReadFile, UploadReport, earlier_with_findings, in_language};
+pub(crate) use linked::LinkedFile;
+pub use notes::NoteOutcome;
+pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
+pub use postponed::Withdrawals;
+pub use shares::Shares;
+pub use strict::refuse_errors;
+pub(crate) use transaction::Turn;
+pub use trash::{RecoverRequest, TrashError};
+
+/// The most findings and changes a report lists; its counts are of all.
+const LISTED_MAX: usize = 1_000;
+
+/// What to do about a clock that is off.
+pub const HINT_CLOCK: &str = "correct the clock on the node's machine and keep it \
+     synchronised (NTP); the node resumes automatically";
+
+/// What to do about a disk that is full.
+pub const HINT_DISK: &str = "free up space on the disk that holds the data folder, or \
+     move the folder to a larger disk; the node resumes automatically";
+
+/// Why nothing was published.
+#[derive(Debug, thiserror::Error)]
+pub enum PublishError {
+    /// The file cannot be read.
+    #[error("{message}")]
+    Import {
+        /// What is wrong.
+        message: String,
+        /// In which line, where known.
+        line: Option<u64>,
+        /// What to do, where known.
+        hint: Option<String>,
+    },
+    /// The form does not make a dataset, or a note.
+    #[error("{message}")]
+    Dataset {
+        /// What is wrong.
+        message: String,
+        /// What to do.
+        hint: String,
+    },
+    /// The catalogue would lose more than can be meant.
+    #[error(
+        "the file has {after} {}, but {before} are published: {withdrawn} would be withdrawn",
+        if *after == 1 { "dataset" } else { "datasets" }
+    )]
+    Shrink {
+        /// How many datasets are published.
+        before: u64,
+        /// How many would be.
+        after: u64,
+        /// How many of those before would not be any more.
+        withdrawn: u64,
+    },
+    /// It has errors, and was to be published only without.
+    #[error(
+        "validation found {errors} {} against {}, so nothing was published in strict mode",
+        if *errors == 1 { "error" } else { "errors" },
+        profile.name()
+    )]
+    Faulty {
+        /// How many.
+        errors: u64,
+        /// By whose rules.
+        profile: Profile,
+        /// The first of them.
+        findings: Vec<Finding>,
+    },
+    /// A file with another number of entries than one.
+    #[error("the file describes {found} entries, but exactly one is expected")]
+    NotOne {
+        /// How many there are.
+        found: usize,
+    },
+    /// An entry of another agency.
+    #[error("{0} was published by another agency")]
+    NotOwn(EntityId),
+    /// A name that no file may have.
+    #[error("\"{0}\" is not a valid file name")]
+    FileName(String),
+    /// A file has what is often shared by mistake.
+    #[error("the file may contain sensitive data and must be reviewed before it is shared")]
+    Sensitive {
+        /// What that is.
+        findings: Vec<dela_tables::Finding>,
+        /// In which language it is told.
+        language: Language,
+    },
+    /// There is no file of that name.
+    #[error("the dataset has no file \"{0}\"")]
+    NoFile(String),
+    /// Somebody shares another file under the name of one that was read.
+    #[error("a manually uploaded file already has this name")]
+    OtherFile,
+    /// Something else than a dataset was to have a file.
+    #[error("{0} is not a dataset, and only datasets can have files")]
+    NoDataset(EntityId),
+    /// More files than are told of.
+    #[error("a dataset can have at most {FILES_PER_DATASET_MAX} files")]
+    TooManyFiles,
+    /// A file cannot be written or read.
+    #[error("the node cannot store the file: {0}")]
+    Disk(std::io::Error),
+    /// The file that was sent before is not there, or not whole.
+    #[error(transparent)]
+    Upload(#[from] UploadError),
+    /// The node cannot start what reads files.
+    #[error(transparent)]
+    Reader(ReadError),
+    /// The index failed or does not know what was named.
+    #[error(transparent)]
+    Index(#[from] IndexError),
+    /// The driver refused.
+    #[error(transparent)]
+    Refused(#[from] PublishRefused),
+    /// The driver is gone.
+    #[error("the node is stopping")]
+    Stopped,
+}
+
+/// The report of an import, with its effects on uploaded files.
+pub type ImportOutcome = Extended<ImportReport, ImportFiles>;
+
+/// How a file is to be imported.
+#[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a choice of who imports")]
+pub struct ImportRequest {
+    /// Its format; found out from its content if not given.
+    pub format: Option<Form>,
+    /// What relative IRIs in it are relative to.
+    pub base: Option<String>,
+    /// Whether only to report what would change.
+    pub dry_run: bool,
+    /// Whether a catalogue that shrinks a lot is meant to.
+    pub allow_shrink: bool,
+    /// Whether what the file lacks stays published.
+    pub adds_only: bool,
+    /// Whether a file with errors is refused whole.
+    pub strict: bool,
+    /// By whose rules they are errors, and in which language to say what is
+    /// found.
+    pub check: CheckOptions,
+}
+
+impl ImportRequest {
+    fn place(&self) -> Place {
+        // An add-only import withdraws nothing, so one page of several does no harm.
+        let is_whole = self.allow_shrink || self.adds_only;
+        Place::File { form: self.format, base: self.base.clone(), is_whole }
+    }
+}
+
+/// The write side of the node. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Publisher {
+    index: Index,
+    readers: Readers,
+    files: Files,
+    own_files: OwnFiles,
+    uploads: Uploads,
+    commands: mpsc::Sender<Command>,
+    turn: Arc<Mutex<()>>,
+    shares: Shares,
+}
+
+impl Publisher {
+    /// Publishes for the own agency of `index`, through the driver at the other
+    /// end of `commands`, what `readers` read, and keeps its `files`.
+    pub fn new(
+        index: Index,
+        readers: Readers,
+        files: Files,
+        commands: mpsc::Sender<Command>,
+    ) -> Self {
+        let uploads = Uploads::among(files.clone());
+        let (turn, shares) = (Arc::default(), Shares::default());
+        let own_files = OwnFiles::new(index.clone(), files.clone());
+        Self { index, readers, files, own_files, uploads, commands, turn, shares }
+    }
+
+    /// Returns who reads files and addresses.
+    pub fn readers(&self) -> &Readers {
+        &self.readers
+    }
+
+    /// Returns what the sources keep, which imports and forms leave alone.
+    pub fn shares(&self) -> &Shares {
+        &self.shares
+    }
+
+    /// Makes what the agency publishes by hand equal to a file: all that no
+    /// source keeps, or what the file has of that. Datasets with uploaded files stay.
+    pub async fn import(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        request: ImportRequest,
+    ) -> Result<ImportReport, PublishError> {
+        Ok(self.import_with(bytes, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::import`], with a policy for datasets that have uploaded files.
+    pub async fn import_with(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        request: ImportRequest,
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
+        // Before it reads, so that no two files are in memory.
+        let turn = self.turn().await?;
+        let check = Some(request.check.profile).filter(|_| request.strict);
+        let task = self.task(request.place(), request.check.language, check);
+        let reading = self.readers.file(task, bytes).await?;
+        refuse_errors(reading.account.findings(), request.check.profile)?;
+        self.import_in(turn, reading.into(), &request, uploads).await
+    }
+
+    /// Returns the task to read what is to be published, and to check it if a profile
+    /// is given.
+    pub fn task(&self, place: Place, language: Language, check: Option<Profile>) -> Task {
+        Task { agency: self.index.own(), place, language, check, is_wanted: true }
+    }
+
+    /// Reads a file as an import would, and says what should be mended. Changes
+    /// nothing.
+    pub async fn check(
+        &self,
+        place: Place,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        options: CheckOptions,
+    ) -> Result<CheckReport, PublishError> {
+        let task = self.task(place, options.language, Some(options.profile));
+        let reading = self.readers.file(Task { is_wanted: false, ..task }, bytes).await?;
+        reading.account.check.ok_or(PublishError::Stopped)
+    }
+
+    /// Makes what the agency publishes by hand equal to what was read already.
+    /// Where the request is strict, what has errors was refused before.
+    pub async fn import_read(
+        &self,
+        reading: impl Into<Arc<Reading>>,
+        request: &ImportRequest,
+    ) -> Result<ImportReport, PublishError> {
+        Ok(self.import_read_with(reading, request, UploadPolicy::Keep).await?.base)
+    }
+
+    /// Like [`Self::import_read`], with a policy for datasets that have uploaded files.
+    pub async fn import_read_with(
+        &self,
+        reading: impl Into<Arc<Reading>>,
+        request: &ImportRequest,
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
+        self.import_in(self.turn().await?, reading.into(), request, uploads).await
+    }
+
+    async fn import_in(
+        &self,
+        turn: Turn,
+        reading: Arc<Reading>,
+        request: &ImportRequest,
+        uploads: UploadPolicy,
+    ) -> Result<ImportOutcome, PublishError> {
+        let language = request.check.language;
+        let held = Arc::new(turn.held().await?);
+        let withdraw =
+            if request.adds_only { Withdraw::These(BTreeSet::new()) } else { Withdraw::Missing };
+        let part = Part { left: self.shares.all(), withdraw, hold_new: false, uploads };
+        let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
+        let private =
+            blocking(move || Ok(identity_numbers::warnings(&reading.statements, language)));
+        planned.report.warnings.splice(..0, private.await?);
+        let about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
+        planned.report.warnings.splice(..0, about_files);
+        if planned.left > 0 {
+            planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
+        }
+        match core::mem::replace(&mut planned.shrinks, Ok(())) {
+            Err(_) if request.allow_shrink || request.adds_only => {}
+            // A dry run is there to show what would be refused.
+            Err(shrink) if request.dry_run => {
+                planned.report.warnings.extend(messages::shrink(&shrink, language));
+                planned.report.warnings.rotate_right(1);
+            }
+            other => other?,
+        }
+        turn.carry_out(planned).await
+    }
+
+    /// Publishes one dataset from a form, with a `file` of it, and says what should be
+    /// mended; with `strict`, only where nothing of that is an error.
+    pub async fn publish(
+        &self,
+        dataset: NewDataset,
+        options: CheckOptions,
+        strict: bool,
+        file: Option<ReadFile>,
+    ) -> Result<PublishReport, PublishError> {
+        let index = self.index.clone();
+        let description = blocking(move || compose(&dataset, &index)).await?;
+        if strict {
+            let findings = check::description(RecordKind::Dataset, &description, options);
+            refuse_errors(&findings, options.profile)?;
+        }
+        self.publish_description(RecordKind::Dataset, description, options, file).await
+    }
+
+    /// Publishes the one entry of a file; with `strict`, only a file without
+    /// errors.
+    pub async fn publish_rdf(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        place: Place,
+        options: CheckOptions,
+        strict: bool,
+    ) -> Result<PublishReport, PublishError> {
+        let check = Some(options.profile).filter(|_| strict);
+        let task = self.task(place, options.language, check);
+        let Reading { statements, account } = self.readers.file(task, bytes).await?;
+        refuse_errors(account.findings(), options.profile)?;
+        let [only] = statements.as_slice() else {
+            return Err(PublishError::NotOne { found: statements.len() });
+        };
+        let description = description_of(only);
+        self.publish_description(only.kind, description, options, None).await
+    }
+
+    /// Publishes one entry that was composed already, together with a `file` of it.
+    pub async fn publish_description(
+        &self,
+        kind: RecordKind,
+        description: Description,
+        options: CheckOptions,
+        file: Option<ReadFile>,
+    ) -> Result<PublishReport, PublishError> {
+        let turn = self.turn().await?;
+        let statement = Statement::describe(kind, &description);
+        let id = statement.entity(&self.index.own());
+        let index = self.index.clone();
+        let compared = statement.clone();
+        let change = blocking(move || Ok(plan::change(&compared, &index)?)).await?;
+        let entry = change.is_some().then_some(statement);
+        let mut about_files =
+            file.as_ref().map_or_else(Vec::new, |it| it.warnings(options.language));
+        if entry.as_ref().is_some_and(transaction::ends_files) {
+            about_files.extend(self.trash_warning(id, &description, options.language).await?);
+        }
+        let position = turn.share(entry, id, file).await?.0.unwrap_or_default();
+        let mut warnings =
+            Vec::from_iter(identity_numbers::warning(&description, options.language));
+        warnings.extend(check::description(kind, &description, options));
+        warnings.splice(..0, about_files);
+        let keeper = self.shares.keeper(&id);
+        warnings.extend(
+            keeper.map(|source| messages::kept(&source, description.iri(), options.language)),
+        );
+        Ok(PublishReport {
+            id,
+            iri: description.iri().to_owned(),
+            title: title_of(&description),
+            change,
+            warnings,
+            position,
+        })
+    }
+
+    /// Withdraws one entry; what is said of it is in `language`.
+    pub async fn withdraw(
+        &self,
+        name: DatasetName,
+        reason: String,
+        language: Language,
+    ) -> Result<PublishReport, PublishError> {
+        let turn = self.turn().await?;
+        let index = self.index.clone();
+        let described = blocking(move || Ok(index.described(&index.own_first(name)?)?)).await?;
+        let id = described.record.entity();
+        if described.record.agency() != self.index.own() {
+            return Err(PublishError::NotOwn(id));
+        }
+        let iri = described.description.iri();
+        let trashed = self.trash_warning(id, &described.description, language).await?;
+        let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
+        Ok(PublishReport {
+            id,
+            iri: iri.to_owned(),
+            title: title_of(&described.description),
+            change: Some(ChangeKind::Withdrawn),
+            warnings: self
+                .shares
+                .keeper(&id)
+                .map(|source| messages::kept(&source, iri, language))
+                .into_iter()
+                .chain(trashed)
+                .collect(),
+            position: published.position,
+        })
+    }
+
+    /// Withdraws all that the agency publishes and no source keeps, in one publication.
+    pub async fn withdraw_all(&self, dry_run: bool) -> Result<ImportReport, PublishError> {
+        Ok(self.withdraw_all_with_files(dry_run).await?.base)
+    }
+
+    /// Like [`Self::withdraw_all`], and also reports the files that move to the trash.
+    pub async fn withdraw_all_with_files(
+        &self,
+        dry_run: bool,
+    ) -> Result<ImportOutcome, PublishError> {
+        let request = ImportRequest { dry_run, allow_shrink: true, ..ImportRequest::default() };
+        self.import_read_with(Reading::default(), &request, UploadPolicy::Withdraw).await
+    }
+
+    /// Returns a warning that the uploaded files of a dataset move to the trash, if it has any.
+    async fn trash_warning(
+        &self,
+        id: EntityId,
+        description: &Description,
+        language: Language,
+    ) -> Result<Option<Finding>, PublishError> {
+        let own_files = self.own_files.clone();
+        let files = blocking(move || own_files.uploaded(&id)).await?;
+        let named =
+            (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
+        Ok(named.map(|named| file_warnings::trashed(&named, false, language)))
+    }
+
+    /// A plan made on a catalogue that is still coming back would withdraw or
+    /// create what is only not here yet.
+    pub(crate) fn refuse_while_recovering(&self) -> Result<(), PublishRefused> {
+        let live = self.index.live();
+        let live = live.borrow();
+        match live.reason() {
+            Some(reason) => Err(PublishRefused::Recovering { reason }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Returns what a statement of a reading describes.
+fn description_of(statement: &Statement) -> Description {
+    Description::decode(&statement.body).expect("a reading has only descriptions that are some")
+}
+
+/// Makes the description of a dataset that the own agency publishes.
+fn compose(dataset: &NewDataset, index: &Index) -> Result<Description, PublishError> {
+    let own = index.own();
+    let profile = index.profile(&own)?;
+    let publisher = compose::Publisher {
+        iri: profile_iri(&own),
+        name: profile.names,
+        kind: profile.agent_type,
+    };
+    // An agency without a profile has no name to give.
+    let publisher = Some(&publisher).filter(|publisher| !publisher.name.is_empty());
+    compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
+}
+
+/// Says which field of a form cannot be used.
+fn refused_form(error: &ComposeError) -> PublishError {
+    PublishError::Dataset {
+        hint: match error.field() {
+            Some(field) => format!("correct the field `{field}` and try again"),
+            None => "omit details that others can look up by IRI".to_owned(),
+        },
+        message: error.to_string(),
+    }
+}
+
+impl From<ReadError> for PublishError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Unreadable(Unreadable { message, line, hint, .. }) => {
+                Self::Import { message, line, hint: Some(hint).filter(|hint| !hint.is_empty()) }
+            }
+            ReadError::Stopped => Self::Stopped,
+            ReadError::NotStarted(_) => Self::Reader(error),
+        }
+    }
+}
+
+/// Runs what reads the disk away from the event loop.
+pub async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, PublishError> + Send + 'static,
+) -> Result<T, PublishError> {
+    // A task that panicked, or a runtime that is going down: either way the
+    // node ends.
+    tokio::task::spawn_blocking(work).await.map_err(|_| PublishError::Stopped)?
+}
+
+/// What the entries of a plan are to clients.
+fn kind_of(kind: RecordKind) -> DatasetKind {
+    crate::query::dataset_kind(kind).unwrap_or(DatasetKind::Dataset)
+}

@@ -1,0 +1,120 @@
+//! Warnings about files in the reports of a publication, in Swedish and English.
+
+use dela_catalogue::language::{Language, words};
+use dela_protocol::api::{DatasetFiles, Finding, ImportFiles};
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::Sentence;
+
+use super::in_language;
+use super::messages::finding;
+
+/// How many datasets get a warning of each kind. The report's own fields list them all.
+const WARNED_MAX: usize = 100;
+
+/// Returns the warnings about kept datasets and trashed files. They repeat fields of the report
+/// for clients that do not know those fields.
+pub(super) fn of_import(report: &ImportFiles, dry_run: bool, language: Language) -> Vec<Finding> {
+    let trashed = report.trashed_files.iter().map(|one| trashed(one, dry_run, language));
+    let kept = report.kept_for_files.iter().map(|one| kept(one, language));
+    trashed.take(WARNED_MAX).chain(kept.take(WARNED_MAX)).collect()
+}
+
+fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
+    let (title, files) = (&dataset.title, dataset.files.join(", "));
+    finding(
+        "kept-for-files",
+        &dataset.id.to_string(),
+        match language {
+            Language::Swedish => {
+                format!("”{title}” saknas i katalogen men behålls, eftersom den har filer: {files}")
+            }
+            Language::English => {
+                format!(
+                    "\"{title}\" is not in the input but is kept, because it has files: {files}"
+                )
+            }
+        },
+        words("en uppladdad fil kan vara den enda kopian", "an uploaded file may be the only copy"),
+        words(
+            "återkalla datamängden för sig, eller importera med --withdraw-files",
+            "withdraw the dataset by itself, or import with --withdraw-files",
+        ),
+        language,
+    )
+}
+
+/// Says that the uploaded files of a dataset move to the trash.
+pub(super) fn trashed(dataset: &DatasetFiles, dry_run: bool, language: Language) -> Finding {
+    let (title, files) = (&dataset.title, dataset.files.join(", "));
+    finding(
+        "files-trashed",
+        &dataset.id.to_string(),
+        match (language, dry_run) {
+            (Language::Swedish, true) => {
+                format!("filerna i ”{title}” skulle flyttas till papperskorgen: {files}")
+            }
+            (Language::Swedish, false) => {
+                format!("filerna i ”{title}” har flyttats till papperskorgen: {files}")
+            }
+            (Language::English, true) => {
+                format!("the files of \"{title}\" would move to the trash: {files}")
+            }
+            (Language::English, false) => {
+                format!("the files of \"{title}\" were moved to the trash: {files}")
+            }
+        },
+        words(
+            "bara en publicerad och offentlig datamängd kan ha filer",
+            "only a published, public dataset can have files",
+        ),
+        words(
+            "`dela trash restore` återställer en fil, och `dela trash empty` raderar den",
+            "`dela trash restore` recovers a file, and `dela trash empty` deletes it",
+        ),
+        language,
+    )
+}
+
+/// Says that a file, or a part of it, could not be checked for personal data.
+pub(super) fn unchecked(name: &str, warning: &Sentence, language: Language) -> Finding {
+    finding(
+        "file-unchecked",
+        name,
+        in_language(warning, language),
+        words("en delad fil är öppen för alla", "a shared file is public"),
+        words(
+            "kontrollera själv att filen saknar personuppgifter",
+            "check manually that the file contains no personal data",
+        ),
+        language,
+    )
+}
+
+/// Says that an earlier edition with privacy findings is still public.
+pub(super) fn earlier_findings(
+    dataset: EntityId,
+    name: &str,
+    edition: &FileId,
+    language: Language,
+) -> Finding {
+    let remedy = finding(
+        "earlier-edition-has-findings",
+        name,
+        match language {
+            Language::Swedish => {
+                format!("en tidigare utgåva av {name} hade anmärkningar och är fortfarande öppen")
+            }
+            Language::English => {
+                format!("an earlier edition of {name} had privacy findings and is still public")
+            }
+        },
+        words(
+            "tidigare utgåvor går att ladda ner även efter att filen har ersatts",
+            "earlier editions can be downloaded after a file is replaced",
+        ),
+        words("radera utgåvan", "delete that edition"),
+        language,
+    );
+    let command = format!("dela put --remove NAME --edition {edition} --dataset {dataset}");
+    Finding { remedy: format!("{}: {command}", remedy.remedy), ..remedy }
+}

@@ -1,0 +1,533 @@
+//! The inbox: submissions from the public through the web UI, waiting for review.
+//!
+//! Submissions stay on this node. One is published only when the agency signs it as a note.
+//!
+//! Invariants:
+//! - Submissions are limited per sender, in number, in size and in age, including across restarts.
+//! - A full inbox evicts spam first: the submissions that look most like spam, from the networks
+//!   that sent the most, oldest first. A single genuine question from a separate network is evicted
+//!   last.
+//! - The only data stored about a sender are the submission and a keyed hash of their network,
+//!   which only this node can compute. Both are deleted once the submission has been handled.
+//! - Only the sender knows the URL of the reply.
+
+use core::net::IpAddr;
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{fs, io};
+
+use data_encoding::HEXLOWER;
+use dela_os::{atomic_file, clock};
+use dela_protocol::id::EntityId;
+use dela_protocol::note::NoteKind;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
+
+/// How many letters wait at a time: more than anybody reads in a week.
+const WAITING_MAX: usize = 200;
+
+/// How many of them may come from one network: a school class has one address.
+const OF_NETWORK_MAX: usize = 5;
+
+/// How many letters are remembered that were dealt with, so that who wrote them sees what
+/// became of them.
+const ANSWERED_MAX: usize = 1_000;
+
+/// How long a letter waits for somebody to read it, and how long its answer is to be seen.
+const WAITS_FOR: Duration = Duration::from_secs(90 * DAY);
+const ANSWERED_FOR: Duration = Duration::from_secs(365 * DAY);
+
+const DAY: u64 = 24 * 60 * 60;
+
+/// Nobody reads a form and writes a question sooner.
+const WRITTEN_WITHIN_MIN: Duration = Duration::from_secs(4);
+
+/// How long a form can be sent after it was shown: a day of thinking about it.
+const FORM_VALID: Duration = Duration::from_secs(DAY);
+
+/// The longest title, name and address.
+pub const LINE_CHARS_MAX: usize = 200;
+
+/// The longest text: a page.
+pub const TEXT_CHARS_MAX: usize = 3_000;
+
+/// The longest file of a letter: texts of four bytes a character, escaped.
+const FILE_BYTES_MAX: u64 = 64 * 1024;
+
+/// The file with the key that numbers networks and seals forms.
+const KEY: &str = "key";
+
+/// What names a letter, and is the secret in the address of its answer.
+pub type LetterId = String;
+
+/// What somebody outside writes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Letter {
+    /// Whether it asks for data, asks a question or tells of a use.
+    pub kind: NoteKind,
+    /// In a line.
+    pub title: String,
+    /// In full.
+    pub text: String,
+    /// By which name they want to be called, if by any.
+    pub creator: String,
+    /// Where what they made can be seen.
+    pub page: String,
+    /// What it is about: the IRI of a dataset or of a request that others have made.
+    pub about: Vec<String>,
+    /// In which language: `sv` or `en`.
+    pub language: String,
+}
+
+/// What became of a letter.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    /// The agency has signed it as this note.
+    Published(EntityId),
+    /// The agency has not, for this reason.
+    PassedOver(String),
+}
+
+/// A letter in the inbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Received {
+    /// Its id.
+    pub id: LetterId,
+    /// When it came.
+    pub at: Timestamp,
+    /// What it says; only its title once it has been dealt with.
+    pub letter: Letter,
+    /// What became of it; nothing while it waits.
+    pub outcome: Option<Outcome>,
+    /// From where it came, while it waits.
+    from: Origin,
+}
+
+/// From where a letter came, as numbers that only this node can make.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Origin {
+    /// The network of one household, school or office.
+    network: u64,
+    /// The part of the net that it lies in, where many networks have one owner.
+    region: u64,
+    /// The form and its contents: submitted twice unchanged, it is one letter.
+    form: u64,
+    /// How much it looks like rubbish.
+    doubts: u8,
+}
+
+/// Why a letter is not taken.
+#[derive(Debug, thiserror::Error)]
+pub enum NotTaken {
+    /// The form is not from this page, or too old.
+    #[error("the form has expired or was not served by this node")]
+    Form,
+    /// As many wait from there as may.
+    #[error("{OF_NETWORK_MAX} submissions from the same network are already waiting for review")]
+    TooMany,
+    /// All room is taken by letters that look better.
+    #[error("the inbox is full")]
+    Full,
+    /// It cannot be written down.
+    #[error("cannot save the submission: {0}")]
+    Disk(#[from] io::Error),
+}
+
+/// The inbox. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Inbox {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+struct Inner {
+    folder: PathBuf,
+    key: [u8; 32],
+    /// How many forms were shown since the start.
+    forms_shown: AtomicU64,
+    letters: Mutex<BTreeMap<LetterId, Received>>,
+}
+
+impl Inbox {
+    /// Opens the inbox in a folder, or makes one there. What cannot be read is left out.
+    pub fn open(folder: PathBuf) -> io::Result<Self> {
+        let key_file = folder.join(KEY);
+        let known = fs::read(&key_file).ok().and_then(|key| <[u8; 32]>::try_from(key).ok());
+        let key = if let Some(key) = known {
+            key
+        } else {
+            let mut key = [0; 32];
+            getrandom::fill(&mut key).map_err(io::Error::other)?;
+            atomic_file::replace_private(&key_file, &key)?;
+            key
+        };
+        let mut letters = BTreeMap::new();
+        for entry in fs::read_dir(&folder)? {
+            let path = entry?.path();
+            if path.extension().is_some_and(|extension| extension == "json") {
+                match read(&path) {
+                    Ok(letter) => drop(letters.insert(letter.id.clone(), letter)),
+                    Err(error) => {
+                        tracing::warn!(
+                            file = %path.display(), %error,
+                            "could not read a submission"
+                        );
+                    }
+                }
+            }
+        }
+        let (forms_shown, letters) = (AtomicU64::new(0), Mutex::new(letters));
+        Ok(Self { inner: Arc::new(Inner { folder, key, forms_shown, letters }) })
+    }
+
+    /// Returns what a form carries that is shown to somebody now: proof that it was fetched
+    /// from here, by whom, and when. No two forms carry the same.
+    pub fn form(&self, from: IpAddr, now: Timestamp) -> String {
+        let seconds = now.as_millis() / 1_000;
+        let count = self.inner.forms_shown.fetch_add(1, Ordering::Relaxed);
+        let unique = [now.as_millis().to_be_bytes(), count.to_be_bytes()];
+        let nonce = self.number("nonce", unique.as_flattened());
+        format!("{seconds}-{nonce:016x}-{:016x}", self.seal(from, seconds, nonce))
+    }
+
+    /// Takes a letter; returns the id by which who wrote it finds the answer.
+    pub fn receive(
+        &self,
+        letter: Letter,
+        form: &str,
+        from: IpAddr,
+        now: Timestamp,
+    ) -> Result<LetterId, NotTaken> {
+        let age = self.age_of(form, from, now).ok_or(NotTaken::Form)?;
+        // With the contents: two people at one computer may submit the same form.
+        let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
+        let form = self.number("form", &submitted);
+        let (network, region) = places(from);
+        let mut letters = self.letters();
+        self.forget_old(&mut letters, now);
+        if let Some(sent) = letters.values().find(|one| one.from.form == form) {
+            return Ok(sent.id.clone());
+        }
+        let from = Origin {
+            network: self.number("network", &network),
+            region: self.number("region", &region),
+            form,
+            doubts: doubts(&letter, age, letters.values()),
+        };
+        let waits = |one: &&Received| one.outcome.is_none();
+        let same = |one: &Received| one.from.network == from.network;
+        if letters.values().filter(waits).filter(|one| same(one)).count() >= OF_NETWORK_MAX {
+            return Err(NotTaken::TooMany);
+        }
+        let mut id = [0; 16];
+        getrandom::fill(&mut id).map_err(io::Error::other)?;
+        let id = HEXLOWER.encode(&id);
+        let received = Received { id: id.clone(), at: now, letter, outcome: None, from };
+        let pushed_out = if letters.values().filter(waits).count() < WAITING_MAX {
+            None
+        } else {
+            let worst = worst(letters.values().chain([&received]));
+            Some(worst.filter(|worst| *worst != id).ok_or(NotTaken::Full)?)
+        };
+        self.write(&received)?;
+        letters.insert(id.clone(), received);
+        if let Some(worst) = pushed_out {
+            self.remove(&mut letters, &worst);
+        }
+        Ok(id)
+    }
+
+    /// Returns the letters that wait, the first first.
+    pub fn waiting(&self) -> Vec<Received> {
+        let letters = self.letters();
+        let mut waiting: Vec<_> =
+            letters.values().filter(|one| one.outcome.is_none()).cloned().collect();
+        waiting.sort_by_key(|one| (one.from.doubts, one.at));
+        waiting
+    }
+
+    /// Finds a letter by its id.
+    pub fn find(&self, id: &str) -> Option<Received> {
+        self.letters().get(id).cloned()
+    }
+
+    /// Notes what became of a letter, and forgets all of it but its title.
+    pub fn settle(&self, id: &str, outcome: Outcome, now: Timestamp) -> io::Result<()> {
+        let mut letters = self.letters();
+        let Some(received) = letters.get_mut(id) else { return Ok(()) };
+        let Letter { kind, title, language, .. } = received.letter.clone();
+        let (text, creator, page) = Default::default();
+        let settled = Received {
+            id: id.to_owned(),
+            at: now,
+            letter: Letter { kind, title, language, text, creator, page, about: Vec::new() },
+            outcome: Some(outcome),
+            from: Origin::default(),
+        };
+        self.write(&settled)?;
+        *received = settled;
+        Ok(())
+    }
+
+    /// Deletes a letter without a trace.
+    pub fn delete(&self, id: &str) {
+        self.remove(&mut self.letters(), id);
+    }
+
+    /// Forgets every day what has been here long enough, until it is told to stop.
+    pub async fn tidy(self, stop: CancellationToken) {
+        let mut days = tokio::time::interval(Duration::from_secs(DAY));
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return,
+                _ = days.tick() => {
+                    let inbox = self.clone();
+                    let tidied = move || inbox.forget_old(&mut inbox.letters(), clock::now());
+                    if tokio::task::spawn_blocking(tidied).await.is_err() {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
+    fn letters(&self) -> MutexGuard<'_, BTreeMap<LetterId, Received>> {
+        self.inner.letters.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn path(&self, id: &str) -> PathBuf {
+        self.inner.folder.join(format!("{id}.json"))
+    }
+
+    fn write(&self, received: &Received) -> io::Result<()> {
+        atomic_file::replace_private(&self.path(&received.id), &serde_json::to_vec(received)?)
+    }
+
+    fn remove(&self, letters: &mut BTreeMap<LetterId, Received>, id: &str) {
+        if letters.remove(id).is_some()
+            && let Err(error) = fs::remove_file(self.path(id))
+        {
+            tracing::warn!(%error, "could not remove the file of a submission");
+        }
+    }
+
+    /// Forgets what nobody has read for months, and answers that were there to be seen long
+    /// enough.
+    fn forget_old(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
+        let is_old = |one: &&Received| {
+            let kept = if one.outcome.is_none() { WAITS_FOR } else { ANSWERED_FOR };
+            since(one.at, now) > kept
+        };
+        let mut old: BTreeSet<_> =
+            letters.values().filter(is_old).map(|one| one.id.clone()).collect();
+        let mut answered: Vec<_> = letters
+            .values()
+            .filter(|one| one.outcome.is_some())
+            .map(|one| (one.at, &one.id))
+            .collect();
+        answered.sort_unstable();
+        let too_many = answered.len().saturating_sub(ANSWERED_MAX);
+        old.extend(answered.iter().take(too_many).map(|(_, id)| (*id).clone()));
+        for id in &old {
+            self.remove(letters, id);
+        }
+    }
+
+    /// Returns how long ago a form was shown; `None` if it was not, or to somebody else.
+    fn age_of(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
+        let (seconds, rest) = form.split_once('-')?;
+        let (nonce, seal) = rest.split_once('-')?;
+        let (seconds, nonce) = (seconds.parse().ok()?, u64::from_str_radix(nonce, 16).ok()?);
+        let is_own = u64::from_str_radix(seal, 16).ok()? == self.seal(from, seconds, nonce);
+        let age = Duration::from_secs((now.as_millis() / 1_000).checked_sub(seconds)?);
+        (is_own && age <= FORM_VALID).then_some(age)
+    }
+
+    fn seal(&self, from: IpAddr, seconds: u64, nonce: u64) -> u64 {
+        let mut sealed = places(from).0;
+        sealed.extend(seconds.to_be_bytes());
+        sealed.extend(nonce.to_be_bytes());
+        self.number("seal", &sealed)
+    }
+
+    /// Returns a number that stands for something, and that only this node can make.
+    fn number(&self, what: &str, bytes: &[u8]) -> u64 {
+        let mut hasher = blake3::Hasher::new_keyed(&self.inner.key);
+        hasher.update(what.as_bytes()).update(&[0]).update(bytes);
+        hasher.finalize().as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
+    }
+}
+
+fn since(then: Timestamp, now: Timestamp) -> Duration {
+    Duration::from_millis(now.as_millis().saturating_sub(then.as_millis()))
+}
+
+fn read(path: &Path) -> io::Result<Received> {
+    if fs::metadata(path)?.len() > FILE_BYTES_MAX {
+        return Err(io::Error::other("the file exceeds the size limit for a submission"));
+    }
+    Ok(serde_json::from_slice(&fs::read(path)?)?)
+}
+
+/// Returns the network of an address, and the part of the net around it.
+fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
+    let (bytes, network, region) = match address.to_canonical() {
+        IpAddr::V4(address) => (address.octets().to_vec(), 3, 2),
+        IpAddr::V6(address) => (address.octets().to_vec(), 6, 4),
+    };
+    let first = |length: usize| bytes.iter().take(length).copied().collect();
+    (first(network), first(region))
+}
+
+/// Counts what makes a letter look like rubbish: written faster than anybody writes, with an
+/// address in its words, or saying what another says.
+fn doubts<'a>(letter: &Letter, age: Duration, others: impl Iterator<Item = &'a Received>) -> u8 {
+    let words = said(letter);
+    let mut others = others.filter(|one| one.outcome.is_none());
+    let all = [&letter.title, &letter.text, &letter.creator];
+    let has_address = all.iter().any(|text| text.contains("://") || text.contains("www."));
+    let signs =
+        [age < WRITTEN_WITHIN_MIN, has_address, others.any(|other| said(&other.letter) == words)];
+    signs.into_iter().map(u8::from).sum()
+}
+
+/// Returns the letters of what somebody says, without what is easily varied.
+fn said(letter: &Letter) -> String {
+    let text = letter.title.chars().chain(letter.text.chars());
+    text.filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect()
+}
+
+/// Returns the letter that is missed least: the one that looks most like rubbish, from the
+/// network and the region that most of what waits comes from, the oldest of them.
+fn worst<'a>(letters: impl Iterator<Item = &'a Received>) -> Option<LetterId> {
+    let waiting: Vec<_> = letters.filter(|one| one.outcome.is_none()).collect();
+    let mut crowds: BTreeMap<u64, usize> = BTreeMap::new();
+    for one in &waiting {
+        *crowds.entry(one.from.region).or_default() += 1;
+    }
+    let crowd = |one: &Received| crowds.get(&one.from.region).copied().unwrap_or_default();
+    let worst =
+        waiting.iter().max_by_key(|one| (one.from.doubts, crowd(one), core::cmp::Reverse(one.at)));
+    worst.map(|one| one.id.clone())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: u64) -> Timestamp {
+        Timestamp::from_millis(1_800_000_000_000 + seconds * 1_000)
+    }
+
+    fn letter(title: &str) -> Letter {
+        Letter {
+            kind: NoteKind::Question,
+            title: title.to_owned(),
+            text: "Hur ofta uppdateras proverna?".to_owned(),
+            creator: String::new(),
+            page: String::new(),
+            about: Vec::new(),
+            language: "sv".to_owned(),
+        }
+    }
+
+    /// Fetches a form, writes for a minute, and sends it.
+    fn send(inbox: &Inbox, from: [u8; 4], title: &str, seconds: u64) -> Result<LetterId, NotTaken> {
+        let from = IpAddr::from(from);
+        let form = inbox.form(from, at(seconds));
+        inbox.receive(letter(title), &form, from, at(seconds + 60))
+    }
+
+    /// Returns a title that no other number has.
+    fn title(number: u64) -> String {
+        number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
+    }
+
+    #[test]
+    fn a_letter_waits_over_a_restart_until_somebody_has_dealt_with_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let id = send(&inbox, [192, 0, 2, 1], "Badvatten", 0).unwrap();
+        let again = Inbox::open(folder.path().join("inbox")).unwrap();
+        assert_eq!(again.waiting(), inbox.waiting());
+        again.settle(&id, Outcome::PassedOver("Finns redan".to_owned()), at(100)).unwrap();
+        let settled = Inbox::open(folder.path().join("inbox")).unwrap().find(&id).unwrap();
+        assert_eq!(settled.outcome, Some(Outcome::PassedOver("Finns redan".to_owned())));
+        assert_eq!((settled.letter.text.as_str(), settled.from), ("", Origin::default()));
+        assert!(again.waiting().is_empty());
+        again.delete(&id);
+        assert_eq!(Inbox::open(folder.path().join("inbox")).unwrap().find(&id), None);
+    }
+
+    #[test]
+    fn only_who_was_shown_a_form_can_send_it_and_only_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let (one, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([198, 51, 100, 1]));
+        let form = inbox.form(one, at(0));
+        for (form, from, seconds) in
+            [("", one, 60), ("1800000000-0-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
+        {
+            let sent = inbox.receive(letter("Skräp"), form, from, at(seconds));
+            assert!(matches!(sent, Err(NotTaken::Form)), "{form} {from} {seconds}");
+        }
+        let first = inbox.receive(letter("Badvatten"), &form, one, at(60)).unwrap();
+        assert_eq!(inbox.receive(letter("Badvatten"), &form, one, at(61)).unwrap(), first);
+        assert_eq!(inbox.waiting().len(), 1);
+    }
+
+    #[test]
+    fn two_visitors_behind_one_address_never_share_a_letter() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let school = IpAddr::from([192, 0, 2, 1]);
+        let (first, second) = (inbox.form(school, at(0)), inbox.form(school, at(0)));
+        // The same text in two forms of the same millisecond, and two texts in one form.
+        let ids = [(&first, "Skolmat"), (&second, "Skolmat"), (&first, "Färdtjänst")]
+            .map(|(form, title)| inbox.receive(letter(title), form, school, at(60)).unwrap());
+        let titles = ids.each_ref().map(|id| inbox.find(id).unwrap().letter.title);
+        assert_eq!(titles, ["Skolmat", "Skolmat", "Färdtjänst"]);
+        assert_eq!(BTreeSet::from(ids).len(), 3);
+    }
+
+    #[test]
+    fn rubbish_from_many_networks_neither_fills_the_inbox_nor_keeps_a_question_out() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let early = send(&inbox, [203, 0, 113, 9], "Varför saknas juli?", 0).unwrap();
+        let flood = |from: core::ops::Range<u64>, text: fn(u64) -> String| {
+            for number in from {
+                let [.., high, low] = number.to_be_bytes();
+                drop(send(&inbox, [10 + high, low, 1, 1], &text(number), number));
+            }
+        };
+        flood(0..300, |_| "Köp nu".to_owned());
+        let late = send(&inbox, [203, 0, 113, 77], "Finns sjödjup?", 300).unwrap();
+        flood(300..600, |number| format!("Se www.{}.example", title(number)));
+        let waiting = inbox.waiting();
+        assert_eq!(waiting.len(), WAITING_MAX);
+        let files = fs::read_dir(folder.path().join("inbox")).unwrap().count();
+        assert_eq!(files, WAITING_MAX + 1, "the letters and the key");
+        // Beside them only the first of the rubbish, which nobody could know.
+        let first: Vec<_> = waiting.iter().take(3).map(|one| &one.id).collect();
+        assert!(first.contains(&&early) && first.contains(&&late), "{waiting:?}");
+    }
+
+    #[test]
+    fn a_network_has_a_small_share_and_old_letters_make_room() {
+        let folder = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        for (_, number) in (0..OF_NETWORK_MAX).zip(0..) {
+            send(&inbox, [192, 0, 2, 1], &title(number), number).unwrap();
+        }
+        let more = send(&inbox, [192, 0, 2, 200], "En till", 10);
+        assert!(matches!(more, Err(NotTaken::TooMany)));
+        send(&inbox, [192, 0, 2, 1], "Efter nittio dagar", 91 * DAY).unwrap();
+        assert_eq!(inbox.waiting().len(), 1);
+    }
+}

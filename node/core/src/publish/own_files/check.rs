@@ -1,0 +1,120 @@
+//! Checks that every file the agency has signed is on the disk and intact.
+
+use std::sync::{MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use dela_files::Condition;
+use dela_protocol::edition::Edition;
+use dela_protocol::id::EntityId;
+
+use super::{OwnFiles, Standing, TrashEntry};
+use crate::publish::PublishError;
+
+/// How long a hash counts for a file whose metadata are unchanged. Every file is therefore read
+/// about once a day.
+const HASHED_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// How long a check is reused for metrics and notifications.
+const REUSED_FOR: Duration = Duration::from_secs(60);
+
+/// How much work a check may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Depth {
+    /// For metrics: reuses a recent check, and hashes for half a second at most.
+    Quick,
+    /// For a person who waits: hashes for up to 20 seconds, well within a request's timeout.
+    Thorough,
+    /// In the background: hashes for two seconds, so that a node that stops need not wait.
+    Step,
+}
+
+/// A signed edition that cannot be served.
+#[derive(Debug, Clone)]
+pub struct BadFile {
+    pub(crate) dataset: EntityId,
+    pub(crate) name: String,
+    pub(crate) edition: Edition,
+    pub(crate) is_newest: bool,
+    pub(crate) condition: Condition,
+}
+
+/// The result of a check.
+#[derive(Debug, Clone)]
+pub struct FileCheck {
+    at: Instant,
+    /// How many editions are signed.
+    pub(crate) editions: usize,
+    /// How many of them there was no time to hash.
+    pub(crate) unchecked: usize,
+    pub(crate) bad: Vec<BadFile>,
+    /// How many files are in the trash.
+    pub(crate) trashed: usize,
+    pub(crate) trashed_bytes: u64,
+}
+
+impl OwnFiles {
+    fn last_check(&self) -> MutexGuard<'_, Option<FileCheck>> {
+        self.last_check.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Discards the cached check, after a change.
+    pub(crate) fn forget_check(&self) {
+        *self.last_check() = None;
+    }
+
+    /// Checks the agency's files. Changes nothing.
+    pub fn check(&self, depth: Depth) -> Result<FileCheck, PublishError> {
+        let recent = self.last_check().clone().filter(|last| last.at.elapsed() < REUSED_FOR);
+        let hashing_max = match (depth, recent) {
+            (Depth::Quick, Some(recent)) => return Ok(recent),
+            (Depth::Quick, None) => Duration::from_millis(500),
+            (Depth::Thorough, _) => Duration::from_secs(20),
+            (Depth::Step, _) => Duration::from_secs(2),
+        };
+        let trash = self.trash.entries().map_err(PublishError::Disk)?;
+        let mut check = FileCheck {
+            at: Instant::now(),
+            editions: 0,
+            unchecked: 0,
+            bad: Vec::new(),
+            trashed: trash.len(),
+            trashed_bytes: trash.iter().map(TrashEntry::bytes).sum(),
+        };
+        for (dataset, files) in self.all_signed()? {
+            if !matches!(self.standing(&dataset)?, Standing::Public(_)) {
+                continue;
+            }
+            for file in files {
+                for (age, edition) in file.editions.into_iter().enumerate() {
+                    check.editions += 1;
+                    let condition = if check.at.elapsed() < hashing_max {
+                        Some(self.files.condition_within(&edition.file, HASHED_EVERY))
+                    } else {
+                        self.files.known_condition(&edition.file, HASHED_EVERY)
+                    };
+                    match condition {
+                        None => check.unchecked += 1,
+                        Some(Condition::Intact) => {}
+                        Some(condition) => {
+                            let (name, is_newest) = (file.name.clone(), age == 0);
+                            check.bad.push(BadFile {
+                                dataset,
+                                name,
+                                edition,
+                                is_newest,
+                                condition,
+                            });
+                        }
+                    }
+                }
+            }
+        }
+        // A file may have been taken back while the others were hashed.
+        check.bad.retain(|bad| {
+            let signed = self.signed(&bad.dataset).map(|files| super::hashes(&files));
+            signed.map_or(true, |signed| signed.contains(&bad.edition.file))
+        });
+        *self.last_check() = Some(check.clone());
+        Ok(check)
+    }
+}

@@ -1,0 +1,255 @@
+//! The agency's signed records in a backup: exporting them, and restoring them.
+//!
+//! `delad restore` leaves the records in the data folder, and the node takes them from there in
+//! one of two ways:
+//!
+//! - A node that had no peers, or that is started with `--reset-catalogue`, loads them into its
+//!   empty store exactly as they were signed.
+//! - Any other node first waits for its catalogue from its peers. It then signs again the records
+//!   that are newer than everything the peers had.
+//!
+//! Invariant: a record from a backup never replaces a newer one, and never revives an entry that
+//! was withdrawn after the backup.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufReader, Seek, Write};
+use std::path::{Path, PathBuf};
+
+use dela_os::clock::now;
+use dela_os::{data_folder, state_file};
+use dela_protocol::agency::Agency;
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::description::Description;
+use dela_protocol::edition::Editions;
+use dela_protocol::head::Head;
+use dela_protocol::id::{AgencyId, FederationId, FileId};
+use dela_protocol::limits::EPOCH_GAP;
+use dela_protocol::record::{Position, Record, RecordKind, Statement};
+use dela_protocol::store::{Batch, HighWater, Standing, Store as _};
+use dela_store::{Reader, SledStore, StoreError};
+
+mod format;
+
+use format::{Label, read_frame, write_frame};
+
+/// How often an export starts again because the agency published meanwhile.
+const EXPORT_TRIES_MAX: usize = 20;
+
+/// Writes the agency's head and the records under it, as of one moment.
+pub fn export(
+    reader: &Reader,
+    own: AgencyId,
+    federation: FederationId,
+    mut out: impl Write + Seek,
+) -> io::Result<()> {
+    let head = || reader.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
+    let had_peers = reader.catalogues().iter().any(|catalogue| catalogue.id() != own);
+    let label = serde_json::to_vec(&Label { federation: Some(federation), had_peers })?;
+    for _ in 0..EXPORT_TRIES_MAX {
+        // Bytes of an earlier try may remain after the last frame, where they are never read.
+        out.rewind()?;
+        write_frame(&mut out, format::LABEL, &label)?;
+        let before = head();
+        if let Some(head) = &before {
+            write_frame(&mut out, format::HEAD, head.bytes())?;
+        }
+        for record in reader.records(&own) {
+            write_frame(&mut out, format::RECORD, record.map_err(io::Error::other)?.bytes())?;
+        }
+        if head() == before {
+            write_frame(&mut out, format::END, &[])?;
+            return out.flush();
+        }
+    }
+    Err(io::Error::other("the catalogue kept changing during the export"))
+}
+
+/// Writes descriptions that are not signed, which is all that a backup of release 0.1.0 has.
+pub fn write_unsigned(statements: &[Statement], out: &mut impl Write) -> io::Result<()> {
+    write_frame(out, format::LABEL, &serde_json::to_vec(&Label::default())?)?;
+    for Statement { kind, body, .. } in statements {
+        write_frame(out, format::STATEMENT, &[&[kind.number()], body.as_slice()].concat())?;
+    }
+    write_frame(out, format::END, &[])
+}
+
+/// The catalogue from a backup, with every signature verified.
+#[derive(Debug, Default)]
+pub struct BackupRecords {
+    label: Label,
+    head: Option<Head>,
+    records: Vec<Record>,
+    unsigned: Vec<Statement>,
+    /// Whether a part of the file was damaged, and is left out.
+    pub is_damaged: bool,
+}
+
+impl BackupRecords {
+    /// Reads everything in a file that is intact and, if signed, signed by `agency`.
+    pub fn read(file: &File, agency: &Agency) -> io::Result<Self> {
+        let mut input = BufReader::new(file);
+        input.rewind()?;
+        let mut read = Self::default();
+        while let Some((tag, content)) = read_frame(&mut input)? {
+            if tag == format::END {
+                return Ok(read);
+            }
+            read.is_damaged |= read.take(tag, content, agency).is_none();
+        }
+        Ok(Self { is_damaged: true, ..read })
+    }
+
+    fn take(&mut self, tag: u8, content: Vec<u8>, agency: &Agency) -> Option<()> {
+        match tag {
+            format::LABEL => self.label = serde_json::from_slice(&content).ok()?,
+            format::HEAD => {
+                let head = Head::decode(content).ok()?;
+                head.verify(agency, &self.label.federation?).ok()?;
+                self.head = Some(head);
+            }
+            format::RECORD => {
+                let record = Record::decode(content).ok()?;
+                record.verify(agency, &self.label.federation?).ok()?;
+                self.records.push(record);
+            }
+            format::STATEMENT => {
+                let (kind, body) = content.split_first()?;
+                let description = Description::decode(body).ok()?;
+                self.unsigned
+                    .push(Statement::describe(RecordKind::from_number(*kind), &description));
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    /// Returns whether the node had replicated with others when it was backed up.
+    pub const fn had_peers(&self) -> bool {
+        self.label.had_peers
+    }
+
+    /// Returns how many entries of a kind there are.
+    pub fn count(&self, kind: RecordKind) -> usize {
+        let signed = self.records.iter().map(Record::kind);
+        signed.chain(self.unsigned.iter().map(|one| one.kind)).filter(|it| *it == kind).count()
+    }
+
+    /// Returns the hash and the file name of every edition.
+    pub fn editions(&self) -> BTreeMap<FileId, String> {
+        let records = self.records.iter().filter(|it| it.kind() == RecordKind::Editions);
+        let files =
+            records.filter_map(|it| Editions::decode(it.body()).ok()).flat_map(|it| it.files);
+        let mut all = BTreeMap::new();
+        for file in files {
+            all.extend(file.editions.iter().map(|edition| (edition.file, file.name.clone())));
+        }
+        all
+    }
+}
+
+/// Records that `delad restore` has left in a data folder.
+#[derive(Debug)]
+pub struct Restored {
+    path: PathBuf,
+    agency: Agency,
+    federation: FederationId,
+    backup: BackupRecords,
+}
+
+impl Restored {
+    /// Returns the records that wait in a data folder, whose node runs in `federation`.
+    pub fn pending(
+        data: &Path,
+        agency: &Agency,
+        federation: FederationId,
+    ) -> io::Result<Option<Self>> {
+        let path = data.join(data_folder::RESTORED_RECORDS);
+        let file = match File::open(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            file => file?,
+        };
+        let backup = BackupRecords::read(&file, agency)?;
+        if backup.is_damaged {
+            tracing::error!("skipped damaged records in the restored backup");
+        }
+        Ok(Some(Self { path, agency: agency.clone(), federation, backup }))
+    }
+
+    /// Returns whether peers may hold newer records than these. A backup whose label is damaged
+    /// counts as one of a node with peers.
+    pub const fn may_be_outdated(&self) -> bool {
+        self.backup.had_peers() || (self.backup.is_damaged && self.backup.head.is_none())
+    }
+
+    fn is_signed_here(&self) -> bool {
+        self.backup.label.federation == Some(self.federation)
+    }
+
+    /// Loads the records into the store unchanged, if they are whole and valid here and the
+    /// store has nothing of the agency. Otherwise [`Self::statements`] signs them again.
+    pub fn load(&self, store: &mut SledStore) -> Result<(), StoreError> {
+        let held = store.reader().catalogue(&self.agency.id());
+        let is_empty = held.is_none_or(|it| it.cursor == Position::START && it.claimed.is_none());
+        let is_valid = |head: &&Head| head.key_index() == self.agency.key_index();
+        let Some(head) = self.backup.head.as_ref().filter(is_valid) else { return Ok(()) };
+        let mut catalogue = Catalogue::new(self.agency.clone());
+        self.backup.records.iter().for_each(|record| catalogue.add(record));
+        if !(is_empty && self.is_signed_here() && catalogue.fulfils(head)) {
+            return Ok(());
+        }
+        // Positions after the head may have been used since the backup: go on in a new epoch.
+        let mark = store.high_water()?;
+        let used = mark.reserved.max(head.position());
+        let (epoch, seq) = (used.epoch.saturating_add(1), used.seq.saturating_add(EPOCH_GAP));
+        store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })?;
+        catalogue.advance(head.position(), true);
+        catalogue.head = Some(head.clone());
+        let put = self.backup.records.iter().map(|it| (it.clone(), Standing::Verified)).collect();
+        store.commit(Batch { put, ..Batch::of(catalogue, now()) })?;
+        store.flush()
+    }
+
+    /// Returns the entries of the backup that the store lacks, and that nothing newer overrides.
+    pub(crate) fn statements(&self, store: &Reader) -> Result<Vec<Statement>, StoreError> {
+        let own = self.agency.id();
+        let head = store.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
+        let floor = head.as_ref().map_or(0, |head| head.commitment().floor);
+        let mut last_held = Position::START;
+        for record in store.records(&own) {
+            last_held = last_held.max(record?.position());
+        }
+        let mut statements = Vec::new();
+        for record in &self.backup.records {
+            let at = record.position();
+            let is_newest = match store.newest_of(&own, &record.entity())? {
+                Some(held) => self.is_signed_here() && held.position() < at,
+                // A complete catalogue that reaches past a record, and lacks it, has dropped it.
+                None if self.is_signed_here() && head.is_some() => at > last_held && at.seq > floor,
+                None => true,
+            };
+            if let (true, Ok(Some(iri))) = (is_newest, record.iri()) {
+                statements.push(Statement {
+                    iri,
+                    kind: record.kind(),
+                    body: record.body().to_vec(),
+                });
+            }
+        }
+        // Unsigned entries have no position, so any complete catalogue counts as newer.
+        for statement in self.backup.unsigned.iter().filter(|_| head.is_none()) {
+            if store.newest_of(&own, &statement.entity(&own))?.is_none() {
+                statements.push(statement.clone());
+            }
+        }
+        Ok(statements)
+    }
+
+    /// Removes the file, once its records are in the store.
+    pub(crate) fn done(self) {
+        // If the file stays, the next start compares it again and finds nothing to do.
+        if let Err(error) = state_file::remove(&self.path) {
+            tracing::warn!(path = %self.path.display(), %error, "could not remove the file");
+        }
+    }
+}

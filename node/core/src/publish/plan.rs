@@ -1,0 +1,281 @@
+//! The import plan: the difference between the published entries and the desired ones.
+//!
+//! Invariant: entries are compared by the exact bytes of their descriptions, which are equal for
+//! equal graphs. No other difference counts as a change.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::api::{
+    Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
+};
+use dela_protocol::dcat::{Text, term};
+use dela_protocol::description::Description;
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::shares::Kept;
+use super::transaction::ends_files;
+use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
+use crate::query::{Index, IndexError, dataset_kind};
+
+/// Where less than this share of the datasets published is left, in percent, a
+/// file is taken for one that is not whole, or for another. Real catalogues lose
+/// a few percent at a time.
+const KEPT_PERCENT_MIN: u64 = 80;
+
+/// Fewer lost datasets are never suspicious: a small catalogue loses a large
+/// share with each.
+const LOST_MIN: u64 = 5;
+
+/// Returns whether a catalogue that loses so many of its datasets may have been
+/// read from half a file, or from the wrong one.
+pub fn is_suspicious(before: u64, lost: u64) -> bool {
+    let kept = before.saturating_sub(lost);
+    lost >= LOST_MIN && kept.saturating_mul(100) < before.saturating_mul(KEPT_PERCENT_MIN)
+}
+
+/// The reason given in withdrawals made by an import.
+const REASON: &str = "no longer in the agency's catalogue";
+
+/// What the agency now offers: for each entry its kind and the hash of its
+/// body, so that a large catalogue need not be held in memory.
+#[derive(Debug)]
+pub struct Held(BTreeMap<EntityId, (RecordKind, blake3::Hash)>);
+
+impl Held {
+    /// Returns the kind of an entry; `None` where it is not offered.
+    pub(crate) fn kind(&self, entity: &EntityId) -> Option<RecordKind> {
+        self.0.get(entity).map(|(kind, _)| *kind)
+    }
+
+    /// Reads what the own agency offers; its profile is not an entry, and what it knows about
+    /// data is in no file that lists them.
+    pub(super) fn of(index: &Index) -> Result<Self, IndexError> {
+        let mut held = BTreeMap::new();
+        for record in index.reader().records(&index.own()) {
+            let record = record?;
+            if dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note) {
+                held.insert(record.entity(), (record.kind(), blake3::hash(record.body())));
+            }
+        }
+        Ok(Self(held))
+    }
+}
+
+/// Which part of the catalogue a plan is about.
+#[derive(Debug)]
+pub struct Part {
+    /// What is left as it is, whatever was read.
+    pub(crate) left: Kept,
+    /// What is withdrawn.
+    pub(crate) withdraw: Withdraw,
+    /// Whether what is new waits.
+    pub(crate) hold_new: bool,
+    /// What happens to a missing dataset that has uploaded files.
+    pub(crate) uploads: UploadPolicy,
+}
+
+/// What an import does with a dataset that its input lacks and that has uploaded files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UploadPolicy {
+    /// The dataset stays published, and the report names it.
+    #[default]
+    Keep,
+    /// The dataset is withdrawn, and its files move to the trash.
+    Withdraw,
+}
+
+impl UploadPolicy {
+    /// Returns the policy for the flag `withdraw_files`.
+    pub const fn from_flag(withdraw_files: bool) -> Self {
+        if withdraw_files { Self::Withdraw } else { Self::Keep }
+    }
+}
+
+/// What of the offered is withdrawn.
+#[derive(Debug)]
+pub enum Withdraw {
+    /// All that was not read.
+    Missing,
+    /// These.
+    These(BTreeSet<EntityId>),
+}
+
+fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
+    kinds.filter(|kind| *kind == RecordKind::Dataset).map(|_| 1).sum()
+}
+
+/// What is to be said so that the agency offers something else.
+#[derive(Debug, Default)]
+pub(super) struct Plan {
+    /// How many entries are left to those who keep them.
+    pub(super) left: u64,
+    /// How many new entries wait.
+    pub(super) held_back: u64,
+    statements: Vec<Statement>,
+    changes: Vec<Change>,
+    pub(super) files: ImportFiles,
+    unchanged: u64,
+    created: u64,
+    changed: u64,
+    withdrawn: u64,
+    datasets_before: u64,
+    datasets_after: u64,
+    datasets_lost: u64,
+    entries_before: usize,
+    entries_after: usize,
+}
+
+impl Plan {
+    /// Plans to offer `entries` in that part of the catalogue.
+    pub(super) fn new(
+        held: &Held,
+        entries: &[Statement],
+        part: &Part,
+        publisher: &Publisher,
+    ) -> Result<Self, PublishError> {
+        let own = publisher.index.own();
+        let mut gone = held.0.clone();
+        gone.retain(|id, _| !part.left.contains(id));
+        let mut plan = Self {
+            datasets_before: count(gone.values().map(|(kind, _)| *kind)),
+            entries_before: gone.len(),
+            ..Self::default()
+        };
+        for entry in entries {
+            let id = entry.entity(&own);
+            if part.left.contains(&id) {
+                plan.left += 1;
+                continue;
+            }
+            let known = gone.remove(&id);
+            if known.is_none() && part.hold_new {
+                plan.held_back += 1;
+                continue;
+            }
+            plan.entries_after += 1;
+            plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
+            if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
+                plan.unchanged += 1;
+                continue;
+            }
+            let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() && ends_files(entry) {
+                let title = title_of(&description_of(entry));
+                plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
+            }
+            plan.say(change, id, entry.clone(), || (entry.kind, description_of(entry)));
+        }
+        if let Withdraw::These(these) = &part.withdraw {
+            gone.retain(|id, _| these.contains(id));
+        }
+        plan.withdraw(gone, part.uploads, publisher)?;
+        Ok(plan)
+    }
+
+    fn withdraw(
+        &mut self,
+        gone: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
+        uploads: UploadPolicy,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
+        for (id, (kind, _)) in gone {
+            let record = publisher.index.reader().newest(&id).map_err(IndexError::from)?;
+            let Some(record) = record else { continue };
+            let description = record
+                .description()
+                .map_err(|source| IndexError::Unreadable { entity: id, source })?;
+            let Some(description) = description else { continue };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() {
+                let named = DatasetFiles::new(id, title_of(&description), files);
+                if uploads == UploadPolicy::Keep {
+                    self.files.kept_for_files.push(named);
+                    continue;
+                }
+                self.files.trashed_files.push(named);
+            }
+            self.datasets_lost += u64::from(kind == RecordKind::Dataset);
+            let statement = Statement::withdraw(description.iri(), REASON);
+            self.say(ChangeKind::Withdrawn, id, statement, || (kind, description));
+        }
+        Ok(())
+    }
+
+    fn say(
+        &mut self,
+        change: ChangeKind,
+        id: EntityId,
+        statement: Statement,
+        about: impl FnOnce() -> (RecordKind, Description),
+    ) {
+        *match change {
+            ChangeKind::Created => &mut self.created,
+            ChangeKind::Changed => &mut self.changed,
+            ChangeKind::Withdrawn => &mut self.withdrawn,
+        } += 1;
+        if self.changes.len() < LISTED_MAX {
+            let (kind, description) = about();
+            self.changes.push(Change {
+                change,
+                kind: kind_of(kind),
+                id,
+                iri: description.iri().to_owned(),
+                title: title_of(&description),
+            });
+        }
+        self.statements.push(statement);
+    }
+
+    /// Refuses a plan that loses more datasets than can be meant.
+    pub(super) fn refuse_shrink(&self) -> Result<(), PublishError> {
+        let (before, after) = (self.datasets_before, self.datasets_after);
+        // Nobody means to lose the last one by importing a file.
+        let emptied =
+            (before > 0 && after == 0) || (self.entries_before > 0 && self.entries_after == 0);
+        if emptied || is_suspicious(before, self.datasets_lost) {
+            return Err(PublishError::Shrink { before, after, withdrawn: self.datasets_lost });
+        }
+        Ok(())
+    }
+
+    /// Returns what is to be signed, and adds that to the report of what was `read`.
+    pub(super) fn into_report(
+        self,
+        read: &ImportReport,
+        dry_run: bool,
+    ) -> (Vec<Statement>, ImportReport) {
+        let report = ImportReport {
+            dry_run,
+            created: self.created,
+            changed: self.changed,
+            withdrawn: self.withdrawn,
+            unchanged: self.unchanged,
+            changes: self.changes,
+            ..read.clone()
+        };
+        (self.statements, report)
+    }
+}
+
+/// Returns what publishing one statement changes; `None` if it is so already.
+pub(super) fn change(
+    statement: &Statement,
+    index: &Index,
+) -> Result<Option<ChangeKind>, IndexError> {
+    let newest = index.reader().newest(&statement.entity(&index.own()))?;
+    Ok(match newest {
+        Some(held) if held.kind() == statement.kind && held.body() == statement.body => None,
+        Some(held) if held.kind() != RecordKind::Withdrawal => Some(ChangeKind::Changed),
+        _ => Some(ChangeKind::Created),
+    })
+}
+
+/// Returns the title of an entry, in Swedish where there is one.
+pub fn title_of(description: &Description) -> String {
+    let titles = description.subjects().first().map(|entity| entity.objects(term::DCTERMS_TITLE));
+    let titles: Vec<Text> = titles.into_iter().flatten().filter_map(Text::of).collect();
+    Text::in_languages(&titles, &["sv", "en"]).unwrap_or_default().to_owned()
+}

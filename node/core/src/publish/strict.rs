@@ -1,0 +1,25 @@
+//! Strict mode: rejects an import that has validation errors.
+//!
+//! Invariant: only [`check`](dela_catalogue::check) decides what is an error, so `dela check`
+//! predicts exactly which imports are rejected. Validation runs before planning, so an import is
+//! never partly applied.
+
+use dela_catalogue::export::Profile;
+use dela_protocol::api::{Finding, Severity};
+
+use super::PublishError;
+
+/// How many errors a refusal lists: what fits a screen and tells the pattern.
+/// Its count is of all.
+const LISTED_MAX: usize = 10;
+
+/// Refuses findings among which there is an error.
+pub fn refuse_errors(findings: &[Finding], profile: Profile) -> Result<(), PublishError> {
+    let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
+    let listed: Vec<Finding> = errors.clone().take(LISTED_MAX).cloned().collect();
+    if listed.is_empty() {
+        return Ok(());
+    }
+    let errors = u64::try_from(errors.count()).unwrap_or(u64::MAX);
+    Err(PublishError::Faulty { errors, profile, findings: listed })
+}

@@ -1,0 +1,182 @@
+//! The publishing lock, held from reading the published state until the driver responds.
+//!
+//! Invariant: nothing else is published while the lock is held, so no plan is based on state that
+//! is about to change. No publication starts while the node is recovering its own catalogue.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use dela_catalogue::reading::Reading;
+use dela_protocol::api::{Extended, ImportFiles, ImportReport};
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::record::{Position, RecordKind, Statement};
+use tokio::sync::{OwnedMutexGuard, oneshot};
+
+use super::own_files::{Intent, restricts};
+use super::plan::{Held, Part, Plan};
+use super::{ImportOutcome, PublishError, Publisher, blocking};
+use crate::control::command::{Command, Published};
+
+/// The right to publish, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Turn {
+    pub(super) publisher: Publisher,
+    _turn: OwnedMutexGuard<()>,
+}
+
+/// What is to be said, and the report of it.
+#[derive(Debug)]
+pub(crate) struct Planned {
+    pub(super) statements: Vec<Statement>,
+    /// What was read, and what saying it changes.
+    pub(crate) report: ImportReport,
+    /// Its effects on uploaded files.
+    pub(crate) files: ImportFiles,
+    /// How many entries are left to a source that has them too.
+    pub(crate) left: u64,
+    /// How many new entries are held back.
+    pub(crate) held_back: u64,
+    /// Why it may not be meant.
+    pub(super) shrinks: Result<(), PublishError>,
+}
+
+impl Publisher {
+    /// Waits for its turn.
+    pub(crate) async fn turn(&self) -> Result<Turn, PublishError> {
+        let turn = Arc::clone(&self.turn).lock_owned().await;
+        self.refuse_while_recovering()?;
+        Ok(Turn { publisher: self.clone(), _turn: turn })
+    }
+}
+
+impl Turn {
+    /// Reads what the agency offers.
+    pub(crate) async fn held(&self) -> Result<Held, PublishError> {
+        let index = self.publisher.index.clone();
+        blocking(move || Ok(Held::of(&index)?)).await
+    }
+
+    /// Plans to make a part of the catalogue equal to what was read.
+    pub(crate) async fn plan(
+        &self,
+        held: Arc<Held>,
+        reading: Arc<Reading>,
+        part: Part,
+        dry_run: bool,
+    ) -> Result<Planned, PublishError> {
+        let publisher = self.publisher.clone();
+        blocking(move || {
+            let plan = Plan::new(&held, &reading.statements, &part, &publisher)?;
+            let shrinks = plan.refuse_shrink();
+            let (left, held_back) = (plan.left, plan.held_back);
+            let files = plan.files.clone();
+            let (statements, report) = plan.into_report(&reading.account.report, dry_run);
+            Ok(Planned { statements, report, files, left, held_back, shrinks })
+        })
+        .await
+    }
+
+    /// Says what was planned, and returns the report of it.
+    pub(crate) async fn carry_out(&self, planned: Planned) -> Result<ImportOutcome, PublishError> {
+        let Planned { statements, mut report, files, .. } = planned;
+        report.position = if report.dry_run || statements.is_empty() {
+            self.position().await?
+        } else {
+            Some(self.send(statements).await?.position)
+        };
+        Ok(Extended { base: report, more: files })
+    }
+
+    /// Signs statements. Uploaded files that lose their record move to the trash.
+    pub(super) async fn send(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
+        self.send_with(statements, Intent::default()).await
+    }
+
+    /// Signs statements, and updates the files of the datasets that they concern.
+    pub(super) async fn send_with(
+        &self,
+        statements: Vec<Statement>,
+        intent: Intent,
+    ) -> Result<Published, PublishError> {
+        let publisher = self.publisher.clone();
+        let prepared = blocking(move || Prepared::new(&publisher, statements));
+        let Prepared { statements, datasets, mut lost, is_redescribed } = prepared.await?;
+        let (reply, answer) = oneshot::channel();
+        let command = Command::Publish { statements, reply };
+        self.publisher.commands.send(command).await.map_err(|_| PublishError::Stopped)?;
+        let published = answer.await.map_err(|_| PublishError::Stopped)??;
+        if is_redescribed {
+            self.publisher.index.links().refresh();
+        }
+        if !datasets.is_empty() {
+            let own_files = self.publisher.own_files.clone();
+            blocking(move || {
+                for dataset in &datasets {
+                    lost.extend(own_files.update(dataset, &intent)?);
+                }
+                own_files.delete_unused(&lost)
+            })
+            .await?;
+        }
+        Ok(published)
+    }
+
+    /// Returns where the agency's catalogue stands, if it has published.
+    pub(super) async fn position(&self) -> Result<Option<Position>, PublishError> {
+        let index = self.publisher.index.clone();
+        blocking(move || Ok(index.own_position()?)).await
+    }
+}
+
+/// A publication, completed with its effects on files.
+struct Prepared {
+    statements: Vec<Statement>,
+    /// The datasets that have or get files.
+    datasets: BTreeSet<EntityId>,
+    /// Editions that had lost their records before this publication.
+    lost: BTreeSet<FileId>,
+    /// Whether the description of a dataset with files changes.
+    is_redescribed: bool,
+}
+
+impl Prepared {
+    /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted.
+    fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
+        let (own, own_files) = (publisher.index.own(), &publisher.own_files);
+        let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
+        let mut is_redescribed = false;
+        for statement in &statements {
+            if let Some(dataset) = Editions::dataset_of(&statement.iri) {
+                datasets.insert(dataset);
+                continue;
+            }
+            let dataset = statement.entity(&own);
+            if own_files.signed(&dataset)?.is_empty() {
+                continue;
+            }
+            datasets.insert(dataset);
+            is_redescribed = true;
+            if ends_files(statement) {
+                withdrawals.push(withdraw_editions(&dataset));
+            }
+        }
+        statements.extend(withdrawals);
+        // The manifests must describe the files as they are now, before the records change.
+        let mut lost = BTreeSet::new();
+        for dataset in &datasets {
+            lost.extend(own_files.update(dataset, &Intent::default())?);
+        }
+        Ok(Self { statements, datasets, lost, is_redescribed })
+    }
+}
+
+/// Returns whether a statement leaves its entity unable to have files.
+pub(super) fn ends_files(statement: &Statement) -> bool {
+    statement.kind != RecordKind::Dataset || restricts(&statement.body)
+}
+
+/// Returns the withdrawal of all files of a dataset.
+pub(super) fn withdraw_editions(dataset: &EntityId) -> Statement {
+    Statement::withdraw(&Editions::iri(dataset), "its dataset was withdrawn or is not public")
+}

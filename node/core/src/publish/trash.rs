@@ -1,0 +1,197 @@
+//! Listing, recovering and deleting the files in the trash.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_files::has_hash;
+use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::editions::{UploadReport, add};
+use super::own_files::{Origin, Standing, TrashEntry, hashes};
+use super::{PublishError, Publisher, ReadFile, blocking};
+use crate::query::DatasetName;
+
+/// The shortest prefix that names an entry by its id or by the hash of an edition.
+const PREFIX_DIGITS_MIN: usize = 8;
+
+/// Why an operation on the trash failed.
+#[derive(Debug, thiserror::Error)]
+pub enum TrashError {
+    #[error("the trash has no file \"{0}\"")]
+    NotFound(String),
+    #[error("several files in the trash match \"{name}\": {}", ids.join(", "))]
+    Ambiguous { name: String, ids: Vec<String> },
+    #[error("the name or the dataset of this file is not known")]
+    UnknownOrigin,
+    #[error("the dataset already has another file named \"{0}\"")]
+    NameTaken(String),
+    #[error("the file in the trash is damaged: {} does not match its hash", .0.display())]
+    Damaged(PathBuf),
+    #[error(transparent)]
+    Publish(#[from] PublishError),
+}
+
+/// Where a file is recovered to. By default that is where it came from.
+#[derive(Debug, Clone)]
+pub struct RecoverRequest {
+    pub dataset: Option<DatasetName>,
+    pub name: Option<String>,
+    /// Whether to share it despite privacy findings.
+    pub anyway: bool,
+    pub language: Language,
+}
+
+impl Publisher {
+    /// Lists the trash. Reads the disk.
+    pub fn trash(&self) -> Result<TrashList, PublishError> {
+        let entries = self.own_files.trash().entries().map_err(PublishError::Disk)?;
+        Ok(entries.iter().map(TrashEntry::view).collect::<Vec<_>>().into())
+    }
+
+    /// Finds an entry by its id, the name of its file, or the hash of an edition.
+    async fn trashed(&self, name: &str) -> Result<TrashEntry, TrashError> {
+        let trash = self.own_files.trash().clone();
+        let mut found = blocking(move || trash.entries().map_err(PublishError::Disk)).await?;
+        let begins = |id: &str| name.len() >= PREFIX_DIGITS_MIN && id.starts_with(name);
+        if found.iter().any(|entry| begins(&entry.id)) {
+            found.retain(|entry| begins(&entry.id));
+        } else {
+            found.retain(|entry| {
+                entry.origin().is_some_and(|origin| origin.file.name == name)
+                    || entry.editions.iter().any(|edition| begins(&edition.to_string()))
+            });
+        }
+        if found.len() > 1 {
+            let ids = found.into_iter().map(|entry| entry.id).collect();
+            return Err(TrashError::Ambiguous { name: name.to_owned(), ids });
+        }
+        found.pop().ok_or_else(|| TrashError::NotFound(name.to_owned()))
+    }
+
+    /// Returns an entry and the verified path of its newest edition.
+    pub async fn trashed_file(&self, name: &str) -> Result<(TrashedFile, PathBuf), TrashError> {
+        let entry = self.trashed(name).await?;
+        let newest =
+            *entry.editions.first().ok_or_else(|| TrashError::NotFound(name.to_owned()))?;
+        let path = entry.path(&newest);
+        let checked = path.clone();
+        let view = blocking(move || Ok(has_hash(&checked, &newest).then(|| entry.view()))).await?;
+        Ok((view.ok_or_else(|| TrashError::Damaged(path.clone()))?, path))
+    }
+
+    /// Deletes one entry, or all of them, for good. Returns the deleted entries.
+    pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
+        let lock = Arc::clone(&self.turn).lock_owned().await;
+        let only = match name {
+            Some(name) => Some(self.trashed(name).await?),
+            None => None,
+        };
+        let own_files = self.own_files.clone();
+        let delete = move || {
+            let _lock = lock;
+            let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]))?;
+            let views: Vec<_> = entries.iter().map(TrashEntry::view).collect();
+            let deleted = entries.iter().try_for_each(TrashEntry::delete);
+            own_files.forget_check();
+            deleted.map(|()| views.into())
+        };
+        Ok(blocking(move || delete().map_err(PublishError::Disk)).await?)
+    }
+
+    /// Shares a file from the trash again, with all its editions. If its dataset is gone, that
+    /// is published again from its last description.
+    pub async fn recover_trashed(
+        &self,
+        name: &str,
+        request: RecoverRequest,
+    ) -> Result<UploadReport, TrashError> {
+        let turn = self.turn().await?;
+        let entry = self.trashed(name).await?;
+        let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
+        turn.refuse_restricted(description.as_ref(), dataset).await?;
+        let former_name = entry.origin().map(|origin| origin.file.name.clone());
+        let name = request.name.clone().or(former_name).ok_or(TrashError::UnknownOrigin)?;
+        let mut editions = turn.editions(dataset).await?;
+        let present = editions.files.iter().find(|file| file.name == name);
+        let present = present.map(|file| hashes(core::slice::from_ref(file)));
+        if present.as_ref().is_some_and(|it| entry.editions.iter().any(|one| !it.contains(one))) {
+            return Err(TrashError::NameTaken(name));
+        }
+        let files = self.read_trashed(&entry, &name, &request).await?;
+        let newest = files.first().ok_or_else(|| TrashError::NotFound(name.clone()))?;
+        let mut more = UploadNotices::default();
+        (more.repaired, more.warnings) = (present.is_some(), newest.warnings(request.language));
+        let base = EditionReport {
+            dataset,
+            name: name.clone(),
+            is_new: present.is_none(),
+            edition: newest.edition.clone(),
+            no_table: None,
+        };
+        for file in files.into_iter().rev() {
+            if present.is_none() {
+                add(&mut editions, &name, file.edition.clone())?;
+            }
+            drop(turn.store(file).await?);
+        }
+        turn.send(description.into_iter().chain([editions.statement()]).collect()).await?;
+        let own_files = self.own_files.clone();
+        blocking(move || {
+            entry.delete().map_err(PublishError::Disk)?;
+            own_files.forget_check();
+            Ok(())
+        })
+        .await?;
+        Ok(Extended { base, more })
+    }
+
+    /// Returns the dataset to recover a file to, and its description if that must be published.
+    async fn destination(
+        &self,
+        named: Option<DatasetName>,
+        entry: &TrashEntry,
+    ) -> Result<(EntityId, Option<Statement>), TrashError> {
+        if let Some(named) = named {
+            return Ok((self.own_dataset(named).await?, None));
+        }
+        let dataset = entry.origin().ok_or(TrashError::UnknownOrigin)?.dataset;
+        let own_files = self.own_files.clone();
+        match blocking(move || Ok(own_files.standing(&dataset)?)).await? {
+            Standing::Public(_) | Standing::Restricted => Ok((dataset, None)),
+            Standing::Withdrawn | Standing::Unknown => {
+                let description = entry.origin().and_then(Origin::description);
+                let description = description.ok_or(TrashError::UnknownOrigin)?;
+                Ok((dataset, Some(Statement::describe(RecordKind::Dataset, &description))))
+            }
+        }
+    }
+
+    /// Reads and checks the editions of an entry, newest first.
+    async fn read_trashed(
+        &self,
+        entry: &TrashEntry,
+        name: &str,
+        request: &RecoverRequest,
+    ) -> Result<Vec<ReadFile>, TrashError> {
+        let mut all = Vec::new();
+        for hash in &entry.editions {
+            let (files, path) = (self.files.clone(), entry.path(hash));
+            let received = blocking(move || files.receive_from(&path).map_err(PublishError::Disk));
+            let received = received.await?;
+            if received.file != *hash {
+                return Err(TrashError::Damaged(entry.path(hash)));
+            }
+            let signed = entry.origin().map(|origin| origin.file.editions.as_slice());
+            let signed = signed.unwrap_or_default().iter().find(|one| one.file == *hash);
+            let mut file = self.read(received, name, signed.map(|it| &*it.media_type)).await?;
+            if let Some(signed) = signed {
+                file.edition.issued_at = signed.issued_at;
+            }
+            all.push(file.meant(request.anyway, request.language)?);
+        }
+        Ok(all)
+    }
+}

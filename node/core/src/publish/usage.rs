@@ -1,0 +1,73 @@
+//! Publishing the node's monthly usage counts.
+//!
+//! Invariants: a month is signed once, after it has ended. Counts that are too old to be included
+//! in totals are withdrawn, so an agency has at most two years of monthly records.
+
+use dela_catalogue::calendar::Day;
+use dela_protocol::counts::{Counts, Uses};
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::{PublishError, Publisher, blocking};
+use crate::query::months::months_before;
+
+/// How many months stay published: a year, and the one before to compare it with.
+const MONTHS_PUBLISHED: usize = 24;
+
+/// How many months before those are looked through for counts that are still published: as many
+/// as wait to be signed after a long silence.
+const MONTHS_LOOKED_THROUGH: usize = 12;
+
+impl Publisher {
+    /// Signs the counts of a month that is over, unless they are signed already or there was
+    /// nothing to count.
+    pub(crate) async fn put_counts(&self, counts: Counts) -> Result<(), PublishError> {
+        let nothing = counts.datasets.is_empty() && counts.searches.is_empty();
+        if nothing && counts.others == Uses::default() {
+            return Ok(());
+        }
+        let turn = self.turn().await?;
+        let index = self.index.clone();
+        let statements = blocking(move || {
+            let is_published = |month: &str| {
+                let entity = EntityId::of(&index.own(), &Counts::iri(month));
+                let newest =
+                    index.reader().newest(&entity).map_err(crate::query::IndexError::from)?;
+                Ok::<_, PublishError>(newest.is_some_and(|one| one.kind() == RecordKind::Counts))
+            };
+            if is_published(&counts.month)? {
+                return Ok(Vec::new());
+            }
+            let mut statements = vec![counts.statement()];
+            for month in older(&counts.month) {
+                if is_published(&month)? {
+                    statements.push(Statement::withdraw(&Counts::iri(&month), "two years old"));
+                }
+            }
+            Ok(statements)
+        });
+        let statements = statements.await?;
+        if !statements.is_empty() {
+            turn.send(statements).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the months whose counts are not to be published any more beside those of a month.
+fn older(month: &str) -> impl Iterator<Item = String> {
+    let begin = Day::parse(&format!("{month}-01")).into_iter();
+    let older = begin.flat_map(|begin| months_before(begin).skip(MONTHS_PUBLISHED - 1));
+    older.take(MONTHS_LOOKED_THROUGH)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counts_stay_for_two_years() {
+        let gone: Vec<String> = older("2026-11").collect();
+        assert_eq!((gone.len(), &*gone[0], &*gone[11]), (12, "2024-11", "2023-12"));
+    }
+}

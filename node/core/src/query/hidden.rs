@@ -1,0 +1,116 @@
+//! The list of entries that the operator has hidden. They are stored and replicated like other
+//! entries, but this node does not display them.
+//!
+//! Invariants: a request for a hidden entry returns the reason why it is hidden. The list is stored
+//! in a file, and the node refuses to start if that file is unreadable, so that no entry reappears
+//! by accident.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+use dela_protocol::api::{HiddenEntry, HiddenList};
+use dela_protocol::id::{AgencyId, EntityId};
+
+use super::DatasetName;
+use crate::policy;
+use crate::policy::PolicyFileError;
+
+/// The file in the data folder.
+const FILE_NAME: &str = "hidden.json";
+
+/// What is hidden here. Cloning shares it.
+#[derive(Debug, Clone, Default)]
+pub struct Hidden {
+    entries: Arc<RwLock<BTreeMap<EntityId, HiddenEntry>>>,
+}
+
+impl Hidden {
+    /// Reads what is hidden by a data folder.
+    ///
+    /// # Errors
+    ///
+    /// When the file holds something else.
+    pub fn open(folder: &Path) -> Result<Self, PolicyFileError> {
+        let list: HiddenList = policy::read_list(folder.join(FILE_NAME), "to unhide all entries")?;
+        let hidden = Self::default();
+        hidden.replace(&list);
+        Ok(hidden)
+    }
+
+    /// Keeps a list in a data folder.
+    pub(crate) fn write(folder: &Path, list: &HiddenList) -> Result<(), PolicyFileError> {
+        policy::write_list(folder.join(FILE_NAME), list)
+    }
+
+    /// Hides what is in the list, and nothing else.
+    pub(crate) fn replace(&self, list: &HiddenList) {
+        let entries = list.hidden.iter().map(|entry| (entry.id, entry.clone())).collect();
+        *self.entries.write().unwrap_or_else(PoisonError::into_inner) = entries;
+    }
+
+    /// Returns why an entry is hidden, if it is.
+    pub fn of(&self, id: &EntityId) -> Option<HiddenEntry> {
+        self.read().get(id).cloned()
+    }
+
+    /// Returns whether an entry is hidden.
+    pub fn hides(&self, id: &EntityId) -> bool {
+        self.read().contains_key(id)
+    }
+
+    /// Returns what is hidden of that name.
+    pub fn named(&self, name: &DatasetName) -> Vec<HiddenEntry> {
+        let entries = self.read();
+        let fits = |entry: &&HiddenEntry| match name {
+            DatasetName::Id(id) => entry.id == *id,
+            DatasetName::Prefix(digits) => entry.id.to_string().starts_with(digits),
+            DatasetName::Iri(iri) => entry.iri == *iri,
+        };
+        entries.values().filter(fits).cloned().collect()
+    }
+
+    /// Returns what is hidden of an agency.
+    pub fn among(&self, agency: &AgencyId) -> Vec<EntityId> {
+        let entries = self.read();
+        entries.values().filter(|entry| entry.agency == *agency).map(|entry| entry.id).collect()
+    }
+
+    /// Returns all that is hidden.
+    pub fn list(&self) -> HiddenList {
+        HiddenList { hidden: self.read().values().cloned().collect() }
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<EntityId, HiddenEntry>> {
+        self.entries.read().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn what_is_hidden_comes_back_and_a_mistake_in_the_file_shows_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        assert_eq!(Hidden::open(folder.path()).unwrap().list(), HiddenList::default());
+        let entry = HiddenEntry {
+            id: EntityId::from_bytes([7; 16]),
+            agency: AgencyId::from_bytes([8; 32]),
+            iri: "urn:x:7".to_owned(),
+            title: String::new(),
+            reason: "Personuppgifter".to_owned(),
+            at: Timestamp::default(),
+        };
+        let list = HiddenList { hidden: vec![entry.clone()] };
+        Hidden::write(folder.path(), &list).unwrap();
+        let hidden = Hidden::open(folder.path()).unwrap();
+        assert_eq!(hidden.of(&entry.id), Some(entry.clone()));
+        assert_eq!(hidden.named(&DatasetName::Iri(entry.iri.clone())), [entry]);
+        std::fs::write(folder.path().join(FILE_NAME), "{\"hidden\": 7}").unwrap();
+        let error = Hidden::open(folder.path()).unwrap_err().to_string();
+        assert!(error.contains("hidden.json") && error.contains("remove it"), "{error}");
+    }
+}

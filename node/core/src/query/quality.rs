@@ -1,0 +1,316 @@
+//! Metadata quality scores for a dataset, an agency or the federation.
+
+use dela_catalogue::language::Language;
+use dela_catalogue::quality::{
+    self, Dimension, INDICATORS, Indicator, Marks, Of, POINTS_MAX, Rating, with_files,
+};
+use dela_catalogue::vocabulary;
+use dela_protocol::api::{
+    DatasetIndicator, DatasetQuality, DatasetView, DimensionScore, HighValueCategory,
+    HighValueReport, HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport, Ratings,
+};
+use dela_protocol::dcat::{Distribution, Resource};
+use dela_protocol::description::Description;
+use dela_protocol::id::AgencyId;
+use dela_protocol::record::{Record, RecordKind};
+use dela_search::Tally;
+
+use super::{DatasetName, Described, Index, IndexError};
+use crate::links::Tested;
+
+impl Index {
+    /// Returns what one agency's descriptions score, or those of all.
+    pub fn quality(
+        &self,
+        agency: Option<&AgencyId>,
+        language: Language,
+    ) -> Result<QualityReport, IndexError> {
+        self.demand_ready()?;
+        if let Some(agency) = agency {
+            self.catalogue(agency)?;
+        }
+        let agency_name = agency.map(|id| self.profile(id)).transpose()?.map(|known| known.name);
+        let tally = self.tally(agency)?;
+        let mut indicators = shares(&tally, language);
+        if agency == Some(&self.own()) {
+            tell_of_links(&mut indicators, self.parts.links.tested());
+        }
+        let dimensions = dimensions(&indicators);
+        let (points, points_unchecked) = sums(&indicators);
+        let [excellent, good, sufficient, bad] = tally.ratings;
+        Ok(QualityReport {
+            agency: agency.copied(),
+            agency_name,
+            datasets: tally.datasets,
+            distributions: tally.distributions,
+            points,
+            points_unchecked,
+            points_max: POINTS_MAX,
+            rating: rating(points).name().to_owned(),
+            ratings: Ratings { excellent, good, sufficient, bad },
+            dimensions,
+            indicators,
+            high_value: high_value(&tally, language),
+            trend: self.parts.history.of(agency),
+        })
+    }
+
+    /// Returns what one dataset scores; services, series and catalogues are not
+    /// scored.
+    pub fn dataset_quality(
+        &self,
+        name: &DatasetName,
+        language: Language,
+    ) -> Result<DatasetQuality, IndexError> {
+        let Described { record, description } = self.described(name)?;
+        if record.kind() != RecordKind::Dataset {
+            return Err(IndexError::NotScored(record.entity()));
+        }
+        let editions = self.editions(&record.agency(), &record.entity())?;
+        let files = editions.map(|editions| editions.files).unwrap_or_default();
+        let resource = Resource::of(&description);
+        Ok(self.score(&record, &description, &with_files(&resource, &files), language))
+    }
+
+    /// Returns an entry for clients, and what it scores if it is a dataset.
+    pub fn dataset_scored(
+        &self,
+        name: &DatasetName,
+        language: Language,
+    ) -> Result<(DatasetView, Option<DatasetQuality>), IndexError> {
+        let described = self.described(name)?;
+        let view = self.view(name, &described)?;
+        let Described { record, description } = &described;
+        let scored = record.kind() == RecordKind::Dataset;
+        let quality = scored.then(|| {
+            self.score(record, description, &with_files(&view.resource, &view.files), language)
+        });
+        Ok((view, quality))
+    }
+
+    /// Returns what a dataset scores, with what its links have shown if it is an own one.
+    fn score(
+        &self,
+        record: &Record,
+        description: &Description,
+        resource: &Resource,
+        language: Language,
+    ) -> DatasetQuality {
+        let mut quality = score(record, description, resource, language);
+        if record.agency() == self.own() {
+            let answers = |address: &str| self.parts.links.answers(&record.entity(), address);
+            test_links(&mut quality, resource, &answers);
+        }
+        quality
+    }
+
+    pub(super) fn tally(&self, agency: Option<&AgencyId>) -> Result<Tally, IndexError> {
+        let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
+        Ok(tallies.of(agency).cloned().unwrap_or_default())
+    }
+}
+
+/// Returns what a dataset scores, as clients are told.
+fn score(
+    record: &Record,
+    description: &Description,
+    resource: &Resource,
+    language: Language,
+) -> DatasetQuality {
+    let score = Marks::of(description, resource).score();
+    let indicators = score.outcomes().map(|(indicator, outcome)| DatasetIndicator {
+        name: indicator.name.to_owned(),
+        dimension: indicator.dimension.name().to_owned(),
+        label: indicator.label.text(language).to_owned(),
+        outcome: match outcome {
+            quality::Outcome::Met => IndicatorOutcome::Met,
+            quality::Outcome::Missed => IndicatorOutcome::Missed,
+            quality::Outcome::Unchecked => IndicatorOutcome::Unchecked,
+        },
+        points: indicator.points,
+        remedy: indicator.remedy.text(language).to_owned(),
+    });
+    DatasetQuality {
+        id: record.entity(),
+        issued_at: record.issued_at(),
+        points: score.points,
+        points_unchecked: score.unchecked,
+        points_max: POINTS_MAX,
+        rating: score.rating().name().to_owned(),
+        indicators: indicators.collect(),
+    }
+}
+
+/// What is said of addresses, and which they are.
+type Addresses = fn(&Distribution) -> &[String];
+const STATUSES: [(&str, Addresses); 2] = [
+    ("access_url_status", |one| &one.access_url),
+    ("download_url_status", |one| &one.download_url),
+];
+
+/// Says of a dataset whether its addresses answer, where all of a kind were asked or one does.
+fn test_links(
+    quality: &mut DatasetQuality,
+    resource: &Resource,
+    answers: &dyn Fn(&str) -> Option<bool>,
+) {
+    for (name, addresses) in STATUSES {
+        let mut told = resource.distribution.iter().map(addresses).filter(|all| !all.is_empty());
+        let answer = |raw: &String| answers(&vocabulary::web_address(raw)?);
+        let outcomes: Vec<Option<bool>> =
+            told.by_ref().map(|all| all.iter().find_map(answer)).collect();
+        let outcome = if outcomes.contains(&Some(true)) {
+            IndicatorOutcome::Met
+        } else if outcomes.iter().all(|answers| *answers == Some(false)) {
+            IndicatorOutcome::Missed
+        } else {
+            continue;
+        };
+        let unchecked = |one: &&mut DatasetIndicator| {
+            one.name == name && one.outcome == IndicatorOutcome::Unchecked
+        };
+        if let Some(one) = quality.indicators.iter_mut().find(unchecked) {
+            one.outcome = outcome;
+            quality.points_unchecked -= one.points;
+            quality.points += if outcome == IndicatorOutcome::Met { one.points } else { 0 };
+        }
+    }
+    Rating::of(quality.points).name().clone_into(&mut quality.rating);
+}
+
+/// Says of an agency's distributions how many answer, of those that were asked.
+fn tell_of_links(indicators: &mut [IndicatorShare], tested: Tested) {
+    for ((name, _), (met, missed)) in STATUSES.into_iter().zip([tested.access, tested.download]) {
+        let asked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
+        for one in asked {
+            // What had an address, and could have answered.
+            one.untested = one.met.saturating_sub(met + missed);
+            (one.checked, one.met) = (true, met);
+            one.points = rounded(f64::from(one.points_max) * ratio(met, one.total));
+        }
+    }
+}
+
+/// Returns each indicator with its share.
+fn shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
+    let share = |(place, indicator): (usize, &Indicator)| {
+        let count = |counts: &[u64]| counts.get(place).copied().unwrap_or_default();
+        let (of, met, total) = match indicator.of {
+            Of::Dataset | Of::BestDistribution => {
+                ("dataset", count(&tally.of_datasets), tally.datasets)
+            }
+            Of::Distribution => {
+                ("distribution", count(&tally.of_distributions), tally.distributions)
+            }
+        };
+        IndicatorShare {
+            name: indicator.name.to_owned(),
+            dimension: indicator.dimension.name().to_owned(),
+            label: indicator.label.text(language).to_owned(),
+            of: of.to_owned(),
+            met,
+            total,
+            checked: indicator.checked,
+            untested: 0,
+            points: rounded(f64::from(indicator.points) * ratio(met, total)),
+            points_max: indicator.points,
+            remedy: indicator.remedy.text(language).to_owned(),
+        }
+    };
+    INDICATORS.iter().enumerate().map(share).collect()
+}
+
+fn dimensions(indicators: &[IndicatorShare]) -> Vec<DimensionScore> {
+    let score = |dimension: Dimension| {
+        let own: Vec<IndicatorShare> = indicators
+            .iter()
+            .filter(|indicator| indicator.dimension == dimension.name())
+            .cloned()
+            .collect();
+        let (points, points_unchecked) = sums(&own);
+        DimensionScore {
+            name: dimension.name().to_owned(),
+            points,
+            points_unchecked,
+            points_max: own.iter().map(|indicator| indicator.points_max).sum(),
+        }
+    };
+    Dimension::ALL.into_iter().map(score).collect()
+}
+
+/// Returns the points that are certain, and those that may come beside.
+fn sums(indicators: &[IndicatorShare]) -> (f64, f64) {
+    let certain = indicators.iter().filter(|one| one.checked).map(|one| one.points);
+    let beside =
+        indicators.iter().map(|one| if one.checked { one.points_untested() } else { one.points });
+    (rounded(certain.sum()), rounded(beside.sum()))
+}
+
+pub(super) fn high_value(tally: &Tally, language: Language) -> HighValueReport {
+    let count = |bit: u32| tally.count(bit);
+    let mut categories: Vec<HighValueCategory> = tally
+        .high_value
+        .iter()
+        .filter_map(|(code, datasets)| {
+            let label = vocabulary::high_value_category(code)?.label(language.tag()).to_owned();
+            let iri = vocabulary::high_value_iri(code)?;
+            Some(HighValueCategory { iri, label, datasets: *datasets })
+        })
+        .collect();
+    categories.sort_by(|a, b| (b.datasets, &a.label).cmp(&(a.datasets, &b.label)));
+    HighValueReport {
+        datasets: count(Marks::HIGH_VALUE),
+        with_category: count(Marks::HIGH_VALUE_CATEGORY),
+        with_distribution: count(Marks::HIGH_VALUE_DISTRIBUTION),
+        with_open_licence: count(Marks::HIGH_VALUE_LICENCE),
+        with_download: count(Marks::HIGH_VALUE_DOWNLOAD),
+        categories,
+    }
+}
+
+/// Returns the points that are certain.
+pub(super) fn certain_points(tally: &Tally) -> f64 {
+    sums(&shares(tally, Language::English)).0
+}
+
+/// Returns what a day's line says of the datasets there are.
+pub(super) fn point(date: &str, tally: &Tally) -> HistoryPoint {
+    HistoryPoint {
+        date: date.to_owned(),
+        datasets: tally.datasets,
+        distributions: tally.distributions,
+        points: certain_points(tally),
+        high_value: tally.count(Marks::HIGH_VALUE),
+        open_licence: tally.count(Marks::OPEN_LICENCE),
+        without_licence: Some(tally.without_licence),
+        machine_readable: Some(machine_readable(tally)),
+        ..HistoryPoint::default()
+    }
+}
+
+/// Returns how many datasets have a format that programs read.
+pub(super) fn machine_readable(tally: &Tally) -> u64 {
+    Indicator::bit("machine_readable").map_or(0, |bit| tally.count(bit))
+}
+
+/// Returns what a number of points, which may be a fraction, is called.
+fn rating(points: f64) -> Rating {
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "between 0 and 405"
+    )]
+    let whole = points.clamp(0.0, f64::from(POINTS_MAX)).round() as u32;
+    Rating::of(whole)
+}
+
+#[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
+fn ratio(met: u64, total: u64) -> f64 {
+    if total == 0 { 0.0 } else { met as f64 / total as f64 }
+}
+
+/// Rounds to a tenth of a point: what people compare.
+fn rounded(points: f64) -> f64 {
+    // The sum of nothing is -0.
+    (points * 10.0).round() / 10.0 + 0.0
+}

@@ -1,0 +1,96 @@
+//! Relations between entries: series and their members, and services and their datasets.
+//!
+//! Descriptions refer to each other by IRI. If several agencies have an entry with that IRI, the
+//! reference resolves to the entry of the same agency if there is one, and otherwise to all of
+//! them.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::api::{Related, Relation};
+use dela_protocol::dcat::Resource;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::Record;
+use dela_search::{Condition, Key, Order, Selection, Term};
+
+use super::agencies::description;
+use super::datasets::{dataset_kind, refused};
+use super::{Index, IndexError};
+
+/// How many of each kind are returned: what fits on a page. A series of more has
+/// a search of its own.
+const EACH_MAX: usize = 50;
+
+impl Index {
+    /// Returns what else in the index belongs to an entry.
+    pub(super) fn related(
+        &self,
+        record: &Record,
+        resource: &Resource,
+    ) -> Result<Vec<Related>, IndexError> {
+        let services = resource.distribution.iter().flat_map(|form| &form.access_service);
+        let named = [
+            (Relation::Series, resource.in_series.iter().collect::<BTreeSet<_>>()),
+            (Relation::Served, resource.serves_dataset.iter().collect()),
+            (Relation::Service, services.collect()),
+        ];
+        let mut seen = BTreeSet::from([record.entity()]);
+        let mut related = Vec::new();
+        for (relation, iris) in named {
+            for iri in iris.into_iter().take(EACH_MAX) {
+                for found in self.meant(&record.agency(), iri)? {
+                    if seen.insert(found.entity()) {
+                        related.extend(entry(&found, relation)?);
+                    }
+                }
+            }
+        }
+        for found in self.naming(&resource.iri)? {
+            let Some(said) = description(&found)? else { continue };
+            let said = Resource::of(&said);
+            let relation = if said.in_series.contains(&resource.iri) {
+                Relation::Member
+            } else {
+                Relation::Service
+            };
+            if seen.insert(found.entity()) {
+                related.extend(entry(&found, relation)?);
+            }
+        }
+        related.sort_by_key(|one| one.relation);
+        Ok(related)
+    }
+
+    /// Returns the records that an IRI means in what an agency signed: its own, or else all.
+    pub(super) fn meant(&self, by: &AgencyId, iri: &str) -> Result<Vec<Record>, IndexError> {
+        match self.parts.reader.newest(&EntityId::of(by, iri))? {
+            Some(own) => Ok(vec![own]),
+            None => self.records_about(iri),
+        }
+    }
+
+    /// Returns the newest records that name this IRI as their series or as what
+    /// they serve, by title. While the search is being built there are fewer.
+    fn naming(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
+        let selection = Selection {
+            condition: Condition::Is(Term::Refers, iri.to_owned()),
+            order: vec![Order { key: Key::Title, descending: false }],
+            offset: 0,
+            limit: EACH_MAX,
+            counted: Vec::new(),
+        };
+        let mut found = Vec::new();
+        for id in self.parts.search.select(&selection).map_err(refused)?.ids {
+            found.extend(self.parts.reader.newest(&id)?);
+        }
+        Ok(found)
+    }
+}
+
+/// Returns an entry as it is named on the page of another; `None` for what was
+/// withdrawn.
+fn entry(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
+    let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
+    let said = description(record)?;
+    let title = said.map(|said| Resource::of(&said).title).unwrap_or_default();
+    Ok(Some(Related { relation, id: record.entity(), kind, title }))
+}

@@ -1,0 +1,135 @@
+//! Feeds the search indexer: converts the store's change log into search documents.
+//!
+//! It is here because only this module depends on both the store and the search index, which do not
+//! depend on each other.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use dela_catalogue::quality::{Marks, with_files};
+use dela_protocol::api::DatasetKind;
+use dela_protocol::dcat::Resource;
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::note::Note;
+use dela_protocol::record::{Record, RecordKind};
+use dela_search::Document;
+use dela_search::indexer::{Source, SourceError};
+
+use super::IndexError;
+use super::agencies::{description, profile_in};
+use super::datasets::{dataset_kind, modified, public_editions};
+use super::visible::ShownReader;
+
+/// What the search follows.
+#[derive(Debug, Clone)]
+pub struct SearchSource {
+    reader: ShownReader,
+    names: Arc<Mutex<Names>>,
+}
+
+/// The names of agencies, as they were after the change of that number: thousands of datasets in
+/// a row are of one agency.
+#[derive(Debug, Default)]
+struct Names {
+    at: u64,
+    known: BTreeMap<AgencyId, String>,
+}
+
+impl SearchSource {
+    /// Follows what `reader` reads.
+    pub fn new(reader: ShownReader) -> Self {
+        Self { reader, names: Arc::default() }
+    }
+
+    fn agency_name(&self, agency: &AgencyId) -> Result<String, IndexError> {
+        let last = self.reader.last_change()?;
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        if names.at != last {
+            *names = Names { at: last, known: BTreeMap::new() };
+        }
+        if let Some(name) = names.known.get(agency) {
+            return Ok(name.clone());
+        }
+        let name = profile_in(&self.reader, agency)?.name;
+        names.known.insert(*agency, name.clone());
+        Ok(name)
+    }
+
+    /// Returns the newest record of what is found when an entity has changed: of a dataset,
+    /// where that is what was said of its files.
+    fn changed(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
+        let Some(record) = self.reader.newest(entity)? else { return Ok(None) };
+        let about = match record.kind() {
+            RecordKind::Editions | RecordKind::Withdrawal => record.iri(),
+            _ => Ok(None),
+        };
+        match about.ok().flatten().as_deref().and_then(Editions::dataset_of) {
+            Some(dataset) => Ok(self.reader.newest(&dataset)?),
+            None => Ok(Some(record)),
+        }
+    }
+
+    fn find(&self, entity: &EntityId) -> Result<Option<Document>, IndexError> {
+        let Some(record) = self.changed(entity)? else { return Ok(None) };
+        let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
+        let Some(description) = description(&record)? else { return Ok(None) };
+        let mut resource = Resource::of(&description);
+        let note = if kind == DatasetKind::Note { Note::of(&description) } else { None };
+        if let Some(note) = &note {
+            resource.theme.clone_from(&note.about);
+        }
+        let editions = public_editions(&self.reader, &record.agency(), &record.entity())?;
+        let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
+        // Only datasets are scored.
+        let scored = (kind == DatasetKind::Dataset)
+            .then(|| Marks::of(&description, &with_files(&resource, files)));
+        Ok(Some(Document {
+            id: record.entity(),
+            agency: record.agency(),
+            kind,
+            agency_name: self.agency_name(&record.agency())?,
+            // Only its signature tells when a note came.
+            modified: match note {
+                Some(_) => record.issued_at().to_string(),
+                None => modified(&resource),
+            },
+            signed_at: record.issued_at(),
+            resource,
+            marks: scored.unwrap_or_default(),
+            tables: editions.iter().flat_map(Editions::tables).cloned().collect(),
+            note,
+        }))
+    }
+}
+
+impl Source for SearchSource {
+    fn origin(&self) -> u64 {
+        self.reader.origin()
+    }
+
+    fn first_change(&self) -> Result<u64, SourceError> {
+        Ok(self.reader.first_change()?)
+    }
+
+    fn last_change(&self) -> Result<u64, SourceError> {
+        Ok(self.reader.last_change()?)
+    }
+
+    fn changes_after(
+        &self,
+        number: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, EntityId)>, SourceError> {
+        let changes = self.reader.changes_after(number, limit)?;
+        Ok(changes.into_iter().map(|change| (change.number, change.entity)).collect())
+    }
+
+    fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_> {
+        Box::new(self.reader.entities())
+    }
+
+    fn document(&self, entity: &EntityId) -> Result<Option<Document>, SourceError> {
+        Ok(self.find(entity)?)
+    }
+}

@@ -1,0 +1,215 @@
+//! The data for the start page: totals, a breakdown by subject, and new datasets.
+//!
+//! Invariant: a dataset is new on the date that its agency gives (`dcterms:modified`, or else
+//! `dcterms:issued`). The time when a node received it is ignored, so importing ten thousand old
+//! descriptions does not make them new.
+
+use core::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError};
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::vocabulary;
+use dela_protocol::api::{DatasetKind, FacetValue, Sort};
+use dela_protocol::dcat::{Resource, Text};
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_search::{Filters, Query, Term, kind_name};
+
+use super::agencies::description;
+use super::datasets::refused;
+use super::{Index, IndexError, SearchRequest, State};
+
+/// How many days news are news.
+const NEWS_DAYS: i32 = 7;
+
+/// How many datasets are looked at for news, the latest first: Sweden's agencies
+/// change some 600 a day at most, and reading a thousand takes a fraction of a
+/// second, once for each change of the index.
+const LOOKED_AT_MAX: usize = 1_000;
+
+/// How many are read at a time.
+const PER_STEP: usize = 100;
+
+/// What the start page says.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Front {
+    /// How many datasets there are.
+    pub datasets: u64,
+    /// How many agencies offer some.
+    pub agencies: u64,
+    /// The agency whose node this is.
+    pub agency: AgencyId,
+    /// How many datasets are its own.
+    pub own: u64,
+    /// The themes that there is something about, as a search counts them.
+    pub themes: Vec<FacetValue>,
+    /// What is new.
+    pub news: Arc<News>,
+}
+
+/// What agencies changed lately, as they say: in the last seven days, or else when each
+/// last changed something.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct News {
+    /// Whether it is of the last seven days.
+    pub is_fresh: bool,
+    /// One row for each agency, the latest first.
+    pub agencies: Vec<AgencyNews>,
+    /// Whether more changed in the last seven days than was looked at.
+    pub is_cut: bool,
+}
+
+/// What one agency changed lately.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AgencyNews {
+    /// The agency.
+    pub agency: AgencyId,
+    /// Its name.
+    pub name: String,
+    /// How many of its datasets, in the seven days that end with the last change.
+    pub datasets: u64,
+    /// The one that was changed last.
+    pub latest: EntityId,
+    /// What that is called.
+    pub title: Vec<Text>,
+    /// When.
+    pub on: Day,
+}
+
+/// News as they were last made: of which state of the index, and on which day.
+#[derive(Debug)]
+pub(super) struct Kept {
+    of: (State, Day),
+    news: Arc<News>,
+}
+
+impl Index {
+    /// Returns what the start page says on a day.
+    pub fn front(&self, today: Day) -> Result<Front, IndexError> {
+        // The numbers beside themes are those that a search then shows.
+        let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
+        let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
+        let themes = themes.map(|facet| facet.values).unwrap_or_default();
+        let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
+        let datasets =
+            |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
+        let catalogues = self.catalogues();
+        let offering = catalogues.iter().filter(|catalogue| datasets(Some(&catalogue.id())) > 0);
+        Ok(Front {
+            datasets: datasets(None),
+            agencies: u64::try_from(offering.count()).unwrap_or(u64::MAX),
+            agency: self.parts.own,
+            own: datasets(Some(&self.parts.own)),
+            themes: themes
+                .into_iter()
+                .filter(|theme| vocabulary::theme(&theme.value).is_some())
+                .collect(),
+            news: self.news(today)?,
+        })
+    }
+
+    /// Returns what is new on a day, without looking again as long as nothing has
+    /// changed.
+    fn news(&self, today: Day) -> Result<Arc<News>, IndexError> {
+        let of = (self.now()?, today);
+        // Held while looking: who asks meanwhile waits instead of looking, too.
+        let mut kept = self.news.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(Kept { news, .. }) = kept.as_ref().filter(|kept| kept.of == of) {
+            return Ok(Arc::clone(news));
+        }
+        let news = Arc::new(self.find_news(today)?);
+        *kept = Some(Kept { of, news: Arc::clone(&news) });
+        Ok(news)
+    }
+
+    fn find_news(&self, today: Day) -> Result<News, IndexError> {
+        let mut query = Query {
+            filters: Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
+            sort: Sort::Modified,
+            limit: PER_STEP,
+            ..Query::default()
+        };
+        let begin = today.before(NEWS_DAYS);
+        let (mut changes, mut is_fresh, mut is_cut) = (Vec::new(), false, true);
+        'looking: for _ in 0..LOOKED_AT_MAX / PER_STEP {
+            let hits = self.parts.search.query(&query).map_err(refused)?;
+            for latest in hits.ids {
+                let Some(record) = self.parts.reader.newest(&latest)? else { continue };
+                let Some(description) = description(&record)? else { continue };
+                let resource = Resource::of(&description);
+                let Some(on) = changed_on(&resource).filter(|on| *on <= today) else { continue };
+                // Hits are in the order of `dcterms:modified`: once one is too old, so are
+                // all that follow.
+                if is_fresh && on <= begin && resource.modified.is_some() {
+                    is_cut = false;
+                    break 'looking;
+                }
+                is_fresh |= on > begin;
+                let (agency, title) = (record.agency(), resource.title);
+                changes.push((agency, Changed { datasets: 1, latest, title, on }));
+            }
+            query.after = hits.next;
+            if query.after.is_none() {
+                is_cut = false;
+                break;
+            }
+        }
+        changes.retain(|(_, changed)| !is_fresh || changed.on > begin);
+        let mut agencies = Vec::new();
+        for (agency, Changed { datasets, latest, title, on }) in by_agency(changes) {
+            let name = self.profile(&agency)?.name;
+            agencies.push(AgencyNews { agency, name, datasets, latest, title, on });
+        }
+        agencies.sort_by_key(|news| Reverse((news.on, news.datasets)));
+        Ok(News { is_fresh, agencies, is_cut: is_cut && is_fresh })
+    }
+}
+
+/// Returns the day on which an agency says that it last changed a dataset.
+fn changed_on(resource: &Resource) -> Option<Day> {
+    let said = resource.modified.as_deref().or(resource.issued.as_deref())?;
+    vocabulary::moment(said).map(Day::of)
+}
+
+/// What an agency changed: one dataset, or several of which it is the latest.
+#[derive(Debug)]
+struct Changed {
+    datasets: u64,
+    latest: EntityId,
+    title: Vec<Text>,
+    on: Day,
+}
+
+/// Joins what each agency changed in the seven days that end with its last change.
+fn by_agency(mut changes: Vec<(AgencyId, Changed)>) -> BTreeMap<AgencyId, Changed> {
+    changes.sort_by_key(|(_, changed)| Reverse(changed.on));
+    let mut agencies: BTreeMap<AgencyId, Changed> = BTreeMap::new();
+    for (agency, changed) in changes {
+        let last = agencies.entry(agency).or_insert(Changed { datasets: 0, ..changed });
+        last.datasets += u64::from(changed.on > last.on.before(NEWS_DAYS));
+    }
+    agencies
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_of_seven_days_are_joined_by_agency() {
+        let (one, two) = (AgencyId::from_bytes([1; 32]), AgencyId::from_bytes([2; 32]));
+        let changed = |agency, number, on| {
+            let (latest, on) = (EntityId::from_bytes([number; 16]), Day::parse(on).unwrap());
+            (agency, Changed { datasets: 1, latest, title: Vec::new(), on })
+        };
+        let found = by_agency(vec![
+            changed(one, 1, "2026-11-20"),
+            changed(two, 2, "2026-10-05"),
+            changed(one, 3, "2026-11-26"),
+            changed(one, 4, "2026-11-19"),
+        ]);
+        let one = &found[&one];
+        assert_eq!((one.datasets, one.latest), (2, EntityId::from_bytes([3; 16])));
+        assert_eq!(found[&two].datasets, 1);
+    }
+}

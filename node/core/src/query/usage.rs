@@ -1,0 +1,370 @@
+//! Usage counts and searches without results, summed over the counts that agencies have signed.
+//!
+//! Each node counts the uses that it serves, regardless of the publisher. The total for a dataset
+//! is the sum over all nodes. It is a lower bound, because some nodes may not count.
+//!
+//! Invariants:
+//! - A month is summed after it has ended, and again only when an agency's counts change.
+//! - Only datasets known to this node are summed, so counts for non-existent datasets use no
+//!   memory.
+
+use core::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError};
+
+use dela_catalogue::calendar::Day;
+use dela_protocol::api::{CountReport, CountedUses, DatasetUses, MonthUses, Sought};
+use dela_protocol::counts::{Counts, Uses};
+use dela_protocol::dcat::Resource;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::RecordKind;
+use dela_search::Matching;
+
+use super::months::months_before;
+use super::{DatasetName, Described, Index, IndexError, SearchRequest, State};
+
+/// How many months are added up.
+const MONTHS: usize = 12;
+
+/// How many datasets are added up by name in a month: twice as many as Sweden has.
+const DATASETS_MAX: usize = 50_000;
+
+/// How many searches are added up in a month: more than people read.
+const SEARCHES_MAX: usize = 5_000;
+
+/// How many of those are asked anew, to leave out what finds something today: each takes some
+/// milliseconds, once for each change of the index.
+const SEARCHES_ASKED_MAX: usize = 100;
+
+/// How many changes are looked through at a time for counts.
+const CHANGES_AT_A_TIME: usize = 10_000;
+
+/// How often something was used, and how many agencies have counted that at least.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Used {
+    /// How often.
+    pub uses: Uses,
+    /// By how many, each at its own node.
+    pub counted_by: u64,
+}
+
+impl Used {
+    /// Adds uses of something else, or in another month: the same agencies may have counted.
+    fn and(mut self, other: Self) -> Self {
+        self.uses.add(other.uses);
+        self.counted_by = self.counted_by.max(other.counted_by);
+        self
+    }
+
+    /// Adds what one more agency has counted.
+    fn add(&mut self, uses: Uses) {
+        self.uses.add(uses);
+        self.counted_by += 1;
+    }
+}
+
+/// What was added up, and up to which change.
+#[derive(Debug, Default)]
+pub(super) struct Added {
+    through: u64,
+    months: BTreeMap<String, Arc<Month>>,
+}
+
+/// A month, added up over agencies.
+#[derive(Debug, Default)]
+struct Month {
+    /// By whose datasets they are.
+    datasets: BTreeMap<AgencyId, BTreeMap<EntityId, Used>>,
+    /// How many of these there are.
+    count: usize,
+    /// All uses, also those of datasets that were not counted by name.
+    all: Used,
+    /// On how many days something was looked for in vain, and at how many nodes.
+    searches: BTreeMap<String, (u64, u64)>,
+}
+
+impl Month {
+    fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> Used {
+        let Some(agency) = agency else { return self.all };
+        let own = self.datasets.get(agency);
+        match dataset {
+            Some(dataset) => own.and_then(|own| own.get(dataset)).copied().unwrap_or_default(),
+            None => {
+                own.into_iter().flat_map(BTreeMap::values).copied().fold(Used::default(), Used::and)
+            }
+        }
+    }
+}
+
+/// What people look for in vain, as it was last found: of which state of the index and day.
+pub(super) type KeptSearches = Option<((State, Day), Arc<Vec<Sought>>)>;
+
+impl Index {
+    /// Returns how often a dataset of an agency was used in the last twelve whole months, or all
+    /// that it offers.
+    pub fn used(
+        &self,
+        agency: &AgencyId,
+        dataset: Option<&EntityId>,
+        today: Day,
+    ) -> Result<Used, IndexError> {
+        let months = self.months(today)?;
+        let months = months.iter().map(|(_, month)| month.of(Some(agency), dataset));
+        Ok(months.fold(Used::default(), Used::and))
+    }
+
+    /// Returns how often the datasets of an agency, or of all, were used in the last twelve whole
+    /// months, with so many of them by name.
+    pub fn uses(
+        &self,
+        agency: Option<&AgencyId>,
+        limit: usize,
+        today: Day,
+    ) -> Result<CountReport, IndexError> {
+        if let Some(agency) = agency {
+            self.catalogue(agency)?;
+        }
+        let months = self.months(today)?;
+        let mut by_dataset: BTreeMap<EntityId, Used> = BTreeMap::new();
+        for (_, month) in &months {
+            let own =
+                month.datasets.iter().filter(|(whose, _)| agency.is_none_or(|one| one == *whose));
+            for (dataset, used) in own.flat_map(|(_, datasets)| datasets) {
+                let sum = by_dataset.entry(*dataset).or_default();
+                *sum = sum.and(*used);
+            }
+        }
+        let mut by_dataset: Vec<(EntityId, Used)> = by_dataset.into_iter().collect();
+        by_dataset.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
+        let mut datasets = Vec::new();
+        for (dataset, used) in by_dataset {
+            if datasets.len() >= limit {
+                break;
+            }
+            datasets.extend(self.named_uses(dataset, used)?);
+        }
+        let report = report(&months, agency, None);
+        Ok(CountReport { agency: agency.copied(), datasets, ..report })
+    }
+
+    /// Returns the same of one dataset, with which agency has counted what.
+    pub fn uses_of(&self, name: &DatasetName, today: Day) -> Result<CountReport, IndexError> {
+        let Described { record, .. } = self.described(name)?;
+        let (agency, dataset) = (record.agency(), record.entity());
+        let months = self.months(today)?;
+        let mut counted = Vec::new();
+        for (name, _) in months
+            .iter()
+            .rev()
+            .filter(|(_, month)| month.of(Some(&agency), Some(&dataset)).counted_by > 0)
+        {
+            for by in self.catalogues() {
+                let Some(counts) = self.counts_of(&by.id(), name)? else { continue };
+                let place = counts.datasets.binary_search_by_key(&dataset, |one| one.dataset);
+                let Some(one) = place.ok().and_then(|place| counts.datasets.get(place)) else {
+                    continue;
+                };
+                counted.push(CountedUses {
+                    month: name.clone(),
+                    agency: by.id(),
+                    agency_name: self.profile_of(&by)?.name,
+                    uses: one.uses,
+                });
+            }
+        }
+        let report = report(&months, Some(&agency), Some(&dataset));
+        let used = Used { uses: report.uses, counted_by: report.counted_by };
+        let datasets = self.named_uses(dataset, used)?.into_iter().collect();
+        Ok(CountReport {
+            agency: Some(agency),
+            dataset: Some(dataset),
+            datasets,
+            counted,
+            ..report
+        })
+    }
+
+    /// Returns what people look for in vain, the most frequent first.
+    pub fn sought(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
+        let of = (self.now()?, today);
+        // Held while looking: who asks meanwhile waits instead of looking, too.
+        let mut kept = self.sought.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, sought)) = kept.as_ref().filter(|(known, _)| *known == of) {
+            return Ok(Arc::clone(sought));
+        }
+        let mut all: BTreeMap<String, Sought> = BTreeMap::new();
+        for (name, month) in self.months(today)? {
+            for (words, (days, counted_by)) in &month.searches {
+                let one = all.entry(words.clone()).or_insert_with(|| Sought {
+                    words: words.clone(),
+                    days: 0,
+                    counted_by: 0,
+                    month: String::new(),
+                });
+                one.days += days;
+                one.counted_by = one.counted_by.max(*counted_by);
+                one.month.clone_from(&name);
+            }
+        }
+        let mut sought: Vec<Sought> = all.into_values().collect();
+        sought.sort_by_key(|one| (Reverse((one.counted_by, one.days)), one.words.clone()));
+        sought.truncate(SEARCHES_ASKED_MAX);
+        let mut still = Vec::new();
+        for one in sought {
+            let (words, matching) = (one.words.clone(), Matching::Most);
+            let request = SearchRequest { words, matching, limit: 1, ..SearchRequest::default() };
+            let found = self.search(&request)?;
+            still.extend(Some(one).filter(|_| found.total == 0 || found.corrected.is_some()));
+        }
+        let sought = Arc::new(still);
+        *kept = Some((of, Arc::clone(&sought)));
+        Ok(sought)
+    }
+
+    fn named_uses(&self, dataset: EntityId, used: Used) -> Result<Option<DatasetUses>, IndexError> {
+        let Described { record, description } = match self.described(&DatasetName::Id(dataset)) {
+            Ok(described) => described,
+            // Withdrawn or hidden since.
+            Err(
+                IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. },
+            ) => {
+                return Ok(None);
+            }
+            Err(error) => return Err(error),
+        };
+        let agency = record.agency();
+        Ok(Some(DatasetUses {
+            dataset,
+            title: Resource::of(&description).title,
+            agency,
+            agency_name: self.profile(&agency)?.name,
+            counted_by: used.counted_by,
+            uses: used.uses,
+        }))
+    }
+
+    /// Returns the last twelve whole months, the oldest first.
+    fn months(&self, today: Day) -> Result<Vec<(String, Arc<Month>)>, IndexError> {
+        let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
+        names.reverse();
+        // Held while adding up, as for searches.
+        let mut added = self.added.lock().unwrap_or_else(PoisonError::into_inner);
+        let (through, changed) = self.changed_months(added.through, &names)?;
+        added.through = through;
+        added.months.retain(|name, _| names.contains(name) && !changed.contains(name));
+        let (mut months, mut whose) = (Vec::with_capacity(MONTHS), BTreeMap::new());
+        for name in names {
+            let month = match added.months.get(&name) {
+                Some(month) => Arc::clone(month),
+                None => Arc::new(self.add_up(&name, &mut whose)?),
+            };
+            added.months.insert(name.clone(), Arc::clone(&month));
+            months.push((name, month));
+        }
+        Ok(months)
+    }
+
+    /// Returns of which months somebody's counts have changed after a change, and the last change
+    /// that was looked at.
+    fn changed_months(
+        &self,
+        after: u64,
+        names: &[String],
+    ) -> Result<(u64, BTreeSet<String>), IndexError> {
+        let reader = &self.parts.reader;
+        if after == 0 || after.saturating_add(1) < reader.first_change()? {
+            return Ok((reader.last_change()?, names.iter().cloned().collect()));
+        }
+        let (mut through, mut changed) = (after, BTreeSet::new());
+        let mut entities: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
+        loop {
+            let changes = reader.changes_after(through, CHANGES_AT_A_TIME)?;
+            let Some(last) = changes.last() else { return Ok((through, changed)) };
+            through = last.number;
+            for change in changes {
+                let of = |month: &String| EntityId::of(&change.agency, &Counts::iri(month));
+                let own = entities.entry(change.agency);
+                let own = own.or_insert_with(|| names.iter().map(of).collect());
+                let place = own.iter().position(|entity| *entity == change.entity);
+                changed.extend(place.and_then(|place| names.get(place)).cloned());
+            }
+        }
+    }
+
+    /// Adds up a month. `whose` remembers whose the datasets are: most are counted by many
+    /// agencies, and in every month.
+    fn add_up(
+        &self,
+        name: &str,
+        whose: &mut BTreeMap<EntityId, AgencyId>,
+    ) -> Result<Month, IndexError> {
+        let mut month = Month::default();
+        for catalogue in self.catalogues() {
+            let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
+            let mut all = counts.others;
+            for one in counts.datasets {
+                all.add(one.uses);
+                let known = whose.get(&one.dataset).copied();
+                let found = match known {
+                    Some(agency) => Some(agency),
+                    None => self.parts.reader.agency_of(&one.dataset),
+                };
+                let Some(agency) = found else { continue };
+                if known.is_none() && whose.len() < DATASETS_MAX {
+                    whose.insert(one.dataset, agency);
+                }
+                let own = month.datasets.entry(agency).or_default();
+                match own.get_mut(&one.dataset) {
+                    Some(used) => used.add(one.uses),
+                    None if month.count < DATASETS_MAX => {
+                        month.count += 1;
+                        own.insert(one.dataset, Used { uses: one.uses, counted_by: 1 });
+                    }
+                    None => {}
+                }
+            }
+            month.all.add(all);
+            for one in counts.searches {
+                let is_full = month.searches.len() >= SEARCHES_MAX;
+                if is_full && !month.searches.contains_key(&one.words) {
+                    continue;
+                }
+                let (days, counted_by) = month.searches.entry(one.words).or_default();
+                *days += u64::from(one.days);
+                *counted_by += 1;
+            }
+        }
+        Ok(month)
+    }
+
+    /// Returns what an agency has signed of a month.
+    fn counts_of(&self, agency: &AgencyId, month: &str) -> Result<Option<Counts>, IndexError> {
+        let entity = EntityId::of(agency, &Counts::iri(month));
+        let record = self.parts.reader.newest(&entity)?;
+        let record = record.filter(|record| record.kind() == RecordKind::Counts);
+        // What cannot have been counted, or is of another month than it says, counts for nothing.
+        let counts = record.and_then(|record| Counts::decode(record.body()).ok());
+        Ok(counts.filter(|counts| counts.month == month))
+    }
+}
+
+/// Returns the sums of months, without the datasets.
+fn report(
+    months: &[(String, Arc<Month>)],
+    agency: Option<&AgencyId>,
+    dataset: Option<&EntityId>,
+) -> CountReport {
+    let used: Vec<Used> = months.iter().map(|(_, month)| month.of(agency, dataset)).collect();
+    let sum = used.iter().copied().fold(Used::default(), Used::and);
+    let months = months.iter().zip(&used).map(|((name, _), used)| MonthUses {
+        month: name.clone(),
+        counted_by: used.counted_by,
+        uses: used.uses,
+    });
+    CountReport {
+        uses: sum.uses,
+        counted_by: sum.counted_by,
+        months: months.collect(),
+        ..CountReport::default()
+    }
+}

@@ -1,0 +1,338 @@
+//! The sandbox for untrusted input: each document, or all documents from one URL, is parsed in a
+//! separate worker process with no network, no file access and limited memory.
+//!
+//! This module is the node's side. The worker is in `serve` and uses only
+//! [`dela_catalogue::reading`]. It requests further documents from the node and returns its results
+//! in frames.
+//!
+//! Invariants:
+//! - A result is accepted only after the final frame and a successful exit. Partial output is
+//!   discarded.
+//! - If the caller stops waiting, the worker is killed.
+//! - If a document crashes the worker, the node keeps running and reports the cause.
+
+use std::io;
+use std::process::Stdio;
+use std::sync::Arc;
+
+use dela_catalogue::fetch::{Answer, Fetch, NoWeb, Request};
+use dela_catalogue::reading::{self, Account, Place, Reading, Task, Unreadable};
+use dela_os::subprocess::{Death, Limits, Program, Role};
+use dela_protocol::description::Description;
+use dela_protocol::record::{RecordKind, Statement};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::{Child, ChildStdin, ChildStdout};
+use tokio::sync::oneshot;
+
+mod contents;
+mod frame;
+mod statistics;
+mod worker;
+
+pub use contents::serve_contents;
+pub use dela_files::Contents;
+use frame::{Answered, Kind, Wanted};
+pub use statistics::{Said, serve_statistics};
+pub use worker::serve;
+
+/// The memory of a reader. A catalogue of 60 MB takes 300 to 750 MB, by its form,
+/// and the worst file within the bounds of [`dela_catalogue::rdf`] 900 MB.
+const MEMORY_BYTES: u64 = 1024 * 1024 * 1024;
+
+/// What a reader may take of a processor for one file: ten times what the worst
+/// takes.
+const FILE_SECONDS: u64 = 60;
+
+/// What it may take for an address, which may have eight times the longest file.
+const ADDRESS_SECONDS: u64 = 8 * FILE_SECONDS;
+
+/// The most bytes of statements that one reading brings: as many as are read of an
+/// address.
+const STATEMENT_BYTES_MAX: usize = 512 * 1024 * 1024;
+
+/// As much as a pipe holds is written and read at a time: twenty statements.
+const PIPE_BYTES: usize = 64 * 1024;
+
+/// How much is kept of what a reader says to its operator.
+const SAID_BYTES_MAX: u64 = 4 * 1024;
+
+/// Returns what a reader may take for a task.
+fn limits(task: &Task) -> Limits {
+    let processor_seconds = match task.place {
+        Place::File { .. } => FILE_SECONDS,
+        Place::Address { .. } => ADDRESS_SECONDS,
+    };
+    Limits { memory_bytes: MEMORY_BYTES, processor_seconds }
+}
+
+/// What to do where the node cannot start a reader.
+pub const NOT_STARTED_HINT: &str =
+    "try again; if the error persists, the node's machine is out of memory or processes";
+
+/// Why nothing was read.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// It cannot be read.
+    #[error(transparent)]
+    Unreadable(#[from] Unreadable),
+    /// The node cannot start a reader.
+    #[error("the node cannot start a parser process: {0}")]
+    NotStarted(#[source] io::Error),
+    /// The node is stopping.
+    #[error("the node is stopping")]
+    Stopped,
+}
+
+/// Who reads. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Readers {
+    program: Option<Program>,
+}
+
+/// Documents of the web, for a reader that has none.
+pub type Web = Arc<dyn Fetch + Send + Sync>;
+
+impl Readers {
+    /// Reads in processes that are this program started anew.
+    pub fn new(program: Program) -> Self {
+        Self { program: Some(program) }
+    }
+
+    /// Reads in this process, on a thread: for tests, whose program is another, and
+    /// for catalogues of one's own.
+    pub fn in_this_process() -> Self {
+        Self { program: None }
+    }
+
+    /// Reads a file.
+    pub async fn file(
+        &self,
+        task: Task,
+        file: impl AsRef<[u8]> + Send + 'static,
+    ) -> Result<Reading, ReadError> {
+        let read = self.read(task, file, Arc::new(NoWeb)).await?;
+        // Nothing was known of a file that could be as before.
+        read.ok_or(ReadError::Stopped)
+    }
+
+    /// Reads what is at an address; returns nothing where that is as it was.
+    pub async fn address(&self, task: Task, web: Web) -> Result<Option<Reading>, ReadError> {
+        self.read(task, [], web).await
+    }
+
+    async fn read(
+        &self,
+        task: Task,
+        file: impl AsRef<[u8]> + Send + 'static,
+        web: Web,
+    ) -> Result<Option<Reading>, ReadError> {
+        let Some(program) = self.program else {
+            let read = on_thread(move || reading::read(&task, file.as_ref(), &*web));
+            return Ok(read.await.ok_or(ReadError::Stopped)??);
+        };
+        let command = program.command(Role::Reader).map_err(ReadError::NotStarted)?;
+        let mut command = tokio::process::Command::from(command);
+        command.kill_on_drop(true);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().map_err(ReadError::NotStarted)?;
+        let mut talk = Talk::with(&mut child, web)?;
+        let said = said(&mut child);
+        let (heard, said) = tokio::join!(
+            async {
+                let heard = talk.all(&task, file.as_ref()).await;
+                // It reads until nobody speaks any more.
+                drop(talk);
+                heard
+            },
+            said
+        );
+        let status = child.wait().await.map_err(ReadError::NotStarted)?;
+        match heard {
+            Ok(heard) if status.success() => {
+                if !said.is_empty() {
+                    tracing::debug!(said, "a parser process wrote to stderr");
+                }
+                Ok(heard?)
+            }
+            _ => Err(died(Death::of(status, &said), &said, &task).into()),
+        }
+    }
+}
+
+/// Reads the beginning of what a reader says to its operator, and lets it say the
+/// rest to nobody.
+async fn said(child: &mut Child) -> String {
+    let Some(mut stderr) = child.stderr.take() else { return String::new() };
+    let mut said = Vec::new();
+    drop((&mut stderr).take(SAID_BYTES_MAX).read_to_end(&mut said).await);
+    drop(tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await);
+    String::from_utf8_lossy(&said).trim().to_owned()
+}
+
+/// Says why a reader has died.
+fn died(death: Death, said: &str, task: &Task) -> Unreadable {
+    tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
+    let Limits { memory_bytes, processor_seconds } = limits(task);
+    let split = "split the catalogue into several files, or remove unnecessary data";
+    let (message, hint) = match death {
+        Death::Memory => {
+            (format!("parsing needs more than {} MiB of memory", memory_bytes >> 20), split)
+        }
+        Death::Work => {
+            (format!("parsing needs more than {processor_seconds} s of CPU time"), split)
+        }
+        Death::Depth => (
+            "the document is nested too deeply to be parsed".to_owned(),
+            "describe the resources side by side instead of nesting them",
+        ),
+        Death::Killed => (
+            "the operating system killed the parser process, probably because memory is low"
+                .to_owned(),
+            "try again; if it happens often, the node's machine needs more memory",
+        ),
+        Death::Bug => (
+            "the parser process crashed because of a bug in Dela".to_owned(),
+            "please report the bug, with the file if it is public; the node's log has details",
+        ),
+    };
+    let message = match &task.place {
+        Place::File { .. } => message,
+        Place::Address { address, .. } => format!("{address}: {message}"),
+    };
+    Unreadable {
+        message,
+        line: None,
+        hint: hint.to_owned(),
+        may_pass: death == Death::Killed,
+        retry_after: None,
+        is_refused: false,
+    }
+}
+
+/// The node's end of the pipes.
+struct Talk {
+    to: ChildStdin,
+    from: BufReader<ChildStdout>,
+    web: Web,
+    statements: Vec<Statement>,
+    statement_bytes: usize,
+}
+
+impl Talk {
+    fn with(child: &mut Child, web: Web) -> Result<Self, ReadError> {
+        let none =
+            || ReadError::NotStarted(io::Error::other("the process has no stdin or stdout pipe"));
+        let to = child.stdin.take().ok_or_else(none)?;
+        let from = BufReader::with_capacity(PIPE_BYTES, child.stdout.take().ok_or_else(none)?);
+        Ok(Self { to, from, web, statements: Vec::new(), statement_bytes: 0 })
+    }
+
+    /// Says what is to be read, and hears what comes of it. An error is one of the
+    /// pipes, or of what the reader says: how it ended tells why.
+    async fn all(
+        &mut self,
+        task: &Task,
+        file: &[u8],
+    ) -> io::Result<Result<Option<Reading>, Unreadable>> {
+        self.send(Kind::Task, &serde_json::to_vec(task)?).await?;
+        if matches!(task.place, Place::File { .. }) {
+            self.send(Kind::Body, file).await?;
+        }
+        loop {
+            let (kind, body) = self.hear().await?;
+            match kind {
+                Kind::Statement => self.take(&body)?,
+                Kind::Want => self.answer(serde_json::from_slice(&body)?).await?,
+                Kind::Unchanged => return Ok(Ok(None)),
+                Kind::Unreadable => return Ok(Err(serde_json::from_slice(&body)?)),
+                Kind::Done => {
+                    let account: Account = serde_json::from_slice(&body)?;
+                    let statements = core::mem::take(&mut self.statements);
+                    return Ok(Ok(Some(Reading { statements, account })));
+                }
+                Kind::Task | Kind::Body | Kind::Answer => return Err(unexpected()),
+            }
+        }
+    }
+
+    async fn send(&mut self, kind: Kind, body: &[u8]) -> io::Result<()> {
+        self.to.write_all(&frame::header(kind, body)).await?;
+        self.to.write_all(body).await?;
+        self.to.flush().await
+    }
+
+    async fn hear(&mut self) -> io::Result<(Kind, Vec<u8>)> {
+        let mut header = [0; frame::HEADER_BYTES];
+        self.from.read_exact(&mut header).await?;
+        let (kind, length) = frame::read_header(header).ok_or_else(unexpected)?;
+        let mut body = vec![0; length];
+        self.from.read_exact(&mut body).await?;
+        Ok((kind, body))
+    }
+
+    /// Takes a statement, which must be one: it is going to be signed.
+    fn take(&mut self, frame: &[u8]) -> io::Result<()> {
+        let (kind, body) = frame.split_first().ok_or_else(unexpected)?;
+        self.statement_bytes += body.len();
+        let iri = Description::validate(body).map_err(|_| unexpected())?.to_owned();
+        let kind = RecordKind::from_number(*kind);
+        let is_entry = matches!(
+            kind,
+            RecordKind::Dataset
+                | RecordKind::DataService
+                | RecordKind::DatasetSeries
+                | RecordKind::Catalogue
+        );
+        if !is_entry || self.statement_bytes > STATEMENT_BYTES_MAX {
+            return Err(unexpected());
+        }
+        self.statements.push(Statement { iri, kind, body: body.to_vec() });
+        Ok(())
+    }
+
+    /// Gets a document for the reader.
+    async fn answer(&mut self, wanted: Wanted) -> io::Result<()> {
+        let web = Arc::clone(&self.web);
+        let answer = on_thread(move || {
+            let Wanted { address, accept, bytes_max, known } = &wanted;
+            web.get_with_links(&Request {
+                address,
+                accept,
+                bytes_max: *bytes_max,
+                known: known.as_ref(),
+            })
+        });
+        let answer = answer.await.ok_or_else(unexpected)?;
+        let (answered, body) = match answer {
+            Ok((Answer::NotModified, _)) => (Answered::NotModified, None),
+            Ok((Answer::Found(mut document), links)) => {
+                let body = core::mem::take(&mut document.body);
+                (Answered::Found(document, links), Some(body))
+            }
+            Err(error) => (Answered::Failed(error), None),
+        };
+        self.send(Kind::Answer, &serde_json::to_vec(&answered)?).await?;
+        match body {
+            Some(body) => self.send(Kind::Body, &body).await,
+            None => Ok(()),
+        }
+    }
+}
+
+fn unexpected() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "unexpected message from the parser process")
+}
+
+/// Does what waits for a server, or for a document, on a thread that nobody waits
+/// for: not the end of the process either. Returns nothing where the thread died.
+pub(crate) async fn on_thread<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let (sender, receiver) = oneshot::channel();
+    let begun = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
+        // Whoever asked may have given up.
+        drop(sender.send(work()));
+    });
+    begun.ok()?;
+    receiver.await.ok()
+}

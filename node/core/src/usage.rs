@@ -1,0 +1,423 @@
+//! Usage counts: page views, downloads, table queries and searches without results on this node.
+//!
+//! `http` decides which requests count as a use. This module adds them up, per day for the node and
+//! per month for each dataset. When a month ends, the agency signs its totals
+//! ([`Publisher::put_counts`](crate::publish::Publisher)) and they are removed from the file.
+//!
+//! Invariants:
+//! - Only totals, and search terms used by several people (`searches`), are written to disk.
+//!   Nothing that identifies a visitor is written; the data for deduplication stays in memory for
+//!   one day (`visitors`).
+//! - A repeated request from a visitor counts once a day, so that one person cannot make a dataset
+//!   look popular.
+//! - If the node is killed, it loses the counts of the last `PERIOD`.
+
+use core::net::IpAddr;
+use core::time::Duration;
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use dela_catalogue::calendar::Day;
+use dela_os::clock::now;
+use dela_os::state_file::SealError;
+use dela_os::{atomic_file, data_folder, state_file};
+use dela_protocol::api::DayUses;
+use dela_protocol::counts::{Counts, DatasetCounts, Uses};
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::COUNTED_DATASETS_MAX;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
+
+use crate::config::Config;
+use crate::publish::Publisher;
+use crate::query::months::{month_of, months_before};
+
+mod failed_searches;
+mod visitors;
+
+use failed_searches::Searches;
+use visitors::Visitors;
+
+/// What the file begins with.
+const FORM: &str = "dela counts 1";
+
+/// How often the file is written, and months that are over are signed.
+const PERIOD: Duration = Duration::from_secs(2 * 60);
+
+/// How many days are kept: a year, and the month in which one looks back at it.
+const DAYS_KEPT: usize = 400;
+
+/// How many months wait to be signed: an agency that could sign nothing for a year has lost more
+/// than its counts.
+const MONTHS_KEPT: usize = 12;
+
+/// How many datasets are counted by name in a month: more than are signed, so that one that is
+/// new late in the month can still be among those.
+const DATASETS_KEPT: usize = 4 * COUNTED_DATASETS_MAX;
+
+/// How many uses of one visitor count in a day: nobody reads about more datasets, and who does is
+/// a program that calls itself a browser.
+const USES_EACH_MAX: u16 = 100;
+
+/// How many searches in vain of one visitor count in a day.
+const SEARCHES_EACH_MAX: u16 = 20;
+
+/// In what way data are used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Way {
+    /// The page of a dataset was opened.
+    Opened,
+    /// A file was fetched.
+    File,
+    /// A table was asked.
+    Table,
+}
+
+impl Way {
+    /// Returns its name, as the API has it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Opened => "opened",
+            Self::File => "files",
+            Self::Table => "tables",
+        }
+    }
+
+    const fn once(self) -> Uses {
+        let none = Uses { opened: 0, files: 0, tables: 0 };
+        match self {
+            Self::Opened => Uses { opened: 1, ..none },
+            Self::File => Uses { files: 1, ..none },
+            Self::Table => Uses { tables: 1, ..none },
+        }
+    }
+}
+
+/// What is counted at this node. Cloning shares it.
+#[derive(Debug, Clone, Default)]
+pub struct Counting {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug, Default)]
+struct Inner {
+    /// Where it is kept; nowhere in tests.
+    file: Option<PathBuf>,
+    state: Mutex<State>,
+    /// Held by who writes the file: counting goes on meanwhile.
+    writing: Mutex<()>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    kept: Kept,
+    today: Option<Today>,
+    /// Whether the file has to be written.
+    is_changed: bool,
+}
+
+/// Who was counted today.
+#[derive(Debug)]
+struct Today {
+    day: Day,
+    users: Visitors,
+    searchers: Visitors,
+}
+
+/// All that is written.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Kept {
+    /// All uses, by day.
+    days: Vec<DayUses>,
+    /// What is not signed yet, by month.
+    months: BTreeMap<String, Month>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Month {
+    datasets: BTreeMap<EntityId, Uses>,
+    /// Uses of datasets beyond those that are counted by name.
+    others: Uses,
+    searches: Searches,
+}
+
+impl Counting {
+    /// Takes up what was counted before. A file that cannot be read is told of, and counting
+    /// begins anew.
+    pub fn open(file: PathBuf) -> Self {
+        let kept = match state_file::read(&file, FORM) {
+            Ok(kept) => kept,
+            Err(SealError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+                Kept::default()
+            }
+            Err(error) => {
+                tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
+                Kept::default()
+            }
+        };
+        let state = Mutex::new(State { kept, ..State::default() });
+        Self { inner: Arc::new(Inner { file: Some(file), state, writing: Mutex::default() }) }
+    }
+
+    /// Begins to count, to keep the counts and to have them signed, unless that is not wanted.
+    pub fn start(config: &Config, publisher: Publisher, stop: CancellationToken) -> Option<Self> {
+        let counting =
+            config.count_uses.then(|| Self::open(config.data.join(data_folder::COUNTS)))?;
+        tokio::spawn(counting.clone().follow(publisher, stop, now));
+        Some(counting)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Counts a use, unless this visitor's counts already; returns whether it did.
+    pub fn used(&self, dataset: EntityId, way: Way, visitor: IpAddr, now: Timestamp) -> bool {
+        let mut state = self.state();
+        let Some(today) = state.today(now) else { return false };
+        let (day, what) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
+        if !today.users.is_new(visitor, &what) {
+            return false;
+        }
+        state.is_changed = true;
+        state.kept.of(day).uses.add(way.once());
+        let month = state.kept.month(day);
+        let has_room = month.datasets.len() < DATASETS_KEPT;
+        match month.datasets.get_mut(&dataset) {
+            Some(uses) => uses.add(way.once()),
+            None if has_room => drop(month.datasets.insert(dataset, way.once())),
+            None => month.others.add(way.once()),
+        }
+        true
+    }
+
+    /// Counts a search that found nothing. Its words are kept where they are nobody's own.
+    pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {
+        let Some(words) = failed_searches::countable(words) else { return };
+        let mut state = self.state();
+        let Some(today) = state.today(now) else { return };
+        let day = today.day;
+        if !today.searchers.is_new(visitor, words.as_bytes()) {
+            return;
+        }
+        state.is_changed = true;
+        state.kept.of(day).in_vain += 1;
+        state.kept.month(day).searches.ask(&words, day);
+    }
+
+    /// Returns what was counted on each day, the oldest first.
+    pub fn days(&self) -> Vec<DayUses> {
+        self.state().kept.days.clone()
+    }
+
+    /// Returns what was counted in the months that are over and not signed, the oldest first.
+    pub fn due(&self, now: Timestamp) -> Vec<Counts> {
+        let this = month_of(Day::of(now));
+        let mut state = self.state();
+        let State { kept, is_changed, .. } = &mut *state;
+        let over = kept.months.range_mut(..this);
+        over.map(|(name, month)| {
+            *is_changed |= month.searches.forget_waiting();
+            month.counts(name)
+        })
+        .collect()
+    }
+
+    /// Forgets a month, which was signed.
+    pub fn forget(&self, month: &str) {
+        let mut state = self.state();
+        state.is_changed |= state.kept.months.remove(month).is_some();
+    }
+
+    /// Writes what has changed. Blocks.
+    pub fn keep(&self) {
+        let Some(file) = &self.inner.file else { return };
+        let _writing = self.inner.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let sealed = {
+            let mut state = self.state();
+            if !core::mem::take(&mut state.is_changed) {
+                return;
+            }
+            state_file::seal(FORM, &state.kept)
+        };
+        if let Err(error) = sealed.and_then(|text| atomic_file::replace_private(file, &text)) {
+            tracing::warn!(%error, "could not save the usage counts");
+            self.state().is_changed = true;
+        }
+    }
+
+    /// Keeps what is counted and has it signed, until `stop` is cancelled.
+    pub async fn follow(
+        self,
+        publisher: Publisher,
+        stop: CancellationToken,
+        now: fn() -> Timestamp,
+    ) {
+        loop {
+            for counts in self.due(now()) {
+                let month = counts.month.clone();
+                match publisher.put_counts(counts).await {
+                    Ok(()) => self.forget(&month),
+                    Err(error) => {
+                        // The agency waits for its own catalogue, or to be admitted.
+                        tracing::debug!(%error, month, "could not sign usage counts; will retry");
+                        break;
+                    }
+                }
+            }
+            let kept = self.clone();
+            // Only a runtime that ends does not run it, and who stops the node keeps it.
+            drop(tokio::task::spawn_blocking(move || kept.keep()).await);
+            tokio::select! {
+                () = stop.cancelled() => return,
+                () = tokio::time::sleep(PERIOD) => {}
+            }
+        }
+    }
+}
+
+impl State {
+    /// Returns who was counted today; `None` where the system gives no chance for a new key.
+    fn today(&mut self, now: Timestamp) -> Option<&mut Today> {
+        let day = Day::of(now);
+        if self.today.as_ref().is_none_or(|today| today.day != day) {
+            let users = Visitors::new(USES_EACH_MAX).ok()?;
+            let searchers = Visitors::new(SEARCHES_EACH_MAX).ok()?;
+            self.today = Some(Today { day, users, searchers });
+        }
+        self.today.as_mut()
+    }
+}
+
+impl Kept {
+    /// Returns the counts of a day.
+    fn of(&mut self, day: Day) -> &mut DayUses {
+        let date = day.to_string();
+        let place = self.days.binary_search_by(|known| known.date.cmp(&date));
+        let place = place.unwrap_or_else(|place| {
+            self.days.insert(place, DayUses { date, ..DayUses::default() });
+            let over = self.days.len().saturating_sub(DAYS_KEPT).min(place);
+            self.days.drain(..over);
+            place - over
+        });
+        &mut self.days[place]
+    }
+
+    /// Returns the counts of the month of a day.
+    fn month(&mut self, day: Day) -> &mut Month {
+        let name = month_of(day);
+        if self.months.len() >= MONTHS_KEPT && !self.months.contains_key(&name) {
+            self.months.pop_first();
+        }
+        self.months.entry(name).or_default()
+    }
+}
+
+impl Month {
+    /// Returns what is signed of it: the datasets used most by name.
+    fn counts(&self, month: &str) -> Counts {
+        let used = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));
+        let mut used: Vec<(EntityId, Uses)> = used.collect();
+        used.sort_by_key(|(dataset, uses)| (core::cmp::Reverse(uses.total()), *dataset));
+        let mut others = self.others;
+        for (_, uses) in used.iter().skip(COUNTED_DATASETS_MAX) {
+            others.add(*uses);
+        }
+        used.truncate(COUNTED_DATASETS_MAX);
+        used.sort_by_key(|(dataset, _)| *dataset);
+        let datasets = used.into_iter().map(|(dataset, uses)| DatasetCounts { dataset, uses });
+        let searches = self.searches.named();
+        Counts { month: month.to_owned(), datasets: datasets.collect(), others, searches }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(day: &str) -> Timestamp {
+        Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap()
+    }
+
+    fn visitor(number: u8) -> IpAddr {
+        [192, 0, 2, number].into()
+    }
+
+    fn dataset(number: u16) -> EntityId {
+        let [high, low] = number.to_be_bytes();
+        let mut bytes = [0; 16];
+        (bytes[0], bytes[1]) = (high, low);
+        EntityId::from_bytes(bytes)
+    }
+
+    #[test]
+    fn each_visitor_counts_once_a_day_for_each_way() {
+        let counting = Counting::default();
+        for _ in 0..3 {
+            for (number, way) in [(1, Way::Opened), (1, Way::File), (2, Way::Opened)] {
+                counting.used(dataset(7), way, visitor(number), at("2026-12-30"));
+            }
+        }
+        assert!(counting.used(dataset(7), Way::Opened, visitor(1), at("2026-12-31")));
+        assert!(counting.due(at("2026-12-31")).is_empty(), "the month is not over");
+        let [counts] = counting.due(at("2027-01-01")).try_into().unwrap();
+        let uses = Uses { opened: 3, files: 1, tables: 0 };
+        assert_eq!(counts.datasets, [DatasetCounts { dataset: dataset(7), uses }]);
+        assert_eq!(Counts::decode(&counts.encode()), Ok(counts));
+        let days = counting.days().into_iter().map(|day| (day.date, day.uses.total()));
+        let expected = [("2026-12-30", 3), ("2026-12-31", 1)];
+        assert_eq!(days.collect::<Vec<_>>(), expected.map(|(day, uses)| (day.to_owned(), uses)));
+    }
+
+    #[test]
+    fn who_opens_everything_is_believed_for_a_while_only() {
+        let counting = Counting::default();
+        let counted = (0..500).filter(|number| {
+            counting.used(dataset(*number), Way::Opened, visitor(1), at("2026-12-30"))
+        });
+        assert_eq!(counted.count(), usize::from(USES_EACH_MAX));
+        assert!(counting.used(dataset(0), Way::Opened, visitor(2), at("2026-12-30")));
+    }
+
+    #[test]
+    fn what_was_counted_survives_and_a_damaged_file_begins_anew() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("counts");
+        let counting = Counting::open(file.clone());
+        counting.used(dataset(1), Way::Table, visitor(1), at("2026-12-30"));
+        counting.searched_in_vain("elpriser", visitor(1), at("2026-12-30"));
+        counting.keep();
+        let again = Counting::open(file.clone());
+        assert_eq!(again.days(), counting.days());
+        assert_eq!(again.due(at("2027-01-01")), counting.due(at("2027-01-01")));
+        let text = std::fs::read_to_string(&file).unwrap();
+        assert!(!text.contains("elpriser") && !text.contains("192.0.2"), "{text}");
+        std::fs::write(&file, text.replace("2026", "2025")).unwrap();
+        assert!(Counting::open(file).days().is_empty());
+    }
+
+    #[test]
+    fn what_is_kept_has_bounds() {
+        let counting = Counting::default();
+        let (first, mut number) = (Day::parse("2020-01-01").unwrap(), 0);
+        while number < 1_000 {
+            let day = Day::of_number(first.number() + number).unwrap().to_string();
+            counting.used(dataset(1), Way::Opened, visitor(1), at(&day));
+            number += 1;
+        }
+        assert_eq!(counting.days().len(), DAYS_KEPT);
+        assert_eq!(counting.days().last().unwrap().date, "2022-09-26");
+        assert_eq!(counting.due(at("2023-01-01")).len(), MONTHS_KEPT);
+        for visit in 0..=u16::MAX {
+            let [who, by] = (visit / USES_EACH_MAX).to_be_bytes();
+            let visitor = [198, 51, who, by].into();
+            counting.used(dataset(visit), Way::Opened, visitor, at("2022-12-30"));
+        }
+        let counts = counting.due(at("2023-01-01")).pop().unwrap();
+        assert_eq!(counts.datasets.len(), COUNTED_DATASETS_MAX);
+        assert_eq!(counts.others.opened, 65_536 - 5_000);
+    }
+}

@@ -1,0 +1,53 @@
+//! The summary of a parsed data file, which is stored as a header before its encoded tables.
+
+use std::io::{self, Read, Write};
+
+use dela_protocol::edition::TableOutline;
+use dela_tables::{About, Finding, Refusal, Sentence};
+use serde::{Deserialize, Serialize};
+
+/// The longest beginning of what a reader writes: what is said of 400 tables.
+const HEAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
+
+/// The result of parsing a data file.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Contents {
+    /// Its tables, in short.
+    pub tables: Vec<TableOutline>,
+    /// The reasons to hold the file until a person confirms that it may be shared.
+    pub findings: Vec<Finding>,
+    /// The parts of the file that the privacy check cannot read. They do not hold the file.
+    #[serde(default)]
+    pub warnings: Vec<Sentence>,
+    /// What the file says of itself, for whoever describes it.
+    #[serde(default)]
+    pub about: About,
+    /// Why it has no tables, where it has none.
+    pub refusal: Option<Refusal>,
+    /// How many bytes each table takes after this.
+    pub lengths: Vec<u64>,
+}
+
+impl Contents {
+    /// Reads what is said before the tables.
+    pub fn read(from: &mut impl Read) -> io::Result<Self> {
+        let mut length = [0; 4];
+        from.read_exact(&mut length)?;
+        let length = u32::from_be_bytes(length);
+        if length > HEAD_BYTES_MAX {
+            return Err(io::Error::other("the header of the parsed tables is too long"));
+        }
+        let mut head = vec![0; usize::try_from(length).unwrap_or(usize::MAX)];
+        from.read_exact(&mut head)?;
+        Ok(serde_json::from_slice(&head)?)
+    }
+
+    /// Writes this, and the tables after it.
+    pub fn write(&self, tables: &[Vec<u8>], to: &mut impl Write) -> io::Result<()> {
+        let head = serde_json::to_vec(self)?;
+        let length = u32::try_from(head.len()).map_err(io::Error::other)?;
+        to.write_all(&length.to_be_bytes())?;
+        to.write_all(&head)?;
+        tables.iter().try_for_each(|table| to.write_all(table))
+    }
+}

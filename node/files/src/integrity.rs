@@ -1,0 +1,165 @@
+//! Verifies stored files against the hashes that name them.
+//!
+//! A file is hashed before it is first served, whenever its size, inode or change time differs,
+//! and again once the last result is too old.
+
+use std::collections::HashMap;
+use std::fs::{self, File, Metadata};
+use std::io::{self, Seek as _};
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant, SystemTime};
+
+use dela_protocol::id::FileId;
+use dela_protocol::pieces::Leaves;
+
+use crate::{Contents, Files, PIECES, TABLES, with_end};
+
+/// How long a result is used for serving. This bounds how long corruption that leaves the
+/// metadata unchanged goes unnoticed, and how often a visitor can cause a file to be hashed.
+const SERVED_FOR: Duration = Duration::from_secs(60);
+
+/// A result for a file that changed this recently is not cached: file times are coarse, so a
+/// second write could leave them the same.
+const SETTLED_AFTER: Duration = Duration::from_millis(50);
+
+/// The state of a stored file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Condition {
+    /// Its bytes match its hash.
+    Intact,
+    /// Its bytes match, but its tables or piece hashes must be rebuilt from them.
+    Incomplete,
+    /// Its bytes differ from its hash, or cannot be read.
+    Damaged,
+    /// It is not on the disk.
+    Missing,
+}
+
+/// Cached results, one for each stored file.
+#[derive(Debug, Default)]
+pub(crate) struct Verdicts {
+    cache: Mutex<HashMap<FileId, Verdict>>,
+    /// Held while hashing, so that concurrent requests read a file once.
+    hashing: Mutex<()>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Verdict {
+    stamps: [Option<Stamp>; 3],
+    condition: Condition,
+    at: Instant,
+}
+
+/// The metadata that change when a file is written or replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Stamp {
+    bytes: u64,
+    inode: u64,
+    changed: Option<SystemTime>,
+}
+
+impl Stamp {
+    #[cfg(unix)]
+    fn of(metadata: &Metadata) -> Self {
+        use std::os::unix::fs::MetadataExt as _;
+        // Unlike the modification time, the change time cannot be set back.
+        let since = Duration::new(
+            metadata.ctime().try_into().unwrap_or_default(),
+            metadata.ctime_nsec().try_into().unwrap_or_default(),
+        );
+        let changed = SystemTime::UNIX_EPOCH.checked_add(since);
+        Self { bytes: metadata.len(), inode: metadata.ino(), changed }
+    }
+
+    #[cfg(not(unix))]
+    fn of(metadata: &Metadata) -> Self {
+        Self { bytes: metadata.len(), inode: 0, changed: metadata.modified().ok() }
+    }
+
+    fn is_settled(self) -> bool {
+        // A time in the future, after the clock was set back, counts as settled.
+        let age = self.changed.and_then(|changed| changed.elapsed().ok());
+        age.is_none_or(|age| age >= SETTLED_AFTER)
+    }
+}
+
+impl Verdicts {
+    fn cache(&self) -> MutexGuard<'_, HashMap<FileId, Verdict>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn forget(&self, file: &FileId) {
+        self.cache().remove(file);
+    }
+}
+
+impl Files {
+    /// Returns the state of a file that is about to be served. May read the whole file.
+    pub fn condition(&self, file: &FileId) -> Condition {
+        self.condition_within(file, SERVED_FOR)
+    }
+
+    /// Returns the state of a file, hashing it unless that was done within `age_max`.
+    pub fn condition_within(&self, file: &FileId, age_max: Duration) -> Condition {
+        if let Some(known) = self.known_condition(file, age_max) {
+            return known;
+        }
+        let _alone = self.verdicts.hashing.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = self.known_condition(file, age_max) {
+            return known;
+        }
+        let (path, stamps) = (self.place(file), self.stamps(file));
+        let is_settled = stamps.into_iter().flatten().all(Stamp::is_settled);
+        let condition = if !has_hash(&path, file) {
+            // It may have been removed while it was read.
+            if path.exists() { Condition::Damaged } else { return Condition::Missing }
+        } else if has_sidecars(&path, file).unwrap_or(false) {
+            Condition::Intact
+        } else {
+            Condition::Incomplete
+        };
+        if condition == Condition::Damaged {
+            tracing::error!(path = %path.display(), "a stored file is damaged and is not served");
+        }
+        if is_settled {
+            self.verdicts.cache().insert(*file, Verdict { stamps, condition, at: Instant::now() });
+        }
+        condition
+    }
+
+    /// Returns the state of a file if it is known without reading the file.
+    pub fn known_condition(&self, file: &FileId, age_max: Duration) -> Option<Condition> {
+        let stamps = self.stamps(file);
+        if let [None, ..] = stamps {
+            return Some(Condition::Missing);
+        }
+        let verdict = self.verdicts.cache().get(file).copied()?;
+        (verdict.stamps == stamps && verdict.at.elapsed() < age_max).then_some(verdict.condition)
+    }
+
+    fn stamps(&self, file: &FileId) -> [Option<Stamp>; 3] {
+        let path = self.place(file);
+        ["", TABLES, PIECES].map(|end| with_end(&path, end).metadata().ok().as_ref().map(Stamp::of))
+    }
+}
+
+/// Returns whether the file at `path` can be read and has this hash.
+pub fn has_hash(path: &Path, file: &FileId) -> bool {
+    let mut hasher = blake3::Hasher::new();
+    let read = File::open(path).and_then(|opened| hasher.update_reader(opened).map(drop));
+    read.is_ok() && FileId::from_bytes(*hasher.finalize().as_bytes()) == *file
+}
+
+/// Returns whether the piece hashes beside a file are right and its tables are whole.
+fn has_sidecars(path: &Path, file: &FileId) -> io::Result<bool> {
+    let leaves = fs::read(with_end(path, PIECES))?;
+    let mut tables = File::open(with_end(path, TABLES))?;
+    let contents = Contents::read(&mut tables)?;
+    let end = contents
+        .lengths
+        .iter()
+        .fold(tables.stream_position()?, |sum, one| sum.saturating_add(*one));
+    let has_leaves = Leaves::read(&leaves, file, path.metadata()?.len()).is_some();
+    Ok(has_leaves && end == tables.metadata()?.len())
+}

@@ -1,0 +1,481 @@
+//! Content-addressed storage for shared files and their parsed tables, in the folder `files`.
+//!
+//! A file is stored under the hash of its content. Next to it are the parser's output (`.tables`)
+//! and the hashes of its pieces (`.pieces`). A cached file also has a reference to the dataset that
+//! names it (`.of`).
+//!
+//! Invariants: a file is written atomically, even across a crash; it is verified against its hash
+//! before it is served; and it is parsed by a separate process before it is stored.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use dela_os::disk::Disk;
+use dela_os::{atomic_file, data_folder};
+use dela_protocol::id::{FileId, Sha256};
+use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
+use dela_tables::Table;
+use sha2::Digest as _;
+
+mod contents;
+mod integrity;
+
+pub use contents::Contents;
+use integrity::Verdicts;
+pub use integrity::{Condition, has_hash};
+
+/// The end of the name of the hashes of a file's pieces.
+const PIECES: &str = ".pieces";
+
+/// The end of the name of what is noted beside a file.
+const NOTE: &str = ".of";
+
+/// All that lies beside a file.
+const BESIDE: [&str; 3] = [TABLES, PIECES, NOTE];
+
+/// The end of the name of what is not whole yet.
+const DRAFT: &str = ".draft";
+
+/// The end of the name of what a reader made of a file.
+const TABLES: &str = ".tables";
+
+/// How many bytes of tables are in memory for the next question: one of 300,000 rows and ten
+/// columns.
+const READY_BYTES_MAX: usize = 24 * 1024 * 1024;
+
+/// The most bytes of a table that is taken into memory, where it takes up to four times as
+/// much: two million rows of ten columns.
+const TABLE_BYTES_MAX: u64 = 32 * 1024 * 1024;
+
+/// The most bytes of a table that is read for a picture on the page of its dataset: some
+/// milliseconds.
+const PICTURED_BYTES_MAX: u64 = 1024 * 1024;
+
+/// How long a table is ready that nobody asks any more.
+const READY_FOR: Duration = Duration::from_secs(60);
+
+/// The files of one node. Cloning shares them.
+#[derive(Debug, Clone)]
+pub struct Files {
+    folder: Arc<PathBuf>,
+    drafts: Arc<AtomicU64>,
+    ready: Arc<Mutex<Vec<Ready>>>,
+    verdicts: Arc<Verdicts>,
+}
+
+/// A table in memory.
+#[derive(Debug)]
+struct Ready {
+    file: FileId,
+    index: usize,
+    bytes: usize,
+    asked_at: Instant,
+    table: Arc<Table>,
+}
+
+/// A file that is not whole, or not kept yet: it goes when this is dropped, unless it waits
+/// for somebody's word.
+#[derive(Debug)]
+pub struct Draft {
+    path: PathBuf,
+    waits: bool,
+}
+
+impl Draft {
+    /// Takes up a file that waits.
+    pub const fn waiting(path: PathBuf) -> Self {
+        Self { path, waits: true }
+    }
+
+    /// Has it wait no longer.
+    pub fn forget(mut self) {
+        self.waits = false;
+    }
+
+    /// Returns where it lies.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+}
+
+impl Drop for Draft {
+    fn drop(&mut self) {
+        if !self.waits {
+            // It was kept, or the next start removes it.
+            fs::remove_file(&self.path).ok();
+        }
+    }
+}
+
+/// A whole file, and what its bytes are called.
+#[derive(Debug)]
+pub struct Received {
+    pub draft: Draft,
+    leaves: Leaves,
+    /// The BLAKE3 hash of its bytes.
+    pub file: FileId,
+    /// Their SHA-256 hash.
+    pub sha256: Sha256,
+    /// How many they are.
+    pub bytes: u64,
+}
+
+impl Files {
+    /// Opens the agency's own files within a data folder.
+    pub fn own(data: &Path) -> io::Result<Self> {
+        Self::open(data.join(data_folder::FILES))
+    }
+
+    /// Opens the copies of others' files within a data folder.
+    pub fn copies(data: &Path) -> io::Result<Self> {
+        Self::open(data.join(data_folder::COPIES))
+    }
+
+    fn open(folder: PathBuf) -> io::Result<Self> {
+        fs::create_dir_all(&folder)?;
+        // What was on its way when the node ended: drafts, and what was to lie beside them.
+        for entry in fs::read_dir(&folder)? {
+            let entry = entry?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let beside = BESIDE.iter().find_map(|end| name.strip_suffix(end));
+            let is_alone = beside.is_some_and(|file| !folder.join(file).is_file());
+            if is_alone || name.ends_with(DRAFT) || name.ends_with(atomic_file::DRAFT) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+        let (drafts, ready, verdicts) = Default::default();
+        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts })
+    }
+
+    /// Returns the folder in which they lie.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Refuses what the disk has no room for.
+    pub fn demand_room(&self, bytes: u64) -> io::Result<()> {
+        let has_room = Disk::of(&self.folder).takes(bytes);
+        if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
+    }
+
+    /// Returns a place for a file that is on its way.
+    pub fn draft(&self) -> Draft {
+        let number = self.drafts.fetch_add(1, Ordering::Relaxed);
+        Draft { path: self.folder.join(format!("{number}{DRAFT}")), waits: false }
+    }
+
+    /// Finds out what a file is called that has come whole.
+    pub fn received(draft: Draft) -> io::Result<Received> {
+        let mut file = File::open(draft.path())?;
+        let (mut blake3, mut sha256) = (blake3::Hasher::new(), sha2::Sha256::new());
+        let (mut leaves, mut piece, mut bytes) = (Leaves::default(), Vec::new(), 0_u64);
+        loop {
+            piece.clear();
+            (&mut file).take(PIECE_BYTES).read_to_end(&mut piece)?;
+            if piece.is_empty() && bytes > 0 {
+                break;
+            }
+            blake3.update(&piece);
+            sha256.update(&piece);
+            leaves.push(&piece);
+            bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
+            if piece.is_empty() {
+                break;
+            }
+        }
+        file.sync_all()?;
+        let file = FileId::from_bytes(*blake3.finalize().as_bytes());
+        let sha256 = Sha256::from_bytes(sha256.finalize().into());
+        Ok(Received { draft, leaves, file, sha256, bytes })
+    }
+
+    /// Stores a file with its tables, replacing a damaged file of the same hash.
+    pub fn keep(&self, received: &Received, tables: &Draft) -> io::Result<()> {
+        let path = self.place(&received.file);
+        File::open(tables.path())?.sync_all()?;
+        // What is beside it first: where the file is, they are.
+        fs::rename(tables.path(), with_end(&path, TABLES))?;
+        atomic_file::replace(&with_end(&path, PIECES), &received.leaves.bytes())?;
+        // A hard link leaves the upload in place until its edition is signed.
+        let linked = self.draft();
+        link_or_copy(received.draft.path(), linked.path())?;
+        fs::rename(linked.path(), &path)?;
+        self.ready().retain(|ready| ready.file != received.file);
+        self.verdicts.forget(&received.file);
+        atomic_file::sync_folder(&self.folder)
+    }
+
+    /// Puts a stored file and its tables into another folder as well. Returns whether the file
+    /// was there to be put.
+    pub fn link_into(&self, file: &FileId, folder: &Path) -> io::Result<bool> {
+        let Some(path) = self.find(file) else { return Ok(false) };
+        for end in ["", TABLES] {
+            let (from, to) = (with_end(&path, end), folder.join(format!("{file}{end}")));
+            let draft = with_end(&to, DRAFT);
+            // An intact copy from an earlier move must not be replaced by a damaged one.
+            let is_there = if end.is_empty() { has_hash(&to, file) } else { to.exists() };
+            if from.exists() && !is_there {
+                fs::remove_file(&draft).ok();
+                link_or_copy(&from, &draft)?;
+                fs::rename(&draft, &to)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Takes in the file at `path` as if it had been uploaded, and leaves it where it is.
+    pub fn receive_from(&self, path: &Path) -> io::Result<Received> {
+        let draft = self.draft();
+        link_or_copy(path, draft.path())?;
+        Self::received(draft)
+    }
+
+    /// Returns the result of reading a stored file: its tables in outline, and its findings.
+    pub fn contents(&self, file: &FileId) -> io::Result<Contents> {
+        contents_beside(&self.place(file))
+    }
+
+    fn place(&self, file: &FileId) -> PathBuf {
+        self.folder.join(file.to_string())
+    }
+
+    /// Returns where a file lies; `None` where it is not here.
+    pub fn find(&self, file: &FileId) -> Option<PathBuf> {
+        Some(self.place(file)).filter(|path| path.is_file())
+    }
+
+    /// Returns how many bytes a file takes on the disk, with what lies beside it.
+    pub fn bytes_of(&self, file: &FileId) -> u64 {
+        let path = self.place(file);
+        let beside = BESIDE.iter().map(|end| with_end(&path, end));
+        let all = beside.chain([path.clone()]);
+        all.map(|path| path.metadata().map_or(0, |is| is.len())).sum()
+    }
+
+    /// Notes something beside a file.
+    pub fn note(&self, file: &FileId, text: &str) -> io::Result<()> {
+        atomic_file::replace(&with_end(&self.place(file), NOTE), text.as_bytes())
+    }
+
+    /// Returns what is noted beside files.
+    pub fn notes(&self) -> io::Result<Vec<(FileId, String)>> {
+        let mut notes = Vec::new();
+        for entry in fs::read_dir(&*self.folder)? {
+            let entry = entry?;
+            let name = entry.file_name();
+            let file = name.to_string_lossy().strip_suffix(NOTE).and_then(|name| name.parse().ok());
+            if let Some(file) = file {
+                notes.push((file, fs::read_to_string(entry.path())?));
+            }
+        }
+        Ok(notes)
+    }
+
+    /// Returns all files that are here.
+    pub fn all(&self) -> io::Result<BTreeSet<FileId>> {
+        let mut all = BTreeSet::new();
+        for entry in fs::read_dir(&*self.folder)? {
+            all.extend(entry?.file_name().to_string_lossy().parse::<FileId>().ok());
+        }
+        Ok(all)
+    }
+
+    /// Removes files. Those that come meanwhile stay.
+    pub fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
+        self.ready().retain(|ready| !gone.contains(&ready.file));
+        for file in gone {
+            self.verdicts.forget(file);
+            let path = self.place(file);
+            // The file first: what is beside it is nothing without it.
+            let beside = BESIDE.iter().map(|end| with_end(&path, end));
+            for path in core::iter::once(path.clone()).chain(beside) {
+                match fs::remove_file(path) {
+                    Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                    _ => {}
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes files that came first, until the others have so many bytes at most.
+    pub fn shrink(&self, bytes_max: u64) -> io::Result<()> {
+        let mut files = Vec::new();
+        for entry in fs::read_dir(&*self.folder)? {
+            let entry = entry?;
+            if let Ok(file) = entry.file_name().to_string_lossy().parse::<FileId>() {
+                let beside = with_end(&entry.path(), TABLES).metadata().map_or(0, |is| is.len());
+                let is = entry.metadata()?;
+                files.push((is.modified()?, file, is.len() + beside));
+            }
+        }
+        files.sort_unstable();
+        let mut bytes: u64 = files.iter().map(|(_, _, bytes)| bytes).sum();
+        let mut gone = BTreeSet::new();
+        for (_, file, its) in files {
+            if bytes <= bytes_max {
+                break;
+            }
+            bytes -= its;
+            gone.insert(file);
+        }
+        self.remove(&gone)
+    }
+
+    /// Answers another node; `None` if the file is missing or damaged, or has no such piece.
+    pub fn answer(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
+        let (PieceQuestion::Leaves(file) | PieceQuestion::Piece(file, _)) = question;
+        if self.condition(file) != Condition::Intact {
+            return None;
+        }
+        match question {
+            PieceQuestion::Leaves(file) => fs::read(with_end(&self.find(file)?, PIECES)).ok(),
+            PieceQuestion::Piece(file, number) => {
+                let mut file = File::open(self.find(file)?).ok()?;
+                let from = u64::from(*number) * PIECE_BYTES;
+                let length = file.metadata().ok()?.len();
+                if u64::from(*number) >= pieces::count(length) {
+                    return None;
+                }
+                file.seek(SeekFrom::Start(from)).ok()?;
+                let mut piece = Vec::new();
+                file.take(PIECE_BYTES).read_to_end(&mut piece).ok()?;
+                Some(piece)
+            }
+        }
+    }
+
+    fn ready(&self) -> std::sync::MutexGuard<'_, Vec<Ready>> {
+        let mut ready = self.ready.lock().unwrap_or_else(PoisonError::into_inner);
+        ready.retain(|one| one.asked_at.elapsed() < READY_FOR);
+        ready
+    }
+
+    /// Returns a table that was asked a moment ago, and is in memory still.
+    pub fn ready_table(&self, file: &FileId, index: usize) -> Option<Arc<Table>> {
+        let mut ready = self.ready();
+        let one = ready.iter_mut().find(|one| one.file == *file && one.index == index)?;
+        one.asked_at = Instant::now();
+        Some(Arc::clone(&one.table))
+    }
+
+    /// Returns the first table of a file, if it is here and in memory or read at once.
+    pub fn table_at_hand(&self, file: &FileId) -> Option<Arc<Table>> {
+        let is_short = || {
+            let tables = with_end(&self.place(file), TABLES).metadata();
+            tables.is_ok_and(|tables| tables.len() <= PICTURED_BYTES_MAX)
+        };
+        let ready = self.ready_table(file, 0);
+        ready.or_else(|| if is_short() { self.table(file, 0).ok()? } else { None })
+    }
+
+    /// Reads a table of a file that is here, if it has so many. The largest take as much
+    /// memory as a catalogue that is written.
+    pub fn table(&self, file: &FileId, index: usize) -> io::Result<Option<Arc<Table>>> {
+        let mut packed = File::open(with_end(&self.place(file), TABLES))?;
+        let contents = Contents::read(&mut packed)?;
+        let Some(length) = contents.lengths.get(index).copied() else { return Ok(None) };
+        if length > TABLE_BYTES_MAX {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        let before: u64 = contents.lengths.iter().take(index).sum();
+        packed.seek(SeekFrom::Current(i64::try_from(before).unwrap_or(i64::MAX)))?;
+        let mut bytes = Vec::new();
+        packed.take(length).read_to_end(&mut bytes)?;
+        let table = Table::decode(&bytes).map_err(io::Error::other)?;
+        let table = Arc::new(table);
+        self.have_ready(Ready {
+            file: *file,
+            index,
+            // In memory each cell has the number of its value.
+            bytes: bytes.len() + 4 * table.rows() * table.columns().len(),
+            asked_at: Instant::now(),
+            table: Arc::clone(&table),
+        });
+        Ok(Some(table))
+    }
+
+    fn have_ready(&self, new: Ready) {
+        let mut ready = self.ready();
+        ready.push(new);
+        ready.sort_by_key(|one| one.asked_at);
+        while ready.iter().map(|one| one.bytes).sum::<usize>() > READY_BYTES_MAX {
+            ready.remove(0);
+        }
+    }
+}
+
+/// Returns the result of reading the file at `path`, which is stored beside it.
+pub fn contents_beside(path: &Path) -> io::Result<Contents> {
+    Contents::read(&mut File::open(with_end(path, TABLES))?)
+}
+
+/// Makes a hard link, or a durable copy on a file system without links.
+fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
+    fs::hard_link(from, to).or_else(|error| {
+        if error.kind() == io::ErrorKind::AlreadyExists {
+            return Err(error);
+        }
+        fs::copy(from, to)?;
+        File::open(to)?.sync_all()
+    })
+}
+
+fn with_end(path: &Path, end: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(end);
+    name.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn received(files: &Files, text: &str) -> Received {
+        let draft = files.draft();
+        fs::write(draft.path(), text).unwrap();
+        Files::received(draft).unwrap()
+    }
+
+    #[test]
+    fn what_is_not_kept_goes_and_what_is_kept_is_under_its_hash() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let one = received(&files, "abc");
+        assert_eq!(
+            one.sha256.to_string(),
+            "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
+        );
+        let file = one.file;
+        drop(one);
+        assert_eq!(files.find(&file), None);
+
+        let one = received(&files, "abc");
+        let tables = files.draft();
+        fs::write(tables.path(), "").unwrap();
+        files.keep(&one, &tables).unwrap();
+        drop((one, tables));
+        assert_eq!(fs::read(files.find(&file).unwrap()).unwrap(), b"abc");
+        Files::own(folder.path()).unwrap();
+        assert_eq!(files.all().unwrap(), BTreeSet::from([file]), "a start leaves it where it is");
+        files.remove(&BTreeSet::from([file])).unwrap();
+        assert_eq!(fs::read_dir(folder.path().join(data_folder::FILES)).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn what_was_on_its_way_when_the_node_ended_is_removed() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let file = FileId::from_bytes([7; 32]);
+        for name in ["7.draft".to_owned(), format!("{file}.pieces.new"), format!("{file}.of")] {
+            fs::write(folder.path().join(data_folder::FILES).join(name), "half").unwrap();
+        }
+        Files::own(folder.path()).unwrap();
+        assert_eq!(fs::read_dir(&*files.folder).unwrap().count(), 0);
+    }
+}

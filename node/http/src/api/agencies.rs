@@ -1,0 +1,132 @@
+//! API endpoints for agencies and their catalogues.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::Response;
+use dela_core::query::AgencyRequest;
+use dela_protocol::api::{AgencyList, AgencySort, AgencyState, AgencySummary};
+
+use super::rdf;
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking, word};
+use crate::response::conditional::Asked;
+
+/// The most agencies in one page: as many as a country has.
+pub(crate) const LIMIT_MAX: usize = 1_000;
+
+/// How many agencies a page has unless asked otherwise.
+const LIMIT: usize = 100;
+
+/// The orders there are.
+pub(crate) const SORTS: [(&str, AgencySort); 4] = [
+    ("name", AgencySort::Name),
+    ("datasets", AgencySort::Datasets),
+    ("confirmed", AgencySort::Confirmed),
+    ("state", AgencySort::State),
+];
+
+/// The states there are, what is well first.
+pub(crate) const STATES: [(&str, AgencyState); 5] = [
+    ("complete", AgencyState::Complete),
+    ("catching_up", AgencyState::CatchingUp),
+    ("stale", AgencyState::Stale),
+    ("withheld", AgencyState::Withheld),
+    ("conflicting", AgencyState::Conflicting),
+];
+
+/// List the agencies in the index
+#[utoipa::path(
+    get,
+    path = "/api/v1/agencies",
+    operation_id = "agencies",
+    tag = "agencies",
+    params(
+        ("state" = Option<Vec<AgencyState>>, Query,
+            description = "Only agencies in this state (repeatable)"),
+        ("sort" = Option<AgencySort>, Query, description = "The sort order (default: by name)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of agencies to return (default: 100)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, body = AgencyList, description = "A page of agencies"), Problems)
+)]
+pub(crate) async fn agencies(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<AgencyList>, Refusal> {
+    let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
+    let request = request(&mut parameters, limit)?;
+    parameters.finish()?;
+    blocking(move || app.index.agencies(&request)).await.map(Json)
+}
+
+/// Reads which agencies are asked for.
+pub(crate) fn request(parameters: &mut Parameters, limit: usize) -> Result<AgencyRequest, Refusal> {
+    let states = parameters.many("state");
+    let states = states.iter().map(|state| word("state", state, &STATES));
+    Ok(AgencyRequest {
+        state: states.collect::<Result<_, _>>()?,
+        sort: parameters.word("sort", &SORTS)?.unwrap_or_default(),
+        limit,
+        after: parameters.parsed("after", "the `next` value of the previous page")?,
+    })
+}
+
+/// Get an agency and the state of its catalogue
+#[utoipa::path(
+    get,
+    path = "/api/v1/agencies/{id}",
+    operation_id = "agency",
+    tag = "agencies",
+    params(("id" = String, Path, description = "The agency's id, or its first 8 or more digits")),
+    responses((status = 200, body = AgencySummary, description = "The agency"), Problems)
+)]
+pub(crate) async fn agency(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<AgencySummary>, Refusal> {
+    parameters.finish()?;
+    blocking(move || app.index.agency(&app.index.agency_named(&id)?)).await.map(Json)
+}
+
+/// Export an agency's catalogue as RDF
+///
+/// Each description is returned as it was published, with all its properties.
+#[utoipa::path(
+    get,
+    path = "/api/v1/agencies/{id}/catalogue",
+    operation_id = "catalogue",
+    tag = "agencies",
+    params(
+        ("id" = String, Path, description = "The agency's id, or its first 8 or more digits"),
+        ("format" = Option<String>, Query,
+            description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
+            n-quads or trig. The `Accept` header can also select it"),
+        ("profile" = Option<String>, Query,
+            description = "The application profile: dcat-ap-se (as published, the default) or \
+            dcat-ap"),
+    ),
+    responses(
+        (status = 200, description = "The catalogue", content(
+            (String = "application/rdf+xml"), (String = "text/turtle"),
+            (Object = "application/ld+json"), (String = "application/n-triples"),
+            (String = "application/n-quads"), (String = "application/trig")
+        )),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
+        Problems
+    )
+)]
+pub(crate) async fn catalogue(
+    State(app): State<App>,
+    Segment(id): Segment,
+    asked: Asked,
+    mut parameters: Parameters,
+) -> Result<Response, Refusal> {
+    let chosen = rdf::chosen(&mut parameters, &asked.headers)?;
+    let index = app.index.clone();
+    let agency = blocking(move || index.agency_named(&id)).await?;
+    rdf::catalogue(app, agency, asked, chosen).await
+}

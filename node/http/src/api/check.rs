@@ -1,0 +1,92 @@
+//! The API endpoint that validates a catalogue file before it is published.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::http::header::ACCEPT_LANGUAGE;
+use dela_catalogue::check::CheckOptions;
+use dela_catalogue::language::Language;
+use dela_catalogue::reading::Place;
+use dela_protocol::api::{CheckReport, Role};
+use dela_protocol::limits::FILE_BYTES_MAX;
+
+use super::imports::format_and_base;
+use super::rdf;
+use crate::error::{Problems, Refusal};
+use crate::limits::turn;
+use crate::request::{Parameters, body, in_time};
+use crate::{App, IMPORT_TIMEOUT};
+
+/// Validate a catalogue file
+///
+/// Parses the file as an import would, and lists its violations of DCAT-AP-SE or DCAT-AP. Each
+/// finding has a location, a line number, an explanation and a remedy. Nothing is changed. A token
+/// is needed only if the node is to fetch the file from `address`.
+#[utoipa::path(
+    post,
+    path = "/api/v1/check",
+    operation_id = "check",
+    tag = "publishing",
+    params(
+        ("address" = Option<String>, Query,
+            description = "A URL to fetch the file from, instead of a request body; needs a token"),
+        ("format" = Option<String>, Query,
+            description = "The file's format, as for POST /api/v1/imports"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se (the default, which includes \
+            the law on high-value datasets and the national portal's rules) or dcat-ap"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+    ),
+    request_body(content = String, content_type = "text/turtle", description = "The file"),
+    responses((status = 200, body = CheckReport, description = "The findings"), Problems)
+)]
+pub(crate) async fn check(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<CheckReport>, Refusal> {
+    let options = check_options(&mut parameters, &headers)?;
+    if let Some(address) = parameters.one("address")? {
+        parameters.finish()?;
+        // Or anybody could have the node ask whatever it can reach.
+        app.access.demand(&headers, Role::Publish)?;
+        let read = app.keeper()?.read_once(&address, Some(options)).await??;
+        return Ok(Json(read.account.check.unwrap_or_default()));
+    }
+    let (form, base) = format_and_base(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let sent = async {
+        let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
+        // Only now: who is slow keeps no reader from others.
+        let _turn = turn(|all| &all.checks).await?;
+        let place = Place::File { form, base, is_whole: true };
+        Ok(app.publisher.check(place, bytes, options).await?)
+    };
+    in_time(IMPORT_TIMEOUT, sent).await.map(Json)
+}
+
+/// Reads by whose rules to check, and in which language to say what is found.
+pub(crate) fn check_options(
+    parameters: &mut Parameters,
+    headers: &HeaderMap,
+) -> Result<CheckOptions, Refusal> {
+    let profile = rdf::profile(parameters)?;
+    Ok(CheckOptions { profile, language: language_of(parameters, headers)? })
+}
+
+/// Reads in which language to tell what is for people: as asked, else by what
+/// the client prefers, else English.
+pub(crate) fn language_of(
+    parameters: &mut Parameters,
+    headers: &HeaderMap,
+) -> Result<Language, Refusal> {
+    let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
+    let asked = parameters.word("language", &languages)?;
+    let header = || headers.get(ACCEPT_LANGUAGE)?.to_str().ok();
+    Ok(asked.or_else(|| Language::accepted(header()?)).unwrap_or(Language::English))
+}

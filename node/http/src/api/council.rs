@@ -1,0 +1,478 @@
+//! API endpoints for governance: the council, motions, votes, membership, keys and node policy.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Extension, State};
+use axum::http::{HeaderMap, StatusCode};
+use dela_core::control::command::CommandRefused;
+use dela_core::federation::council::{Council, CouncilError};
+use dela_core::federation::domain;
+use dela_core::identity::IdentityError;
+use dela_core::membership::BelongingError;
+use dela_os::clock::now;
+use dela_protocol::api::{
+    ActList, CardText, CouncilReport, DomainCheck, DomainProof, InvitationText, Join, KeyChange,
+    Moving, NewFederation, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Problem,
+    Resignation, Voted, WhoseDomain,
+};
+
+use crate::App;
+use crate::error::{HINT_API, HINT_LOG, Kind, Problems, Refusal};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, blocking, sent, sent_or_default};
+
+impl App {
+    /// Returns who tells of the council.
+    pub(crate) fn council(&self) -> Result<Council, Refusal> {
+        self.council.clone().ok_or_else(|| {
+            Refusal::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
+        })
+    }
+}
+
+/// Get the charter, the members and the council's motions
+///
+/// This node computes the results itself from the signed votes.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation/council",
+    operation_id = "council",
+    tag = "agencies",
+    responses(
+        (status = 200, body = CouncilReport, description = "The state of the council"),
+        Problems
+    )
+)]
+pub(crate) async fn council(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<CouncilReport>, Refusal> {
+    parameters.finish()?;
+    let council = app.council()?;
+    blocking(move || Ok::<_, Refusal>(council.report())).await.map(Json)
+}
+
+/// List the council's signed acts
+///
+/// Returns the exact signed bytes, for independent verification. Motions and votes are `COSE_Sign1`
+/// messages, and the hash of the first charter is the federation's id.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation/acts",
+    operation_id = "acts",
+    tag = "agencies",
+    responses((status = 200, body = ActList, description = "The signed acts"), Problems)
+)]
+pub(crate) async fn acts(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<ActList>, Refusal> {
+    parameters.finish()?;
+    let council = app.council()?;
+    blocking(move || Ok::<_, Refusal>(council.acts())).await.map(Json)
+}
+
+/// Get this agency's card
+///
+/// The agency applies for membership with its card, and any agency with a council seat can use the
+/// card to admit it. Founding a federation needs a different card: set `to_found`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation/card",
+    operation_id = "card",
+    tag = "agencies",
+    params(
+        ("to_found" = Option<bool>, Query,
+            description = "Return the card for founding a federation"),
+    ),
+    responses((status = 200, body = CardText, description = "The agency card"), Problems)
+)]
+pub(crate) async fn card(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<CardText>, Refusal> {
+    let to_found = parameters.flag("to_found")?;
+    parameters.finish()?;
+    let council = app.council()?;
+    blocking(move || council.card(to_found, now())).await.map(|card| Json(CardText { card }))
+}
+
+/// Propose a motion to the council
+///
+/// The motion is signed with this agency's seat and counts as its vote in favour. Other nodes show
+/// it as soon as they receive it. With `dry_run`, nothing is signed, and the response shows the
+/// state that the motion would have, with any warnings.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/motions",
+    operation_id = "motion",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
+    request_body(content = NewMotion, description = "The motion"),
+    responses(
+        (status = 200, body = Voted, description = "The outcome of a dry run"),
+        (status = 201, body = Voted, description = "The motion was proposed"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency has no seat, or the federation has no council"),
+        Problems
+    )
+)]
+pub(crate) async fn motion(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<Voted>), Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    let new: NewMotion = sent(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    if dry_run {
+        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_motion(new, now())?));
+        return Ok((StatusCode::OK, Json(foreseen.await?)));
+    }
+    let voted = council.move_motion(new, now()).await?;
+    voted.motion.iter().for_each(|motion| about.is(motion.id));
+    Ok((StatusCode::CREATED, Json(voted)))
+}
+
+/// Vote on a motion or sign the first charter
+///
+/// A vote in favour cannot be retracted. With `dry_run`, nothing is signed, and the response shows
+/// the state that the motion would have, with any warnings.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/votes",
+    operation_id = "vote",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
+    request_body(content = NewVote, description = "The motion and the vote on it"),
+    responses(
+        (status = 200, body = Voted, description = "The outcome of a dry run"),
+        (status = 201, body = Voted, description = "The vote was cast"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency has no seat, or the federation has no council"),
+        Problems
+    )
+)]
+pub(crate) async fn vote(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<Voted>), Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    let new: NewVote = sent(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    if dry_run {
+        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_vote(&new, now())?));
+        return Ok((StatusCode::OK, Json(foreseen.await?)));
+    }
+    let voted = council.vote(new, now()).await?;
+    voted.motion.iter().for_each(|motion| about.is(motion.id));
+    Ok((StatusCode::CREATED, Json(voted)))
+}
+
+/// Leave the federation
+///
+/// The resignation needs only this agency's signature and takes effect immediately. All other nodes
+/// delete the agency's data. To rejoin, the agency must be admitted by the council with a new card.
+/// If it has a council seat, an amendment that removes the seat is proposed at the same time. With
+/// `dry_run`, nothing is signed, and the response shows the consequences.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/resignation",
+    operation_id = "resignation",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    params(
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the outcome without changing anything"),
+    ),
+    request_body = Option<NewResignation>,
+    responses(
+        (status = 200, body = Resignation, description = "The outcome of a dry run"),
+        (status = 201, body = Resignation, description = "The agency has resigned"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The agency is not a member, or the remaining council could not make \
+            decisions"),
+        Problems
+    )
+)]
+pub(crate) async fn resignation(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<Resignation>), Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    let new: NewResignation = sent_or_default(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    if dry_run {
+        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_resignation(new, now())?));
+        return Ok((StatusCode::OK, Json(foreseen.await?)));
+    }
+    Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
+}
+
+/// Rotate the agency's key
+///
+/// Switches to the next key, which the agency committed to earlier and which a thief of the current
+/// key does not have. New signatures by the old key are invalid from then on, and earlier ones stay
+/// valid. The optional body sets who can recover the agency; without a body, that is unchanged.
+/// Back up the data folder afterwards.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/key",
+    operation_id = "key",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    request_body = Option<NewKey>,
+    responses((status = 201, body = KeyChange, description = "The key was rotated"), Problems)
+)]
+pub(crate) async fn key(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<KeyChange>), Refusal> {
+    let new: NewKey = sent_or_default(parameters, &headers, stream).await?;
+    Ok((StatusCode::CREATED, Json(app.council()?.rotate(new, now()).await?)))
+}
+
+/// Verify an agency's domain
+///
+/// Checks whether `https://<domain>/.well-known/dela.json` or the DNS TXT record at
+/// `_dela.<domain>` names the agency. This takes up to 30 seconds. The result is displayed with its
+/// date and is informational only.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/domains",
+    operation_id = "domain",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    request_body(content = WhoseDomain, description = "The agency whose domain to verify"),
+    responses((status = 200, body = DomainCheck, description = "The result of the check"), Problems)
+)]
+pub(crate) async fn domain(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<DomainCheck>, Refusal> {
+    let whose: WhoseDomain = sent(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    let check = move || Ok::<_, Refusal>(council.check_domain(&whose.agency, now())?);
+    blocking(check).await.map(Json)
+}
+
+/// Get this node's policy
+///
+/// The policy controls which agencies' records this node accepts, regardless of the federation's
+/// decisions.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation/policy",
+    operation_id = "policy",
+    tag = "agencies",
+    responses((status = 200, body = NodePolicy, description = "The policy"), Problems)
+)]
+pub(crate) async fn policy(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<NodePolicy>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.council()?.policy()))
+}
+
+/// Replace this node's policy
+///
+/// The policy takes effect immediately. A blocked agency's records are deleted from this node, and
+/// are fetched from peers again when it is unblocked. Other nodes are not notified and follow their
+/// own policies.
+#[utoipa::path(
+    put,
+    path = "/api/v1/federation/policy",
+    operation_id = "set_policy",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    request_body(content = NodePolicy, description = "The complete policy"),
+    responses((status = 200, body = NodePolicy, description = "The new policy"), Problems)
+)]
+pub(crate) async fn set_policy(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<NodePolicy>, Refusal> {
+    let new: NodePolicy = sent(parameters, &headers, stream).await?;
+    Ok(Json(app.council()?.set_policy(new).await?))
+}
+
+/// `GET /.well-known/dela.json`: says that this node's agency belongs to the domain
+/// where it is asked.
+pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
+    Json(domain::proof(app.index.own()))
+}
+
+/// Get an invitation to this node's federation
+///
+/// The invitation is one line of text that can be sent, printed or scanned. It is not secret and
+/// does not grant membership.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation/invitation",
+    operation_id = "invitation",
+    tag = "agencies",
+    responses((status = 200, body = InvitationText, description = "The invitation"), Problems)
+)]
+pub(crate) async fn invitation(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<InvitationText>, Refusal> {
+    parameters.finish()?;
+    let council = app.council()?;
+    blocking(move || Ok::<_, Refusal>(council.invitation())).await.map(Json)
+}
+
+/// Join the federation in an invitation
+///
+/// The node restarts immediately and applies for membership there. This agency's catalogue moves
+/// with it. Other agencies' data from the previous federation is set aside in case the node
+/// returns.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/join",
+    operation_id = "join",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    request_body(content = Join, description = "The invitation"),
+    responses(
+        (status = 202, body = Moving, description = "The node is switching federation"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The node is already in that federation, or cannot leave its current \
+            one"),
+        Problems
+    )
+)]
+pub(crate) async fn join(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<Moving>), Refusal> {
+    let join: Join = sent(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    let moving = blocking(move || Ok::<_, Refusal>(council.join(&join.invitation)?)).await?;
+    Ok((StatusCode::ACCEPTED, Json(moving)))
+}
+
+/// Found a federation and move this node to it
+///
+/// Include the cards of the other founders, if there are any. The federation is founded once every
+/// founder has signed.
+#[utoipa::path(
+    post,
+    path = "/api/v1/federation/found",
+    operation_id = "found",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    request_body(content = NewFederation, description = "The terms that the founders agree on"),
+    responses(
+        (status = 202, body = Moving, description = "The node is switching federation"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The node cannot leave its current federation"),
+        Problems
+    )
+)]
+pub(crate) async fn found(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<Moving>), Refusal> {
+    let new: NewFederation = sent(parameters, &headers, stream).await?;
+    let council = app.council()?;
+    let moving = blocking(move || Ok::<_, Refusal>(council.found(&new, now())?)).await?;
+    Ok((StatusCode::ACCEPTED, Json(moving)))
+}
+
+const HINT_COUNCIL: &str = "`dela federation` (GET /api/v1/federation/council) shows the council, \
+    its members and its motions";
+
+const HINT_ANYWAY: &str = "to proceed regardless, repeat with --force (`anyway` in the API)";
+
+const HINT_INVITATION: &str =
+    "`dela federation` (GET /api/v1/federation/invitation) shows the node's current federation";
+
+const HINT_ASK: &str = "the sender can print the invitation with `dela federation invite`";
+
+const HINT_DOMAIN: &str =
+    "the agency must set its domain in its configuration and apply with a new card";
+
+const HINT_HIDDEN: &str = "`dela hide` (GET /api/v1/hidden) lists the hidden entries";
+
+const HINT_STATUS: &str = "`dela status` (GET /api/v1/status) shows what the node is waiting for";
+
+impl From<CouncilError> for Refusal {
+    fn from(error: CouncilError) -> Self {
+        let detail = error.to_string();
+        let (kind, hint) = match error {
+            CouncilError::Index(error) => return error.into(),
+            CouncilError::HidesTooMany => (Kind::NoSay, HINT_HIDDEN),
+            CouncilError::Open
+            | CouncilError::NotFounded { .. }
+            | CouncilError::NoSeat
+            | CouncilError::NewCardNeeded(_)
+            | CouncilError::NothingToLeave(_)
+            | CouncilError::OtherKey
+            | CouncilError::NothingToKeep(_)
+            | CouncilError::VotedFor
+            | CouncilError::SoAlready(..)
+            | CouncilError::OnlySigned => (Kind::NoSay, HINT_COUNCIL),
+            CouncilError::Ends(_) | CouncilError::VotedOther(_) | CouncilError::LastSeat => {
+                (Kind::NoSay, HINT_ANYWAY)
+            }
+            CouncilError::Ambiguous { .. } | CouncilError::NotMember(_) => {
+                (Kind::NotFound, HINT_COUNCIL)
+            }
+            CouncilError::Unknown => (Kind::Unavailable, "wait until a peer is connected"),
+            CouncilError::NotWhole(_) | CouncilError::Refused(CommandRefused::NotYet(_)) => {
+                (Kind::Recovering, HINT_STATUS)
+            }
+            CouncilError::Belonging(BelongingError::File { .. } | BelongingError::Store(_)) => {
+                return Self::internal_for_operator(&error);
+            }
+            CouncilError::Belonging(
+                BelongingError::There(_) | BelongingError::Set(_) | BelongingError::Carrying(_),
+            ) => (Kind::NoSay, HINT_INVITATION),
+            CouncilError::Belonging(
+                BelongingError::CutInvitation { .. } | BelongingError::NoInvitation { .. },
+            ) => (Kind::BadContent, HINT_ASK),
+            CouncilError::Domain(_) => (Kind::BadContent, HINT_DOMAIN),
+            CouncilError::Card(_)
+            | CouncilError::Belonging(_)
+            | CouncilError::Charter(_)
+            | CouncilError::Decision(_)
+            | CouncilError::NotAKey(_)
+            | CouncilError::NoReason
+            | CouncilError::ThresholdAlone
+            | CouncilError::OwnSuccessor(_)
+            | CouncilError::Identity(IdentityError::Recovery(_)) => (Kind::BadContent, HINT_API),
+            CouncilError::Refused(CommandRefused::Refused(_)) => (Kind::BadContent, HINT_COUNCIL),
+            CouncilError::Policy(ref error) => return Self::internal_for_operator(error),
+            CouncilError::Identity(ref error) => return Self::internal_for_operator(error),
+            CouncilError::Stopped => (Kind::Unavailable, HINT_LOG),
+        };
+        Self::new(kind, detail, hint)
+    }
+}

@@ -1,0 +1,249 @@
+//! CSV export of the dataset list, for spreadsheets and scripts.
+//!
+//! Invariant: a response is either complete or links to the next page. It is never silently
+//! truncated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use axum::extract::State;
+use axum::http::HeaderValue;
+use axum::http::header::{CONTENT_DISPOSITION, LINK};
+use axum::response::Response;
+use dela_catalogue::vocabulary::ckan::LANGUAGES;
+use dela_catalogue::vocabulary::{self};
+use dela_core::query::{ListRequest, Listed, SearchRequest};
+use dela_protocol::dcat::{Resource, Text};
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_search::kind_name;
+
+use super::datasets::filters;
+use super::openapi::Filters;
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::feeds::hydra::query_of;
+use crate::public_url::PublicAddress;
+use crate::request::{Parameters, blocking_large};
+use crate::response::conditional::{Asked, Version};
+use crate::response::csv;
+use crate::response::csv::Table;
+use crate::url::followable;
+
+/// The most rows of one table: Sweden's datasets fit, and take a node some seconds.
+const ROWS_MAX: usize = 10_000;
+
+/// How many are read from the index at a time.
+const ROWS_AT_A_TIME: usize = 500;
+
+/// After so much a table ends: ten thousand usual rows have 8 MiB.
+const BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// How long a cell with addresses may be: spreadsheets hold 32,767 characters, and break a
+/// longer one over the rows below.
+const CELL_CHARS_MAX: usize = 32_000;
+
+const COLUMNS: [&str; 18] = [
+    "id",
+    "iri",
+    "kind",
+    "title",
+    "agency",
+    "agency_name",
+    "publisher",
+    "publisher_iri",
+    "licences",
+    "access_rights",
+    "themes",
+    "issued",
+    "modified",
+    "signed_at",
+    "page",
+    "formats",
+    "distributions",
+    "files",
+];
+
+/// Export datasets as CSV
+///
+/// Returns the datasets that match the filters, ordered by id. If there are more rows than fit in
+/// one response, the `Link` header has the URL of the next page.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets.csv",
+    operation_id = "table",
+    tag = "datasets",
+    params(
+        Filters,
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 10000,
+            description = "The maximum number of rows to return (default: 10,000)"),
+        ("after" = Option<String>, Query, description = "The last id on the previous page"),
+    ),
+    responses(
+        (status = 200, body = String, content_type = "text/csv", description = "The datasets"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
+        Problems
+    )
+)]
+pub(crate) async fn table(
+    State(app): State<App>,
+    here: PublicAddress,
+    asked: Asked,
+    mut parameters: Parameters,
+) -> Result<Response, Refusal> {
+    let search = filters(&mut parameters)?;
+    let rows_max = parameters.limit(ROWS_MAX, ROWS_MAX)?;
+    let after = parameters.parsed("after", "the last id on the previous page")?;
+    parameters.finish()?;
+    blocking_large(move || {
+        app.index.demand_ready()?;
+        let state = app.index.now()?;
+        let version = Version::of("datasets.csv")
+            .with(here.of(&asked.query))
+            .with(state.origin.to_be_bytes())
+            .with(state.stored.to_be_bytes())
+            .with(state.searchable.to_be_bytes())
+            .modified_at(state.searchable_since());
+        let mut next = None;
+        let mut response = version.answer(&asked, csv::MEDIA_TYPE, || {
+            let mut rows = Rows::new(&app, &here);
+            next = rows.read(search, rows_max, after)?;
+            Ok(rows.table.into_string().into_bytes())
+        })?;
+        let headers = response.headers_mut();
+        let name = HeaderValue::from_static("attachment; filename=\"datasets.csv\"");
+        headers.insert(CONTENT_DISPOSITION, name);
+        let link = next.map(|next| {
+            let query = query_of(&asked.query, 1, Some(next));
+            let address = here.of(&format!("{}{query}", asked.path));
+            HeaderValue::from_str(&format!("<{address}>; rel=\"next\""))
+        });
+        if let Some(Ok(link)) = link {
+            headers.insert(LINK, link);
+        }
+        Ok::<_, Refusal>(response)
+    })
+    .await
+}
+
+/// The rows of a table in the making.
+struct Rows<'a> {
+    app: &'a App,
+    here: &'a PublicAddress,
+    table: Table,
+    /// The names of agencies, each looked up once.
+    names: BTreeMap<AgencyId, String>,
+}
+
+impl<'a> Rows<'a> {
+    fn new(app: &'a App, here: &'a PublicAddress) -> Self {
+        Self { app, here, table: Table::new(&COLUMNS), names: BTreeMap::new() }
+    }
+
+    /// Writes what is found after an id, and returns after which the next table begins.
+    fn read(
+        &mut self,
+        search: SearchRequest,
+        rows_max: usize,
+        after: Option<EntityId>,
+    ) -> Result<Option<EntityId>, Refusal> {
+        let mut request = ListRequest { search, after, ..ListRequest::default() };
+        let mut left = rows_max;
+        loop {
+            request.search.limit = left.min(ROWS_AT_A_TIME);
+            let part = self.app.index.list(&request)?;
+            for entry in &part.entries {
+                self.write(entry)?;
+            }
+            left = left.saturating_sub(request.search.limit);
+            request.after = part.next;
+            if part.next.is_none() || left == 0 || self.table.len() > BYTES_MAX {
+                return Ok(part.next);
+            }
+        }
+    }
+
+    fn write(&mut self, entry: &Listed) -> Result<(), Refusal> {
+        let resource = Resource::of(&entry.description);
+        if !self.names.contains_key(&entry.agency) {
+            self.names.insert(entry.agency, self.app.index.profile(&entry.agency)?.name);
+        }
+        let text =
+            |texts: &[Text]| Text::in_languages(texts, LANGUAGES).unwrap_or_default().to_owned();
+        let publisher = resource.publisher.first();
+        let licences = vocabulary::licences_of(&resource);
+        let formats = vocabulary::formats_of(&resource);
+        let cells = [
+            entry.id.to_string(),
+            resource.iri.clone(),
+            kind_name(entry.kind).to_owned(),
+            text(&resource.title),
+            entry.agency.to_string(),
+            self.names.get(&entry.agency).cloned().unwrap_or_default(),
+            publisher.map(|publisher| text(&publisher.name)).unwrap_or_default(),
+            publisher.and_then(|publisher| publisher.iri.clone()).unwrap_or_default(),
+            joined(licences.iter().map(|licence| licence.key.as_str())),
+            joined(vocabulary::access_rights_of(&resource)),
+            joined(vocabulary::themes_of(&resource)),
+            resource.issued.clone().unwrap_or_default(),
+            resource.modified.clone().unwrap_or_default(),
+            entry.signed_at.to_string(),
+            self.here.of(&format!("/dataset/{}", entry.id)),
+            joined(formats.iter().map(|format| format.key.as_str())),
+        ];
+        self.table.row();
+        for cell in &cells {
+            self.table.text(cell);
+        }
+        self.table.number(u64::try_from(resource.distribution.len()).unwrap_or(u64::MAX));
+        self.table.text(&files(&resource));
+        Ok(())
+    }
+}
+
+fn joined<'a>(values: impl IntoIterator<Item = &'a str>) -> String {
+    values.into_iter().collect::<Vec<_>>().join("; ")
+}
+
+/// Returns where the data are, each address once, with a space between them: as many as a
+/// cell holds.
+fn files(resource: &Resource) -> String {
+    let of_forms = resource.distribution.iter().flat_map(|form| {
+        if form.download_url.is_empty() { &form.access_url } else { &form.download_url }
+    });
+    let mut seen = BTreeSet::new();
+    let mut cell = String::new();
+    for address in of_forms.chain(&resource.endpoint_url).filter_map(|raw| followable(raw)) {
+        if !seen.insert(address.clone()) {
+            continue;
+        }
+        if cell.len() + address.len() > CELL_CHARS_MAX {
+            break;
+        }
+        if !cell.is_empty() {
+            cell.push(' ');
+        }
+        cell.push_str(&address);
+    }
+    cell
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::dcat::Distribution;
+
+    use super::*;
+
+    #[test]
+    fn a_cell_has_as_many_whole_addresses_as_a_spreadsheet_holds() {
+        let form = |number: usize| Distribution {
+            access_url: vec![format!("https://data.provby.example/{number:04}")],
+            ..Distribution::default()
+        };
+        let distribution = (0..8_760).map(|number| form(number / 2)).collect();
+        let cell = files(&Resource { distribution, ..Resource::default() });
+        assert!(cell.len() <= CELL_CHARS_MAX);
+        let addresses: Vec<&str> = cell.split(' ').collect();
+        assert!(addresses.len() > 900);
+        assert!(addresses.iter().all(|address| address.len() == 32), "{:?}", addresses.last());
+    }
+}

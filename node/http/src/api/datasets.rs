@@ -1,0 +1,240 @@
+//! API endpoints for searching and reading datasets.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::quality::Rating;
+use dela_core::query::{DatasetName, SearchRequest};
+use dela_protocol::api::{DatasetKind, DatasetView, Problem, Proof, SearchPage, Sort};
+use dela_protocol::note::NoteKind;
+use dela_search::{Filters, Matching, Term};
+
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking, word};
+
+/// How many hits a page has unless asked otherwise.
+pub(crate) const LIMIT: usize = 20;
+
+/// The most hits a page may have: each is read from the store.
+pub(crate) const LIMIT_MAX: usize = 100;
+
+/// The media type of a signed record (RFC 9052, section 2).
+const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
+
+/// Which words must occur.
+const MATCHINGS: [(&str, Matching); 2] = [("all", Matching::All), ("most", Matching::Most)];
+
+pub(crate) const SORTS: [(&str, Sort); 3] =
+    [("relevance", Sort::Relevance), ("modified", Sort::Modified), ("title", Sort::Title)];
+
+pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
+    ("dataset", DatasetKind::Dataset),
+    ("data_service", DatasetKind::DataService),
+    ("dataset_series", DatasetKind::DatasetSeries),
+    ("catalogue", DatasetKind::Catalogue),
+    ("note", DatasetKind::Note),
+];
+
+/// Search datasets
+///
+/// Finds datasets that match most of the search terms, or all of them with `match=all`. The last
+/// term may be a prefix. Values of the same filter are combined with OR, and different filters with
+/// AND.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets",
+    operation_id = "search",
+    tag = "datasets",
+    params(
+        ("q" = Option<String>, Query, description = "The search terms"),
+        ("iri" = Option<String>, Query,
+            description = "Instead of searching, return each agency's description of this IRI"),
+        ("agency" = Option<Vec<String>>, Query,
+            description = "Filter by agency id, or its first 8 or more digits (repeatable)"),
+        ("theme" = Option<Vec<String>>, Query,
+            description = "Filter by EU theme code, such as ENVI (repeatable)"),
+        ("licence" = Option<Vec<String>>, Query,
+            description = "Filter by licence, such as CC-BY-4.0 (repeatable)"),
+        ("format" = Option<Vec<String>>, Query,
+            description = "Filter by data format, such as CSV (repeatable)"),
+        ("kind" = Option<Vec<DatasetKind>>, Query,
+            description = "Filter by kind of entry (repeatable)"),
+        ("api" = Option<bool>, Query,
+            description = "If true, only entries that are available through an API"),
+        ("access_rights" = Option<Vec<String>>, Query,
+            description = "Filter by EU access rights code, such as PUBLIC (repeatable)"),
+        ("frequency" = Option<Vec<String>>, Query,
+            description = "Filter by EU update frequency code, such as MONTHLY (repeatable)"),
+        ("high_value" = Option<Vec<String>>, Query,
+            description = "Filter by high-value dataset category code (repeatable)"),
+        ("language" = Option<Vec<String>>, Query,
+            description = "Filter by EU language code of the data, such as SWE (repeatable)"),
+        ("quality" = Option<Vec<String>>, Query,
+            description = "Filter by metadata quality: excellent, good, sufficient or bad \
+            (repeatable)"),
+        ("publisher" = Option<Vec<String>>, Query,
+            description = "Filter by publisher name, which differs from the agency if the agency \
+            republishes others' data (repeatable)"),
+        ("conforms_to" = Option<Vec<String>>, Query,
+            description = "Filter by the IRI of a specification that the entry conforms to \
+            (repeatable)"),
+        ("address" = Option<Vec<String>>, Query,
+            description = "Filter by a word in one of the entry's URLs, such as pxweb or wfs \
+            (repeatable)"),
+        ("note" = Option<Vec<NoteKind>>, Query,
+            description = "Return notes of this kind (repeatable)"),
+        ("about" = Option<Vec<String>>, Query,
+            description = "Return notes about this IRI (repeatable)"),
+        ("match" = Option<String>, Query,
+            description = "`all` requires every term. `most` (the default) also accepts most of \
+            the terms, and synonyms, if few entries match them all"),
+        ("sort" = Option<Sort>, Query, description = "The sort order (default: best match first)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of results to return (default: 20)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, body = SearchPage, description = "A page of results"), Problems)
+)]
+pub(crate) async fn search(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<SearchPage>, Refusal> {
+    let iri = parameters.one("iri")?;
+    if let Some(iri) = iri {
+        // There is nothing to search for, so nothing else may be asked.
+        parameters.finish()?;
+        return blocking(move || app.index.about_iri(&iri)).await.map(Json);
+    }
+    let request = search_request(&mut parameters)?;
+    parameters.finish()?;
+    blocking(move || app.index.search(&request)).await.map(Json)
+}
+
+/// Reads what is searched for from a query.
+pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, Refusal> {
+    let filters = filters(parameters)?;
+    Ok(SearchRequest {
+        matching: parameters.word("match", &MATCHINGS)?.unwrap_or(Matching::Most),
+        sort: parameters.word("sort", &SORTS)?.unwrap_or_default(),
+        limit: parameters.limit(LIMIT, LIMIT_MAX)?,
+        after: parameters.one("after")?,
+        ..filters
+    })
+}
+
+/// Reads words and filters from a query, and not how to page through what they
+/// find.
+pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, Refusal> {
+    let mut filters = Filters::default();
+    for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
+        let mut values = parameters.many(term.name());
+        if term == Term::Address {
+            values = values.iter().map(|word| word.to_lowercase()).collect();
+        }
+        for value in &values {
+            // Of these there is a closed list, so that another word is a mistake.
+            match term {
+                Term::Kind => word("kind", value, &KINDS).map(|_| ())?,
+                Term::Quality => {
+                    let ratings = Rating::ALL.map(|rating| (rating.name(), ()));
+                    word("quality", value, &ratings)?;
+                }
+                Term::Api => word("api", value, &[("true", ())])?,
+                Term::Note => word("note", value, &NoteKind::ALL.map(|kind| (kind.name(), ())))?,
+                _ => {}
+            }
+        }
+        filters = filters.with(term, values);
+    }
+    let words = parameters.one("q")?.unwrap_or_default();
+    Ok(SearchRequest { words, filters, ..SearchRequest::default() })
+}
+
+/// Reads by what a dataset is asked for.
+pub(crate) fn name(segment: &str) -> Result<DatasetName, Refusal> {
+    segment.parse().map_err(|error: dela_core::query::IndexError| error.into())
+}
+
+/// Get a dataset and the agency that signed it
+///
+/// Returns the dataset's DCAT properties with their values as published. The complete description,
+/// including properties that this view omits, is served as RDF at `/dataset/{id}.ttl`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}",
+    operation_id = "dataset",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+    ),
+    responses(
+        (status = 200, body = DatasetView, description = "The dataset"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The dataset was withdrawn"),
+        Problems
+    )
+)]
+pub(crate) async fn dataset(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<DatasetView>, Refusal> {
+    parameters.finish()?;
+    let name = name(&id)?;
+    blocking(move || app.index.dataset(&name)).await.map(Json)
+}
+
+/// Get the proof of a dataset's signature
+///
+/// Returns everything needed to verify the signature without Dela.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/proof",
+    operation_id = "proof",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses((status = 200, body = Proof, description = "The proof"), Problems)
+)]
+pub(crate) async fn proof(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<Proof>, Refusal> {
+    parameters.finish()?;
+    let name = name(&id)?;
+    blocking(move || app.index.proof(&name)).await.map(Json)
+}
+
+/// Download a dataset's signed record
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/record",
+    operation_id = "record",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses(
+        (status = 200, body = Vec<u8>, content_type = "application/cose",
+            description = "The record, exactly as it was signed"),
+        Problems
+    )
+)]
+pub(crate) async fn record(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Response, Refusal> {
+    parameters.finish()?;
+    let name = name(&id)?;
+    let record = blocking(move || app.index.record(&name)).await?;
+    Ok(([(CONTENT_TYPE, COSE_SIGN1)], record.bytes().to_vec()).into_response())
+}

@@ -1,0 +1,209 @@
+//! The change stream, as server-sent events (SSE), and the list of latest changes.
+//!
+//! Invariant: a client that reconnects with the id of its last event receives every later change
+//! that is still in the change log, and gets an error if some are no longer there.
+
+use core::convert::Infallible;
+use core::time::Duration;
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::sse::{Event as Message, KeepAlive, Sse};
+use axum::response::{IntoResponse as _, Response};
+use dela_core::control::status::Live;
+use dela_core::query::Events;
+use dela_protocol::api::{Event, EventDetails, EventList, Extended, Problem};
+use futures::stream::{self, Stream};
+use tokio::sync::watch;
+
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::limits::{Asker, Taken};
+use crate::request::{Parameters, blocking, shown};
+
+/// How many changes are looked at in one go: some 100 KB of events.
+const BATCH: usize = 100;
+
+/// How often a silent stream says that it is alive: within the minute after
+/// which proxies drop what is silent.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// Stream changes as server-sent events
+///
+/// In each event, `id` is the number to resume after, `event` is `published` or `withdrawn`, and
+/// `data` is an `Event` as JSON. Without `after` or `Last-Event-ID`, the stream starts with the
+/// next change. With `after=0`, it starts with the oldest retained change.
+#[utoipa::path(
+    get,
+    path = "/api/v1/events",
+    operation_id = "events",
+    tag = "datasets",
+    params(
+        ("after" = Option<u64>, Query, description = "The number of the last event received"),
+        ("Last-Event-ID" = Option<String>, Header,
+            description = "The same as `after`; browsers send it when they reconnect"),
+    ),
+    responses(
+        (status = 200, body = Event, content_type = "text/event-stream",
+            description = "The event stream"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The changes after that event are no longer retained"),
+        Problems
+    )
+)]
+pub(crate) async fn events(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Response, Refusal> {
+    let asked: Option<u64> = parameters.parsed("after", "an event number")?;
+    parameters.finish()?;
+    let after = last_event_id(&headers)?.or(asked);
+    let place = Asker::here().map(|asker| {
+        asker.allowances.followers.take(asker.client, 1).ok_or_else(|| {
+            Refusal::new(
+                Kind::Unavailable,
+                "the node has reached its limit of event streams",
+                "subscribe on another node, or retry later",
+            )
+        })
+    });
+    let place = place.transpose()?;
+    // Subscribed before looking, so that nothing falls in between.
+    let live = app.index.live();
+    let index = app.index.clone();
+    let (first, through, more) = blocking(move || {
+        let Events { events, through, more } = match after {
+            None => Events { events: Vec::new(), through: index.last_change()?, more: false },
+            // The beginning, however much of it is kept.
+            Some(0) => index.events_after(index.first_change()?.saturating_sub(1), BATCH)?,
+            Some(after) => index.events_after(after, BATCH)?,
+        };
+        index.with_details(events).map(|events| (events, through, more))
+    })
+    .await?;
+    let follower = Follower { app, live, through, more, _place: place };
+    let messages = stream_of(first, follower);
+    Ok(Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response())
+}
+
+/// An event with all its fields.
+type FullEvent = Extended<Event, EventDetails>;
+
+/// An [`EventList`] with all fields of its events.
+#[derive(Debug, serde::Serialize)]
+pub(crate) struct FullEventList {
+    events: Vec<FullEvent>,
+    through: u64,
+}
+
+/// How many of the latest events are given unless asked otherwise, and at most:
+/// each is read from the store.
+const LATEST: usize = 20;
+const LATEST_MAX: usize = 100;
+
+/// List the latest changes, newest first
+///
+/// Returns only the newest event for each entry. Only the last 2,000 changes are searched, so the
+/// list may be shorter than `limit`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/events/latest",
+    operation_id = "latest",
+    tag = "datasets",
+    params(
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of events to return (default: 20)"),
+    ),
+    responses((status = 200, body = EventList, description = "The events"), Problems)
+)]
+pub(crate) async fn latest(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<FullEventList>, Refusal> {
+    let agency = parameters.one("agency")?;
+    let limit = parameters.limit(LATEST, LATEST_MAX)?;
+    parameters.finish()?;
+    blocking(move || {
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        let EventList { events, through } = app.index.latest_events(agency.as_ref(), limit)?;
+        app.index.with_details(events).map(|events| FullEventList { events, through })
+    })
+    .await
+    .map(Json)
+}
+
+fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Refusal> {
+    let Some(value) = headers.get("last-event-id") else { return Ok(None) };
+    let text = value.to_str().unwrap_or("?");
+    text.parse().map(Some).map_err(|_| {
+        Refusal::new(
+            Kind::BadRequest,
+            format!("invalid Last-Event-ID {}", shown(text)),
+            "expected an event number",
+        )
+    })
+}
+
+/// One client that follows.
+struct Follower {
+    app: App,
+    live: watch::Receiver<Live>,
+    through: u64,
+    more: bool,
+    _place: Option<Taken>,
+}
+
+impl Follower {
+    /// Returns the next events, waiting until there are some; `None` when the
+    /// stream ends: the node stops, or the log is no longer kept that far back.
+    async fn next(&mut self) -> Option<Vec<FullEvent>> {
+        loop {
+            if !self.more {
+                tokio::select! {
+                    () = self.app.stop.cancelled() => return None,
+                    changed = self.live.changed() => changed.ok()?,
+                }
+                if self.live.borrow_and_update().last_change <= self.through {
+                    continue;
+                }
+            }
+            let (index, through) = (self.app.index.clone(), self.through);
+            let read = blocking(move || {
+                let Events { events, through, more } = index.events_after(through, BATCH)?;
+                index.with_details(events).map(|events| (events, through, more))
+            });
+            let events;
+            (events, self.through, self.more) = read.await.ok()?;
+            if !events.is_empty() {
+                return Some(events);
+            }
+        }
+    }
+}
+
+fn stream_of(
+    first: Vec<FullEvent>,
+    follower: Follower,
+) -> impl Stream<Item = Result<Message, Infallible>> {
+    let batches = stream::unfold((Some(first), follower), |(first, mut follower)| async {
+        let events = match first {
+            Some(events) => events,
+            None => follower.next().await?,
+        };
+        Some((stream::iter(events.into_iter().map(|event| Ok(message(&event)))), (None, follower)))
+    });
+    futures::StreamExt::flatten(batches)
+}
+
+fn message(event: &FullEvent) -> Message {
+    let name = match event.event {
+        dela_protocol::api::EventKind::Published => "published",
+        dela_protocol::api::EventKind::Withdrawn => "withdrawn",
+    };
+    let data = serde_json::to_string(event).unwrap_or_default();
+    Message::default().id(event.number.to_string()).event(name).data(data)
+}

@@ -1,0 +1,31 @@
+//! The API endpoint for the federation's status.
+
+use axum::Json;
+use axum::extract::State;
+use dela_protocol::api::FederationReport;
+
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, blocking};
+
+/// Get the federation's status as seen from this node
+///
+/// Reports how many agencies are up to date and how many are not, how much they publish, and how
+/// many of the connected nodes have the same index.
+#[utoipa::path(
+    get,
+    path = "/api/v1/federation",
+    operation_id = "federation",
+    tag = "agencies",
+    responses(
+        (status = 200, body = FederationReport, description = "The federation's status"),
+        Problems
+    )
+)]
+pub(crate) async fn federation(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<FederationReport>, Refusal> {
+    parameters.finish()?;
+    blocking(move || app.index.federation()).await.map(Json)
+}

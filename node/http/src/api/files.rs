@@ -1,0 +1,534 @@
+//! API endpoints for uploading, downloading and removing shared files.
+//!
+//! Invariant: a browser never renders an untrusted file as a page of this site (XSS). The file is
+//! served as an attachment, with the media type that its agency declared.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::Json;
+use axum::body::{Body, Bytes};
+use axum::extract::{Request, State};
+use axum::http::header::{
+    AsHeaderName, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY,
+    ETAG, IF_NONE_MATCH, IF_RANGE, RANGE,
+};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::links::{Link, links};
+use dela_core::files::cache::{Named, NotFetched};
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::{NewEdition, UploadReport};
+use dela_core::query::{Index, IndexError};
+use dela_core::usage::Way;
+use dela_files::{Condition, Files, Received};
+use dela_protocol::api::{EditionReport, Problem};
+use dela_protocol::dcat::{Distribution, Resource, Text, term};
+use dela_protocol::description::{Description, Node, Object, Triple};
+use dela_protocol::edition::{DataFile, Edition, is_bidi_control};
+use dela_protocol::id::{AgencyId, EntityId, FileId};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_protocol::note::Note;
+use futures::{Stream, StreamExt as _};
+use tokio::io::AsyncWriteExt as _;
+use tower_http::services::ServeFile;
+
+use super::check::language_of;
+use super::{datasets, uploads};
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::request_context::Counted;
+use crate::middleware::usage::{Slip, Use};
+use crate::public_url::PublicAddress;
+use crate::request::{
+    Parameters, Segment, Segments, blocking, in_time, media_type, not_taken, to_the_end,
+};
+use crate::{App, IMPORT_TIMEOUT, url};
+
+/// Returns whether this is where files are sent, which are written to the disk as they come.
+pub(crate) fn takes_files(path: &str) -> bool {
+    path.starts_with("/api/v1/datasets/") && path.ends_with("/files")
+        || path.starts_with("/api/v1/uploads/")
+        || path == "/share/files/send"
+}
+
+/// Upload a file to a dataset
+///
+/// This node stores the file and announces it to all other nodes in a signed edition, which
+/// includes the columns and first rows of its tables. Uploading a file with the same name creates a
+/// new edition, and uploading the same bytes again changes nothing. A file with personal identity
+/// numbers or hidden workbook content is rejected with `findings`, unless `anyway` is set. A
+/// dataset with restricted or non-public access rights cannot have files. If the node's copy of the
+/// current edition is lost or damaged, uploading it again repairs it.
+///
+/// Instead of sending a body, you can name a completed resumable upload with `upload`.
+#[utoipa::path(
+    post,
+    path = "/api/v1/datasets/{id}/files",
+    operation_id = "put",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = String, Query, description = "The name of the file"),
+        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+        ("upload" = Option<String>, Query,
+            description = "The id of a completed upload at `/api/v1/uploads`, instead of a request \
+            body"),
+        ("dry_run" = Option<bool>, Query,
+            description = "Preview the edition without sharing the file"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings and warnings: sv or en"),
+    ),
+    request_body(content = Vec<u8>, content_type = "application/octet-stream",
+        description = "The file"),
+    responses(
+        (status = 200, body = EditionReport, description = "The file's edition"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The file has privacy `findings` that need review"),
+        Problems
+    )
+)]
+pub(crate) async fn put(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<UploadReport>, Refusal> {
+    let name = named(&mut parameters)?;
+    let new = NewEdition {
+        dataset: datasets::name(&id)?,
+        name,
+        media_type: media_type(&headers).map(str::to_owned),
+        anyway: parameters.flag("anyway")?,
+        language: language_of(&mut parameters, &headers)?,
+    };
+    let (upload, dry_run) = (uploads::named(&mut parameters)?, parameters.flag("dry_run")?);
+    parameters.finish()?;
+    let sent = async {
+        let received = if let Some(upload) = upload {
+            uploads::whole(&app, upload).await?
+        } else {
+            let declared = number(&headers, &CONTENT_LENGTH).unwrap_or_default();
+            write(app.publisher.files(), stream.into_data_stream(), declared).await?
+        };
+        to_the_end(Box::pin(
+            async move { app.publisher.put_or_foresee(received, new, dry_run).await },
+        ))
+        .await
+    };
+    in_time(IMPORT_TIMEOUT, sent).await.map(Json)
+}
+
+/// Returns the number in a header, if there is one.
+pub(crate) fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
+    headers.get(name)?.to_str().ok()?.parse().ok()
+}
+
+/// Returns the name of a file, which has to be given.
+pub(crate) fn named(parameters: &mut Parameters) -> Result<String, Refusal> {
+    parameters.one("name")?.ok_or_else(|| {
+        let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
+        Refusal::new(Kind::BadRequest, "the file has no name", hint)
+    })
+}
+
+/// Writes a file as it comes; `declared` is how long it is said to be, if that is known.
+pub(crate) async fn write<E: std::error::Error + 'static>(
+    files: &Files,
+    pieces: impl Stream<Item = Result<Bytes, E>>,
+    declared: u64,
+) -> Result<Received, Refusal> {
+    if declared > SHARED_FILE_BYTES_MAX {
+        return Err(UploadError::TooLarge.into());
+    }
+    files.demand_room(declared).map_err(UploadError::Disk)?;
+    let draft = files.draft();
+    let file = tokio::fs::File::create(draft.path()).await.map_err(UploadError::Disk)?;
+    pour(pieces, file, SHARED_FILE_BYTES_MAX, || UploadError::TooLarge.into()).await?;
+    blocking(move || Files::received(draft).map_err(UploadError::Disk)).await
+}
+
+/// Writes pieces as they come, as far as there are no more bytes than may be; returns how many
+/// there were.
+pub(crate) async fn pour<E: std::error::Error + 'static>(
+    pieces: impl Stream<Item = Result<Bytes, E>>,
+    mut file: tokio::fs::File,
+    bytes_max: u64,
+    too_many: impl Fn() -> Refusal,
+) -> Result<u64, Refusal> {
+    let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
+    while let Some(piece) = pieces.next().await {
+        let piece = piece.map_err(|error| not_taken(&error))?;
+        bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
+        if bytes > bytes_max {
+            return Err(too_many());
+        }
+        file.write_all(&piece).await.map_err(UploadError::Disk)?;
+    }
+    file.flush().await.map_err(UploadError::Disk)?;
+    Ok(bytes)
+}
+
+/// Remove a file from a dataset
+///
+/// Withdraws all its editions, or the one named by `edition`, and deletes them immediately. Other
+/// nodes delete their cached files when they receive the withdrawal.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/datasets/{id}/files",
+    operation_id = "take_back",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = String, Query, description = "The name of the file"),
+        ("edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of the one edition to remove"),
+    ),
+    responses((status = 204, description = "The file or edition was removed"), Problems)
+)]
+pub(crate) async fn take_back(
+    State(app): State<App>,
+    Segment(id): Segment,
+    mut parameters: Parameters,
+) -> Result<StatusCode, Refusal> {
+    let name = named(&mut parameters)?;
+    let only: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
+    parameters.finish()?;
+    let dataset = datasets::name(&id)?;
+    to_the_end(async move { app.publisher.take_back_editions(dataset, name, only).await }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Download a dataset's file
+///
+/// Returns the newest edition, or the immutable edition whose hash is given in `edition`. `Range`
+/// requests are supported.
+#[utoipa::path(
+    get,
+    path = "/dataset/{id}/file/{name}",
+    operation_id = "file",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = String, Path, description = "The name of the file"),
+        ("edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of the edition to download"),
+    ),
+    responses(
+        (status = 200, description = "The file, with the media type of its edition",
+            content((Vec<u8> = "application/octet-stream"), (Vec<u8> = "*/*"))),
+        (status = 206, description = "The requested range", content((Vec<u8> = "*/*"))),
+        (status = 304, description = "The edition matches `If-None-Match`"),
+        Problems
+    )
+)]
+pub(crate) async fn file(
+    State(app): State<App>,
+    Segments(segments): Segments,
+    mut parameters: Parameters,
+    mut request: Request,
+) -> Result<Response, Refusal> {
+    let [id, name] = <[String; 2]>::try_from(segments).unwrap_or_default();
+    let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
+    // The language is that of the page, which has links to here.
+    parameters.one("lang")?;
+    parameters.finish()?;
+    let (finder, dataset, named) = (app.clone(), datasets::name(&id)?, name.clone());
+    let find = move || edition(&finder, &dataset, Some(&named), wanted.as_ref());
+    let shared = blocking(find).await?;
+    let shelf = app.shelf(&shared).await?;
+    let edition = &shared.edition;
+    let gone = || {
+        Refusal::new(
+            Kind::Unavailable,
+            "the file was just removed from this node",
+            "retry the request",
+        )
+    };
+    let path = shelf.find(&edition.file).ok_or_else(gone)?;
+    let tag = format!("\"{}\"", edition.file);
+    if names(request.headers(), &IF_NONE_MATCH, &tag) {
+        return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
+    }
+    if request.headers().contains_key(IF_RANGE) && !names(request.headers(), &IF_RANGE, &tag) {
+        // The rest of other bytes than the client has would be no file.
+        request.headers_mut().remove(RANGE);
+    }
+    let media_type =
+        edition.media_type.parse().unwrap_or(mime_guess::mime::APPLICATION_OCTET_STREAM);
+    let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
+    let mut response = served.map_err(|error| Refusal::internal(&error))?.into_response();
+    let headers = response.headers_mut();
+    let mut set = |header, value: &str| {
+        if let Ok(value) = HeaderValue::from_str(value) {
+            headers.insert(header, value);
+        }
+    };
+    set(CONTENT_DISPOSITION, &saved_as(&name));
+    set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
+    set(ETAG, &tag);
+    // An edition never changes, but it can be taken back: caches must revalidate.
+    set(CACHE_CONTROL, "no-cache");
+    // It is read from the disk as it is sent, and takes no memory.
+    response.extensions_mut().insert(Counted);
+    Slip::here().put(Use::Of(shared.named.dataset, Way::File));
+    Ok(response)
+}
+
+/// Returns whether a header names exactly this.
+fn names(headers: &HeaderMap, header: &HeaderName, tag: &str) -> bool {
+    headers.get(header).is_some_and(|held| held == tag)
+}
+
+/// Says under which name a browser saves a file (RFC 6266).
+pub(crate) fn saved_as(name: &str) -> String {
+    let name = name.replace(is_bidi_control, "_");
+    format!("attachment; filename*=UTF-8''{}", url::segment(&name))
+}
+
+/// Returns the files that an agency shares with an entry, and its id.
+pub(crate) fn shared_with(
+    index: &Index,
+    agency: &AgencyId,
+    iri: &str,
+) -> Result<(EntityId, Vec<DataFile>), IndexError> {
+    let dataset = EntityId::of(agency, iri);
+    let editions = index.editions(agency, &dataset)?;
+    Ok((dataset, editions.map(|editions| editions.files).unwrap_or_default()))
+}
+
+/// Returns the address of a file at this node, which stays when its bytes change.
+pub(crate) fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
+    here.of(&format!("/dataset/{dataset}/file/{}", url::segment(&file.name)))
+}
+
+/// Returns the files that are shared of a dataset, as DCAT has them, for those who read
+/// catalogues.
+pub(crate) fn distributions(
+    here: &PublicAddress,
+    dataset: &EntityId,
+    files: &[DataFile],
+    resource: &Resource,
+) -> Vec<Distribution> {
+    let stated = resource.distribution.iter().flat_map(|one| &one.license);
+    let licences: BTreeSet<&String> = resource.license.iter().chain(stated).collect();
+    // Under several licences nobody knows which holds for the file.
+    let licence = licences.first().filter(|_| licences.len() == 1);
+    let newest = files.iter().filter_map(|file| Some((file, file.newest()?)));
+    let distributions = newest.map(|(file, edition)| {
+        let address = address(here, dataset, file);
+        Distribution {
+            iri: Some(address.clone()),
+            title: vec![Text { text: file.name.clone(), language: None }],
+            access_url: vec![here.of(&format!("/dataset/{dataset}"))],
+            download_url: vec![address],
+            media_type: vec![format!("{MEDIA_TYPES}{}", edition.media_type)],
+            byte_size: Some(edition.bytes.to_string()),
+            license: licence.into_iter().map(|licence| (*licence).clone()).collect(),
+            ..Distribution::default()
+        }
+    });
+    distributions.collect()
+}
+
+/// Returns what an agency offers, for portals of data, with the files that it shares. They
+/// would take a note for a service.
+pub(crate) fn descriptions(
+    index: &Index,
+    here: &PublicAddress,
+    agency: &AgencyId,
+) -> Result<Vec<Description>, IndexError> {
+    let mut all = index.descriptions(agency)?;
+    all.retain(|one| Note::of(one).is_none());
+    all.iter_mut().try_for_each(|one| add_files(index, here, agency, one))?;
+    Ok(all)
+}
+
+/// Adds to a description the files that its agency shares, as distributions, if there are any
+/// and there is room for them.
+pub(crate) fn add_files(
+    index: &Index,
+    here: &PublicAddress,
+    agency: &AgencyId,
+    description: &mut Description,
+) -> Result<(), IndexError> {
+    let (dataset, files) = shared_with(index, agency, description.iri())?;
+    // Most have none, and are not looked into for that.
+    if files.is_empty() {
+        return Ok(());
+    }
+    let resource = Resource::of(description);
+    let mut shared = distributions(here, &dataset, &files, &resource);
+    // What was read from a distribution is one already.
+    let links = links(&resource);
+    shared.retain(|one| {
+        let is = |link: &Link<'_>| one.title.iter().any(|title| title.text == link.file_name);
+        !links.iter().any(is)
+    });
+    let entity = Node::Iri(description.iri().to_owned());
+    let known = description.triples();
+    let mut triples: Vec<Triple> = known
+        .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
+        .collect();
+    for one in shared {
+        let address = one.iri.unwrap_or_default();
+        let subject = Node::Iri(address.clone());
+        let mut say = |predicate: &str, object: Object| {
+            triples.push((subject.clone(), predicate.to_owned(), object));
+        };
+        say(term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned()));
+        let bytes = one.byte_size.unwrap_or_default();
+        let number = format!("{}nonNegativeInteger", term::XSD);
+        say(term::DCAT_BYTE_SIZE, Object::typed(bytes, number));
+        for title in one.title {
+            say(term::DCTERMS_TITLE, Object::plain(title.text));
+        }
+        for (predicate, addresses) in [
+            (term::DCAT_ACCESS_URL, one.access_url),
+            (term::DCAT_DOWNLOAD_URL, one.download_url),
+            (term::DCAT_MEDIA_TYPE, one.media_type),
+            (term::DCTERMS_LICENSE, one.license),
+        ] {
+            for iri in addresses {
+                say(predicate, Object::Iri(iri));
+            }
+        }
+        triples.push((entity.clone(), term::DCAT_DISTRIBUTION.to_owned(), Object::Iri(address)));
+    }
+    if let Ok(with_files) = Description::new(description.iri(), triples) {
+        *description = with_files;
+    }
+    Ok(())
+}
+
+/// Where the names of media types are that DCAT wants.
+const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
+
+/// An edition of a file, and where it is named.
+#[derive(Debug, Clone)]
+pub(crate) struct Shared {
+    named: Named,
+    pub(crate) name: String,
+    pub(crate) edition: Edition,
+}
+
+impl Shared {
+    /// Returns the dataset that it belongs to.
+    pub(crate) const fn dataset(&self) -> EntityId {
+        self.named.dataset
+    }
+}
+
+impl App {
+    /// Returns the folder that holds an intact copy of a file. A missing or damaged file is
+    /// repaired from this disk or fetched from other nodes first.
+    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, Refusal> {
+        let (own, hash) = (self.publisher.files(), shared.edition.file);
+        let copies = self.copies.as_ref().map(|copies| copies.files().clone());
+        let is_own = shared.named.agency == self.index.own();
+        let (own_shelf, copy_shelf) = (own.clone(), copies.clone());
+        let found = blocking(move || {
+            if own_shelf.condition(&hash) == Condition::Intact {
+                return Ok(Some(own_shelf));
+            }
+            let Some(copies) = copy_shelf else { return Ok(None) };
+            match copies.condition(&hash) {
+                Condition::Intact => Ok(Some(copies).filter(|_| !is_own)),
+                Condition::Missing => Ok(None),
+                Condition::Incomplete | Condition::Damaged => {
+                    copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(NotFetched::Disk)
+                }
+            }
+        });
+        if let Some(shelf) = found.await? {
+            return Ok(shelf);
+        }
+        Box::pin(self.obtain(shared, is_own)).await
+    }
+
+    /// Fetches a file from other nodes. The agency's own file is stored among its files again.
+    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, Refusal> {
+        let Shared { named, name, edition } = shared;
+        let repair = || self.publisher.repair(named.dataset, name, edition);
+        if is_own && repair().await? {
+            return Ok(self.publisher.files().clone());
+        }
+        let fetched = match &self.copies {
+            Some(copies) => copies.fetch(*named, name, edition).await.map(|()| copies.files()),
+            None => Err(NotFetched::Nowhere(0)),
+        };
+        match fetched {
+            Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
+            Ok(copies) => Ok(copies.clone()),
+            Err(NotFetched::Nowhere(_)) if is_own => Err(Refusal::new(
+                Kind::Unavailable,
+                "the file is missing or damaged on its publisher's node, and no connected node \
+                 has a copy",
+                "the publisher can upload it again; `dela doctor` lists such files",
+            )),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Returns the first table of a file that is here, without fetching or waiting.
+    pub(crate) fn table_at_hand(&self, file: &FileId) -> Option<Arc<dela_tables::Table>> {
+        let copies = self.copies.as_ref().map(dela_core::files::cache::Copies::files);
+        let shelves = [Some(self.publisher.files()), copies];
+        shelves.into_iter().flatten().find_map(|files| files.table_at_hand(file))
+    }
+}
+
+/// Finds an edition of a dataset's file: where none is named, of the one that had it, or the
+/// first with a table.
+pub(crate) fn edition(
+    app: &App,
+    dataset: &dela_core::query::DatasetName,
+    name: Option<&str>,
+    wanted: Option<&FileId>,
+) -> Result<Shared, Refusal> {
+    let view = app.index.dataset(dataset)?;
+    let named = Named { agency: view.summary.agency, dataset: view.summary.id };
+    let files = view.files;
+    let names = || files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join(", ");
+    let is_wanted = |file: &&DataFile| match (name, wanted) {
+        (Some(name), _) => file.name == name,
+        (None, Some(wanted)) => file.editions.iter().any(|one| one.file == *wanted),
+        (None, None) => file.has_table(),
+    };
+    let any = || files.first().filter(|_| name.is_none());
+    let Some(file) = files.iter().find(is_wanted).or_else(any) else {
+        let detail = "the dataset has no such shared file";
+        let hint = if files.is_empty() {
+            "the dataset's description links to its data".to_owned()
+        } else {
+            format!("the dataset's files are: {}", names())
+        };
+        return Err(Refusal::new(Kind::NotFound, detail, hint));
+    };
+    let mut editions = file.editions.iter();
+    match wanted {
+        None => editions.next(),
+        Some(wanted) => editions.find(|one| one.file == *wanted),
+    }
+    .map(|edition| Shared { named, name: file.name.clone(), edition: edition.clone() })
+    .ok_or_else(|| {
+        let hint = "older editions are kept for a limited time; omit `edition` to get the newest";
+        Refusal::new(Kind::Gone, "this edition is no longer available", hint)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_saved_under_its_name() {
+        assert_eq!(saved_as("a b\"å.csv"), "attachment; filename*=UTF-8''a%20b%22%C3%A5.csv");
+        assert_eq!(saved_as("r\u{202e}vsc.exe"), "attachment; filename*=UTF-8''r_vsc.exe");
+    }
+}

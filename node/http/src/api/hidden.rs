@@ -1,0 +1,89 @@
+//! API endpoints for moderation: hiding individual entries on this node, with a reason.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use dela_os::clock::now;
+use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
+
+use super::datasets;
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking, sent};
+
+/// List the entries hidden on this node
+#[utoipa::path(
+    get,
+    path = "/api/v1/hidden",
+    operation_id = "list_hidden",
+    tag = "datasets",
+    responses(
+        (status = 200, body = HiddenList, description = "The hidden entries, each with its reason"),
+        Problems
+    )
+)]
+pub(crate) async fn list(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<HiddenList>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.index.hidden().list()))
+}
+
+/// Hide an entry on this node
+///
+/// The entry is left out of this node's searches, pages, feeds and exports, and a request for it
+/// returns the reason. The node still stores and replicates it, and other nodes are not affected.
+#[utoipa::path(
+    put,
+    path = "/api/v1/hidden/{id}",
+    operation_id = "hide",
+    tag = "datasets",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The entry's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    request_body(content = NewHidden, description = "The reason for hiding the entry"),
+    responses((status = 200, body = HiddenEntry, description = "The hidden entry"), Problems)
+)]
+pub(crate) async fn hide(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<HiddenEntry>, Refusal> {
+    let new: NewHidden = sent(parameters, &headers, stream).await?;
+    let (name, council) = (datasets::name(&id)?, app.council()?);
+    let finder = council.clone();
+    let find = move || Ok::<_, Refusal>(finder.to_hide(&name, &new.reason, now())?);
+    let entry = blocking(find).await?;
+    Ok(Json(council.hide(entry).await?))
+}
+
+/// Unhide an entry on this node
+#[utoipa::path(
+    delete,
+    path = "/api/v1/hidden/{id}",
+    operation_id = "show",
+    tag = "datasets",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The entry's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses(
+        (status = 200, body = HiddenEntry, description = "The entry and the reason it was hidden"),
+        Problems
+    )
+)]
+pub(crate) async fn show(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<HiddenEntry>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.council()?.show_again(&datasets::name(&id)?).await?))
+}

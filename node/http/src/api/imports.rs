@@ -1,0 +1,175 @@
+//! The API endpoint that imports a catalogue file, replacing the agency's catalogue.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use dela_catalogue::import::Form;
+use dela_catalogue::rdf::Format;
+use dela_core::publish::{ImportOutcome, ImportRequest, UploadPolicy, refuse_errors};
+use dela_protocol::api::{ImportReport, Problem};
+use dela_protocol::limits::FILE_BYTES_MAX;
+
+use super::check::check_options;
+use crate::error::{HINT_FORMATS, Kind, Problems, Refusal};
+use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
+use crate::{App, IMPORT_TIMEOUT};
+
+/// Import a catalogue file
+///
+/// Makes this agency's catalogue match the file: new entries are created, changed entries are
+/// updated, and missing entries are withdrawn. The agency's profile and the entries managed by a
+/// source are not touched. Importing the same file again changes nothing.
+///
+/// A file that would remove a fifth or more of the datasets is rejected unless `allow_shrink` is
+/// set. With `strict`, validation errors reject the file, even in a dry run. Otherwise they are
+/// only reported.
+///
+/// A dataset that has uploaded files stays published and is listed in `kept_for_files`, unless
+/// `withdraw_files` is set. `trashed_files` lists the files that move to the trash.
+///
+/// With `address`, the node fetches the file itself and the request has no body.
+#[utoipa::path(
+    post,
+    path = "/api/v1/imports",
+    operation_id = "import",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("address" = Option<String>, Query,
+            description = "A URL to fetch the file from, instead of a request body"),
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+        ("allow_shrink" = Option<bool>, Query,
+            description = "Accept the file even if it removes many datasets"),
+        ("add_only" = Option<bool>, Query,
+            description = "Create and update entries, but withdraw none"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+        ("strict" = Option<bool>, Query,
+            description = "Reject the file if it has validation errors"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se or dcat-ap"),
+        ("language" = Option<String>, Query,
+            description = "The language of findings: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+        ("format" = Option<String>, Query,
+            description = "The format, if it cannot be detected from Content-Type or the content: \
+            turtle, rdf-xml, json-ld, n-triples, n-quads, trig, dcat-us, ckan or dcat-ap-feed"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs"),
+    ),
+    request_body(content = String, content_type = "text/turtle", description = "The file"),
+    responses(
+        (status = 200, body = ImportReport, description = "The changes"),
+        (status = 502, body = Problem, content_type = "application/problem+json",
+            description = "The URL could not be read"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The catalogue would lose many datasets"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The file could not be parsed, or was rejected for the errors in \
+            `findings`"),
+        Problems
+    )
+)]
+pub(crate) async fn import(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<ImportOutcome>, Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    let allow_shrink = parameters.flag("allow_shrink")?;
+    let strict = parameters.flag("strict")?;
+    let check = check_options(&mut parameters, &headers)?;
+    let adds_only = parameters.flag("add_only")?;
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
+    let request = ImportRequest {
+        dry_run,
+        allow_shrink,
+        adds_only,
+        strict,
+        check,
+        ..ImportRequest::default()
+    };
+    if let Some(address) = parameters.one("address")? {
+        parameters.finish()?;
+        let report = import_from(&app, address, request, uploads).await?;
+        return Ok(Json(app.without_read_links(report)));
+    }
+    let (format, base) = format_and_base(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let sent = async {
+        let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
+        let request = ImportRequest { format, base, ..request };
+        let publisher = app.publisher.clone();
+        to_the_end(async move { publisher.import_with(bytes, request, uploads).await }).await
+    };
+    Ok(Json(app.without_read_links(in_time(IMPORT_TIMEOUT, sent).await?)))
+}
+
+/// Imports what the node finds at an address.
+async fn import_from(
+    app: &App,
+    address: String,
+    request: ImportRequest,
+    uploads: UploadPolicy,
+) -> Result<ImportOutcome, Refusal> {
+    let keeper = app.keeper()?.clone();
+    let publisher = app.publisher.clone();
+    to_the_end(async move {
+        let check = Some(request.check).filter(|_| request.strict);
+        let read = keeper.read_once(&address, check).await??;
+        refuse_errors(read.account.findings(), request.check.profile)?;
+        Ok::<_, Refusal>(publisher.import_read_with(read, &request, uploads).await?)
+    })
+    .await
+}
+
+/// Reads in which format a file comes and what its relative IRIs mean.
+pub(crate) fn format_and_base(
+    parameters: &mut Parameters,
+    headers: &HeaderMap,
+) -> Result<(Option<Form>, Option<String>), Refusal> {
+    let base = parameters.one("base")?;
+    if let Some(base) = &base
+        && oxiri::Iri::parse(base.as_str()).is_err()
+    {
+        return Err(Refusal::new(
+            Kind::BadRequest,
+            format!("base={} is not an absolute IRI", shown(base)),
+            "expected the URL that the file comes from, such as https://example.org/catalogue",
+        ));
+    }
+    if let Some(name) = parameters.one("format")? {
+        return Ok((Some(form_named(&name)?), base));
+    }
+    match media_type(headers) {
+        // What clients send when they do not know.
+        None | Some("application/octet-stream" | "application/x-www-form-urlencoded") => {
+            Ok((None, base))
+        }
+        Some(text) if text.eq_ignore_ascii_case("text/plain") => Ok((None, base)),
+        Some(media_type) => match Format::from_media_type(media_type) {
+            Some(format) => Ok((Some(format.into()), base)),
+            None => Err(Refusal::new(
+                Kind::UnsupportedMediaType,
+                format!("Content-Type {} is not a supported catalogue format", shown(media_type)),
+                HINT_FORMATS,
+            )),
+        },
+    }
+}
+
+/// Finds the form of that name, media type or file extension.
+fn form_named(name: &str) -> Result<Form, Refusal> {
+    let rdf =
+        || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));
+    Form::from_name(name).or_else(|| rdf().map(Form::Rdf)).ok_or_else(|| {
+        let names = Form::ALL.map(Form::name).join(", ");
+        Refusal::new(
+            Kind::BadRequest,
+            format!("unknown value in format={}", shown(name)),
+            format!("expected one of {names}"),
+        )
+    })
+}

@@ -1,0 +1,25 @@
+//! The API endpoint that lists known nodes.
+
+use axum::Json;
+use axum::extract::State;
+use dela_protocol::api::NodeList;
+
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::Parameters;
+
+/// List known nodes, whether connected or not
+#[utoipa::path(
+    get,
+    path = "/api/v1/nodes",
+    operation_id = "nodes",
+    tag = "node",
+    responses((status = 200, body = NodeList, description = "The nodes"), Problems)
+)]
+pub(crate) async fn nodes(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<NodeList>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.index.nodes()))
+}

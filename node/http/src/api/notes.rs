@@ -1,0 +1,166 @@
+//! API endpoints for reading and publishing notes about data.
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::{Extension, Json};
+use dela_core::publish::NoteOutcome;
+use dela_core::query::{Index, IndexError, NotesRequest, SearchRequest};
+use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView, Problem};
+use dela_protocol::note::{NoteKind, RequestState};
+use dela_search::{Filters, Matching, Term};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::datasets::{LIMIT, LIMIT_MAX, name};
+use crate::error::{Problems, Refusal};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, Segment, blocking, body, json, to_the_end, word};
+use crate::{App, JSON_BYTES_MAX};
+
+/// Returns the routes.
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new().routes(routes!(notes, write)).routes(routes!(note))
+}
+
+/// List or search notes
+///
+/// Notes are uses, requests, questions, lessons and tools. They are ordered newest first, or by
+/// relevance if `q` is given. Answers are listed with `kind=answer`, and are also included with the
+/// note that they answer at `/api/v1/notes/{id}`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/notes",
+    operation_id = "notes",
+    tag = "notes",
+    params(
+        ("q" = Option<String>, Query, description = "The search terms"),
+        ("kind" = Option<Vec<NoteKind>>, Query,
+            description = "Filter by kind of note (repeatable)"),
+        ("about" = Option<Vec<String>>, Query,
+            description = "Filter by subject: an IRI, a theme code, or the id of a dataset, note \
+            or agency (repeatable)"),
+        ("agency" = Option<Vec<String>>, Query,
+            description = "Filter by the signing agency's id, or its first 8 or more digits \
+            (repeatable)"),
+        ("state" = Option<RequestState>, Query,
+            description = "Only requests that are currently in this state"),
+        ("unanswered" = Option<bool>, Query,
+            description = "Only requests and questions that have no answer yet"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
+            description = "The maximum number of notes to return (default: 20)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, body = NoteList, description = "A page of notes"), Problems)
+)]
+pub(crate) async fn notes(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<NoteList>, Refusal> {
+    let asked = Asked::read(&mut parameters)?;
+    parameters.finish()?;
+    blocking(move || app.index.notes(&asked.request(&app.index)?)).await.map(Json)
+}
+
+/// Get a note and its answers
+#[utoipa::path(
+    get,
+    path = "/api/v1/notes/{id}",
+    operation_id = "note",
+    tag = "notes",
+    params(
+        ("id" = String, Path,
+            description = "The note's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+    ),
+    responses(
+        (status = 200, body = NoteView, description = "The note"),
+        (status = 410, body = Problem, content_type = "application/problem+json",
+            description = "The note was withdrawn"),
+        Problems
+    )
+)]
+pub(crate) async fn note(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<NoteView>, Refusal> {
+    parameters.finish()?;
+    let name = name(&id)?;
+    blocking(move || app.index.note(&name)).await.map(Json)
+}
+
+/// Publish a note or an answer
+///
+/// This agency signs the note. The response lists existing notes and datasets that may already
+/// cover the same subject. With `dry_run`, nothing is published. To withdraw a note, use the same
+/// endpoint as for a dataset.
+#[utoipa::path(
+    post,
+    path = "/api/v1/notes",
+    operation_id = "write",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("dry_run" = Option<bool>, Query, description = "Preview the note without signing it")),
+    request_body(content = NewNote, description = "The note"),
+    responses(
+        (status = 200, body = NoteReport,
+            description = "The note's id, with similar notes and datasets"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The note is invalid"),
+        Problems
+    )
+)]
+pub(crate) async fn write(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<NoteOutcome>, Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    parameters.finish()?;
+    let new: NewNote = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
+    let publisher = app.publisher.clone();
+    let done = to_the_end(async move { publisher.note_with_warnings(new, dry_run).await }).await;
+    done.inspect(|report| about.is(report.id)).map(Json)
+}
+
+/// Which notes somebody asks for, before what they are about was looked up.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Asked {
+    notes: NotesRequest,
+    /// What they are about, as it was named.
+    pub(crate) about: Vec<String>,
+}
+
+impl Asked {
+    /// Reads what is asked for from a query.
+    pub(crate) fn read(parameters: &mut Parameters) -> Result<Self, Refusal> {
+        let kinds = parameters.many("kind");
+        for kind in &kinds {
+            word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;
+        }
+        let search = SearchRequest {
+            words: parameters.one("q")?.unwrap_or_default(),
+            matching: Matching::Most,
+            filters: Filters::default()
+                .with(Term::Note, kinds)
+                .with(Term::Agency, parameters.many("agency")),
+            limit: parameters.limit(LIMIT, LIMIT_MAX)?,
+            after: parameters.one("after")?,
+            ..SearchRequest::default()
+        };
+        let states = RequestState::ALL.map(|state| (state.name(), state));
+        let state = parameters.word("state", &states)?;
+        let is_unanswered = parameters.flag("unanswered")?;
+        let notes = NotesRequest { search, state, is_unanswered };
+        Ok(Self { notes, about: parameters.many("about") })
+    }
+
+    /// Looks up what the notes are to be about.
+    pub(crate) fn request(self, index: &Index) -> Result<NotesRequest, IndexError> {
+        let about = self.about.iter().map(|name| index.subject_named(name));
+        Ok(self.notes.about(about.collect::<Result<Vec<_>, _>>()?))
+    }
+}

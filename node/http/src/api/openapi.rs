@@ -1,0 +1,320 @@
+//! The OpenAPI document, generated from the handlers' annotations.
+//!
+//! Invariants:
+//! - The document allows no more than the server accepts. The valid values of a parameter are
+//!   defined here once, for every operation that uses it ([`narrow`]).
+//! - The role that it lists for an operation is the role that is enforced ([`demand`]).
+//! - Every operation sets its `operation_id` explicitly. Generated clients use the ids as method
+//!   names, so they must not change when a handler is renamed.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use axum::http::Method;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::export::Profile;
+use dela_catalogue::import::Form;
+use dela_catalogue::language::Language;
+use dela_catalogue::quality::Rating;
+use dela_catalogue::rdf::Format;
+use dela_protocol::api::{AgencySort, DatasetKind, InsightSort, Problem, Role, Sort};
+use dela_protocol::id::{AgencyId, EntityId};
+use utoipa::openapi::path::{Parameter, ParameterIn, PathItem};
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, SchemaFormat, Type};
+use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
+use utoipa::openapi::{
+    ComponentsBuilder, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder, RefOr,
+};
+
+mod extensions;
+
+/// The description as JSON, made once.
+static TEXT: LazyLock<String> =
+    LazyLock::new(|| crate::api_description().to_pretty_json().unwrap_or_default() + "\n");
+
+/// What a request takes that is not for everybody.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Demand {
+    /// The role of who asks.
+    pub(crate) role: Role,
+    /// Whether it can be asked what would follow.
+    pub(crate) has_dry_run: bool,
+}
+
+/// What each request takes, by its path and method.
+static DEMANDS: LazyLock<BTreeMap<(String, String), Demand>> = LazyLock::new(|| {
+    let description = serde_json::to_value(crate::api_description()).unwrap_or_default();
+    let mut demands = BTreeMap::new();
+    for (path, item) in description["paths"].as_object().into_iter().flatten() {
+        for (method, operation) in item.as_object().into_iter().flatten() {
+            if let Some(demanded) = operation.get("security") {
+                let role = demanded[0]["token"][0].as_str().and_then(|role| role.parse().ok());
+                // What cannot be read takes the most.
+                let role = role.unwrap_or(Role::Govern);
+                let parameters = operation["parameters"].as_array();
+                let has_dry_run =
+                    parameters.into_iter().flatten().any(|one| one["name"] == "dry_run");
+                demands.insert((path.clone(), method.clone()), Demand { role, has_dry_run });
+            }
+        }
+    }
+    demands
+});
+
+/// Returns what a request takes; nothing, where everybody may ask.
+pub(crate) fn demand(method: &Method, path: &str) -> Option<Demand> {
+    let of = |method: &str| DEMANDS.get(&(path.to_owned(), method.to_ascii_lowercase())).copied();
+    of(method.as_str()).or_else(|| of("get").filter(|_| method == Method::HEAD))
+}
+
+/// Returns the description without its paths.
+pub(crate) fn frame() -> OpenApi {
+    let licence =
+        LicenseBuilder::new().name("MIT OR Apache-2.0").identifier(Some("MIT OR Apache-2.0"));
+    let info = InfoBuilder::new()
+        .title("Dela")
+        .version("1")
+        .description(Some(
+            "A federated catalogue of open data. Public data can be read without authentication. \
+             Writing needs one of the node's tokens, with the role listed for the operation: read, \
+             publish or govern. Each role includes the ones before it. Every error is an RFC 9457 \
+             problem with a hint. Times are RFC 3339 in UTC, and identifiers are lower-case \
+             hexadecimal. New fields may be added within /api/v1, and existing fields keep their \
+             meaning.",
+        ))
+        .license(Some(licence.build()));
+    let token = HttpBuilder::new()
+        .scheme(HttpAuthScheme::Bearer)
+        .description(Some(
+            "The operator's token is in the node's data folder, and GET /api/v1/token-file returns \
+             its path. POST /api/v1/tokens creates other tokens.",
+        ))
+        .build();
+    // Only parameters refer to the sort orders, and parameters are not looked through for schemas.
+    let components = ComponentsBuilder::new()
+        .schema_from::<Sort>()
+        .schema_from::<AgencySort>()
+        .schema_from::<InsightSort>()
+        .schema_from::<Problem>()
+        .security_scheme("token", SecurityScheme::Http(token))
+        .build();
+    OpenApiBuilder::new().info(info.build()).components(Some(components)).build()
+}
+
+/// Get this OpenAPI document
+#[utoipa::path(
+    get,
+    path = "/api/v1/openapi.json",
+    operation_id = "openapi",
+    tag = "node",
+    responses((status = 200, body = Object, description = "The document, in OpenAPI 3.1"))
+)]
+pub(crate) async fn openapi() -> Response {
+    ([(CONTENT_TYPE, "application/json")], TEXT.as_str()).into_response()
+}
+
+/// What narrows searches, the whole index and tables, as
+/// [`filters`](super::datasets::filters) reads it.
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "the fields are there to be described")]
+pub(crate) struct Filters {
+    /// The search terms
+    #[param(required = false)]
+    q: String,
+    /// Filter by agency id, or its first 8 or more digits (repeatable)
+    #[param(required = false)]
+    agency: Vec<String>,
+    /// Filter by EU theme code, such as ENVI (repeatable)
+    #[param(required = false)]
+    theme: Vec<String>,
+    /// Filter by licence, such as CC-BY-4.0 (repeatable)
+    #[param(required = false)]
+    licence: Vec<String>,
+    /// Filter by data format, such as CSV (repeatable)
+    #[param(required = false)]
+    format: Vec<String>,
+    /// Filter by kind of entry (repeatable)
+    #[param(required = false)]
+    kind: Vec<DatasetKind>,
+    /// If true, only entries that are available through an API
+    #[param(required = false)]
+    api: bool,
+    /// Filter by EU access rights code, such as PUBLIC (repeatable)
+    #[param(required = false)]
+    access_rights: Vec<String>,
+    /// Filter by EU update frequency code, such as MONTHLY (repeatable)
+    #[param(required = false)]
+    frequency: Vec<String>,
+    /// Filter by high-value dataset category code (repeatable)
+    #[param(required = false)]
+    high_value: Vec<String>,
+    /// Filter by EU language code of the data, such as SWE (repeatable)
+    #[param(required = false)]
+    language: Vec<String>,
+    /// Filter by metadata quality (repeatable)
+    #[param(required = false)]
+    quality: Vec<String>,
+}
+
+/// Says of every parameter what it can be.
+pub(crate) fn narrow(mut api: OpenApi) -> OpenApi {
+    api.components.iter_mut().for_each(extensions::apply);
+    for (path, item) in &mut api.paths.paths {
+        let PathItem { get, put, post, delete, patch, .. } = item;
+        let operations = [get, put, post, delete, patch].into_iter().flatten();
+        for parameter in operations.flat_map(|one| one.parameters.iter_mut().flatten()) {
+            let RefOr::T(parameter) = parameter else { continue };
+            let is_list = matches!(parameter.schema, Some(RefOr::T(Schema::Array(_))));
+            if let Some(schema) = taken(path, &parameter.name, is_list) {
+                parameter.schema = Some(if is_list {
+                    ArrayBuilder::new().items(schema).build().into()
+                } else {
+                    schema.build().into()
+                });
+            }
+            // As HTML forms send what was not filled in. A flag is set by its name alone.
+            if parameter.parameter_in == ParameterIn::Query && !is_flag(parameter) {
+                parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
+            }
+        }
+    }
+    api
+}
+
+fn is_flag(parameter: &Parameter) -> bool {
+    let Some(RefOr::T(Schema::Object(object))) = &parameter.schema else { return false };
+    object.schema_type == Type::Boolean.into() && object.enum_values.is_none()
+}
+
+/// Returns what a parameter takes that is neither free text nor a number.
+fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
+    let text = || ObjectBuilder::new().schema_type(Type::String);
+    let words = |words: Vec<&'static str>| Some(text().enum_values(Some(words)));
+    let pattern = |pattern: String| Some(text().pattern(Some(pattern)));
+    let format = |name: &str| Some(text().format(Some(SchemaFormat::Custom(name.to_owned()))));
+    let digits = |bytes: usize| format!("^[0-9a-fA-F]{{{}}}$", bytes * 2);
+    let sends_file = ["/api/v1/check", "/api/v1/datasets", "/api/v1/imports"].contains(&path);
+    match (name, is_list) {
+        ("profile", false) => words(Profile::NAMES.map(|(name, _)| name).to_vec()),
+        ("language", false) => words(vec![Language::Swedish.tag(), Language::English.tag()]),
+        ("quality", true) => words(Rating::ALL.map(Rating::name).to_vec()),
+        ("format", false) if sends_file => words(Form::ALL.map(Form::name).to_vec()),
+        ("format", false) => words(Format::ALL.map(Format::name).to_vec()),
+        ("api", false) => {
+            Some(ObjectBuilder::new().schema_type(Type::Boolean).enum_values(Some([true])))
+        }
+        ("base", false) => format("uri"),
+        ("modified_since", false) => format("date-time"),
+        ("after", false) => match path {
+            "/api/v1/datasets" | "/api/v1/notes" => pattern("^[A-Za-z0-9_-]+$".to_owned()),
+            "/api/v1/datasets.csv" | "/catalog" => pattern(digits(EntityId::BYTES)),
+            "/api/v1/events" | "/api/v1/trace" => None,
+            _ => pattern(digits(AgencyId::BYTES)),
+        },
+        ("id", false)
+            if path.starts_with("/api/v1/datasets/") || path.starts_with("/api/v1/notes/") =>
+        {
+            pattern(format!("^([0-9a-fA-F]{{8,{}}}|[a-z]+:.+)$", EntityId::BYTES * 2))
+        }
+        ("Last-Event-ID", false) => {
+            Some(ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)))
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Requests with these methods that change nothing, or nothing of the agency's.
+    const OPEN: [(&str, &str); 2] = [
+        // Reads a file that is sent; where it has the node ask an address, it looks for itself.
+        ("/api/v1/check", "post"),
+        // Tells what can be sent.
+        ("/api/v1/uploads", "options"),
+    ];
+
+    /// Returns every operation in the document, labelled with its method and path.
+    fn operations(document: &serde_json::Value) -> Vec<(String, &serde_json::Value)> {
+        let mut operations = Vec::new();
+        for (path, item) in document["paths"].as_object().unwrap() {
+            for (method, operation) in item.as_object().unwrap() {
+                operations.push((format!("{method} {path}"), operation));
+            }
+        }
+        assert!(!operations.is_empty());
+        operations
+    }
+
+    /// Returns the target of every `$ref` in a value.
+    fn references(value: &serde_json::Value) -> Vec<&str> {
+        match value {
+            serde_json::Value::Object(fields) => {
+                let own = fields.get("$ref").and_then(serde_json::Value::as_str);
+                own.into_iter().chain(fields.values().flat_map(references)).collect()
+            }
+            serde_json::Value::Array(elements) => elements.iter().flat_map(references).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    #[test]
+    fn operation_ids_are_unique() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let mut seen = BTreeMap::new();
+        for (label, operation) in operations(&document) {
+            let id = operation["operationId"].as_str().unwrap();
+            assert_eq!(seen.insert(id, label.clone()), None, "{label} reuses the id {id}");
+        }
+    }
+
+    #[test]
+    fn every_reference_resolves() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let targets = references(&document);
+        assert!(targets.contains(&"#/components/schemas/Problem"));
+        for target in targets {
+            let found = target.strip_prefix('#').and_then(|pointer| document.pointer(pointer));
+            assert!(found.is_some(), "{target} is not defined");
+        }
+    }
+
+    /// OpenAPI 3.1 requires the description, and utoipa omits it unless it is set.
+    #[test]
+    fn every_response_has_a_description() {
+        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        for (label, operation) in operations(&document) {
+            for (status, response) in operation["responses"].as_object().unwrap() {
+                assert!(response["description"].is_string(), "{label}: {status} has none");
+            }
+        }
+    }
+
+    #[test]
+    fn whatever_changes_something_takes_a_role_that_is_written_there() {
+        let description = serde_json::to_value(crate::api_description()).unwrap();
+        let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
+        for (path, item) in description["paths"].as_object().unwrap() {
+            for (method, operation) in item.as_object().unwrap() {
+                let what = format!("{method} {path}");
+                let is_open = ["get", "head"].contains(&method.as_str())
+                    || OPEN.contains(&(path.as_str(), method.as_str()));
+                let Some(demanded) = operation.get("security") else {
+                    assert!(is_open, "{what} takes no role: name one with `security`");
+                    continue;
+                };
+                let role = demanded[0]["token"][0].as_str().unwrap_or_default();
+                assert!(roles.contains(&role), "{what}: {role:?} is none of {roles:?}");
+                let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes()).unwrap();
+                assert_eq!(demand(&method, path).unwrap().role.name(), role, "{what}");
+            }
+        }
+        let health = demand(&Method::HEAD, "/api/v1/health").unwrap();
+        assert_eq!(health, Demand { role: Role::Read, has_dry_run: false });
+        assert!(demand(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
+        assert_eq!(demand(&Method::GET, "/api/v1/datasets"), None);
+    }
+}

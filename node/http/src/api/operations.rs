@@ -1,0 +1,73 @@
+//! Endpoints for monitoring: the liveness probe, the readiness probe and Prometheus metrics.
+
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::language::Language;
+use dela_core::telemetry::METRICS_MEDIA_TYPE;
+use dela_protocol::api::Problem;
+
+use crate::App;
+use crate::error::Refusal;
+use crate::request::blocking;
+
+/// Check that the process is alive
+#[utoipa::path(
+    get,
+    path = "/healthz",
+    operation_id = "healthz",
+    tag = "operations",
+    responses(
+        (status = 200, body = String, content_type = "text/plain",
+            description = "The process is alive"),
+    )
+)]
+pub(crate) async fn healthz() -> &'static str {
+    "ok\n"
+}
+
+/// Check that the node is ready for requests
+///
+/// The node is ready when its search index has caught up with its store and its clock agrees with
+/// its peers' clocks.
+#[utoipa::path(
+    get,
+    path = "/readyz",
+    operation_id = "readyz",
+    tag = "operations",
+    responses(
+        (status = 200, body = String, content_type = "text/plain",
+            description = "The node is ready"),
+        (status = 503, body = Problem, content_type = "application/problem+json",
+            description = "The node is not ready")
+    )
+)]
+pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Refusal> {
+    blocking(move || app.index.demand_in_step().and_then(|()| app.index.demand_ready())).await?;
+    Ok("ready\n")
+}
+
+/// Get metrics in the Prometheus text format
+#[utoipa::path(
+    get,
+    path = "/metrics",
+    operation_id = "metrics",
+    tag = "operations",
+    responses(
+        (status = 200, body = String, content_type = "application/openmetrics-text",
+            description = "The metrics"),
+    )
+)]
+pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, Refusal> {
+    let text = blocking(move || {
+        let status = app.status()?;
+        let sources = app.keeper.as_ref().map(|keeper| keeper.sources().list());
+        let sources = sources.unwrap_or_default();
+        let health = app.health_with(&status, Language::English);
+        for check in &health.more.checks {
+            app.metrics.set_health(&check.part, check.state);
+        }
+        Ok::<_, Refusal>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
+    });
+    Ok(([(CONTENT_TYPE, METRICS_MEDIA_TYPE)], text.await?).into_response())
+}

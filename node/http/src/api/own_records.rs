@@ -1,0 +1,66 @@
+//! The agency's signed records as one download, which `delad backup` fetches from a running node.
+
+use std::io::{self, BufWriter, Seek as _};
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::response::{IntoResponse as _, Response};
+use dela_core::publish::own_records;
+use tokio_util::io::ReaderStream;
+
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::request_context::Counted;
+use crate::request::{Parameters, blocking_large};
+
+/// Export the agency's signed records
+///
+/// Returns the agency's head and every record under it, hidden ones included, in the format of the
+/// file `restored-records` in a backup.
+#[utoipa::path(
+    get,
+    path = "/api/v1/backup/records",
+    operation_id = "export_records",
+    tag = "node",
+    security(("token" = ["govern"])),
+    responses(
+        (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
+            description = "The head and the records"),
+        Problems
+    )
+)]
+pub(crate) async fn export_records(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Response, Refusal> {
+    parameters.finish()?;
+    let live = app.index.live().borrow().clone();
+    let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
+    if let Some(reason) = lack {
+        let hint = "back up again when `dela status` shows that the node is ready";
+        return Err(Refusal::new(Kind::Recovering, reason, hint));
+    }
+    let export = move || {
+        // A catalogue may be larger than the memory that a request is allowed.
+        let mut file = tempfile::tempfile_in(app.publisher.files().folder())
+            .or_else(|_| tempfile::tempfile())?;
+        let (reader, federation) = (app.index.reader(), live.council.id());
+        own_records::export(reader, app.index.own(), federation, BufWriter::new(&mut file))?;
+        let bytes = file.stream_position()?;
+        file.rewind()?;
+        Ok::<_, io::Error>((file, bytes))
+    };
+    let (file, bytes) =
+        blocking_large(move || export().map_err(|it| Refusal::internal(&it))).await?;
+    let headers = [
+        (CONTENT_TYPE, "application/octet-stream".to_owned()),
+        (CONTENT_LENGTH, bytes.to_string()),
+        (CACHE_CONTROL, "no-store".to_owned()),
+    ];
+    let body = Body::from_stream(ReaderStream::new(tokio::fs::File::from_std(file)));
+    let mut response = (headers, body).into_response();
+    // It is streamed from the disk, so it does not count against the client's memory.
+    response.extensions_mut().insert(Counted);
+    Ok(response)
+}

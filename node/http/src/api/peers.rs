@@ -1,0 +1,25 @@
+//! The API endpoint that lists connected peers.
+
+use axum::Json;
+use axum::extract::State;
+use dela_protocol::api::PeerList;
+
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::Parameters;
+
+/// List connected peers
+#[utoipa::path(
+    get,
+    path = "/api/v1/peers",
+    operation_id = "peers",
+    tag = "node",
+    responses((status = 200, body = PeerList, description = "The peers"), Problems)
+)]
+pub(crate) async fn peers(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<PeerList>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.index.peers()))
+}

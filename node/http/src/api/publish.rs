@@ -1,0 +1,164 @@
+//! API endpoints for publishing a dataset, withdrawing one, and withdrawing everything.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Extension, State};
+use axum::http::HeaderMap;
+use dela_catalogue::reading::Place;
+use dela_core::publish::ImportOutcome;
+use dela_protocol::api::{ImportReport, NewDataset, Problem, PublishReport};
+
+use super::check::{check_options, language_of};
+use super::imports::format_and_base;
+use super::{datasets, files, uploads};
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, Segment, body, json, media_type, to_the_end};
+use crate::{App, JSON_BYTES_MAX};
+
+/// The longest reason for a withdrawal: a few sentences, kept by every node.
+const REASON_CHARS_MAX: usize = 1_000;
+
+/// Publish a dataset
+///
+/// Send JSON, or RDF that describes a single entry. Other entries are not changed.
+#[utoipa::path(
+    post,
+    path = "/api/v1/datasets",
+    operation_id = "publish",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("format" = Option<String>, Query,
+            description = "The format of an RDF body, as for POST /api/v1/imports"),
+        ("base" = Option<String>, Query, description = "The base for relative IRIs in an RDF body"),
+        ("strict" = Option<bool>, Query,
+            description = "Reject the dataset if it has validation errors"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se or dcat-ap"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+        ("upload" = Option<String>, Query,
+            description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
+            dataset"),
+        ("name" = Option<String>, Query, description = "The name of the uploaded file"),
+        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+    ),
+    request_body(
+        content((NewDataset = "application/json"), (String = "text/turtle")),
+        description = "The dataset"
+    ),
+    responses(
+        (status = 200, body = PublishReport, description = "The dataset was published"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "The dataset could not be parsed, or was rejected for the errors in \
+            `findings`"),
+        Problems
+    )
+)]
+pub(crate) async fn publish(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<PublishReport>, Refusal> {
+    let is_json =
+        media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
+    let options = check_options(&mut parameters, &headers)?;
+    let strict = parameters.flag("strict")?;
+    let publisher = app.publisher.clone();
+    let done = if is_json {
+        let upload = uploads::named(&mut parameters)?;
+        let name = upload.iter().map(|_| files::named(&mut parameters)).next().transpose()?;
+        let anyway = parameters.flag("anyway")?;
+        parameters.finish()?;
+        let dataset: NewDataset = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
+        to_the_end(async move {
+            let file = match (upload, name) {
+                (Some(upload), Some(name)) => {
+                    let read = publisher.read_waiting(upload, &name, None).await?;
+                    Some(read.meant(anyway, options.language)?)
+                }
+                _ => None,
+            };
+            publisher.publish(dataset, options, strict, file).await
+        })
+        .await
+    } else {
+        let (form, base) = format_and_base(&mut parameters, &headers)?;
+        parameters.finish()?;
+        let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
+        let place = Place::File { form, base, is_whole: true };
+        to_the_end(async move { publisher.publish_rdf(bytes, place, options, strict).await }).await
+    };
+    done.inspect(|report| about.is(report.id)).map(Json)
+}
+
+/// Withdraw a dataset
+///
+/// The withdrawal is signed and replicated to every node, like the dataset itself.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/datasets/{id}",
+    operation_id = "withdraw",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI, \
+            percent-encoded"),
+        ("reason" = Option<String>, Query,
+            description = "The reason, which is shown to anyone who requests the dataset"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+    ),
+    responses(
+        (status = 200, body = PublishReport, description = "The dataset was withdrawn"),
+        Problems
+    )
+)]
+pub(crate) async fn withdraw(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<PublishReport>, Refusal> {
+    let reason = parameters.one("reason")?.unwrap_or_default();
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    if reason.chars().count() > REASON_CHARS_MAX {
+        return Err(Refusal::new(
+            Kind::BadRequest,
+            "the reason is too long",
+            format!("use at most {REASON_CHARS_MAX} characters"),
+        ));
+    }
+    let name = datasets::name(&id)?;
+    let publisher = app.publisher.clone();
+    to_the_end(async move { publisher.withdraw(name, reason, language).await }).await.map(Json)
+}
+
+/// Withdraw everything
+///
+/// Withdraws everything that this agency publishes, in one publication. Entries managed by a source
+/// are kept, so remove the sources first. The agency's name is kept. With `dry_run`, nothing
+/// changes, and the response lists the entries that would be withdrawn.
+#[utoipa::path(
+    post,
+    path = "/api/v1/withdrawals",
+    operation_id = "withdraw_all",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+    ),
+    responses((status = 200, body = ImportReport, description = "The changes"), Problems)
+)]
+pub(crate) async fn withdraw_all(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<ImportOutcome>, Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    parameters.finish()?;
+    let publisher = app.publisher.clone();
+    to_the_end(async move { publisher.withdraw_all_with_files(dry_run).await }).await.map(Json)
+}

@@ -1,0 +1,74 @@
+//! API endpoints for metadata quality scores.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use dela_protocol::api::{DatasetQuality, QualityReport};
+
+use super::check::language_of;
+use super::datasets;
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking};
+
+/// Get metadata quality scores
+///
+/// Scores one agency or all agencies by the Metadata Quality Assessment of data.europa.eu.
+/// Indicators for whether URLs respond are not checked, and are reported separately. The indicator
+/// with the greatest `points_max - points` has the most room for improvement.
+#[utoipa::path(
+    get,
+    path = "/api/v1/quality",
+    operation_id = "quality",
+    tag = "quality",
+    params(
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels and remedies: sv or en (default: from \
+            Accept-Language, otherwise English)"),
+    ),
+    responses((status = 200, body = QualityReport, description = "The scores"), Problems)
+)]
+pub(crate) async fn quality(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<QualityReport>, Refusal> {
+    let agency = parameters.one("agency")?;
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    blocking(move || {
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        app.index.quality(agency.as_ref(), language)
+    })
+    .await
+    .map(Json)
+}
+
+/// Get a dataset's quality score and possible improvements
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/quality",
+    operation_id = "dataset_quality",
+    tag = "quality",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels and remedies: sv or en"),
+    ),
+    responses((status = 200, body = DatasetQuality, description = "The score"), Problems)
+)]
+pub(crate) async fn dataset_quality(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<DatasetQuality>, Refusal> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let name = datasets::name(&id)?;
+    blocking(move || app.index.dataset_quality(&name, language)).await.map(Json)
+}

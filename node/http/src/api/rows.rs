@@ -1,0 +1,370 @@
+//! The API endpoint for querying the tables in a dataset's files.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LINK};
+use axum::http::{HeaderName, HeaderValue};
+use axum::response::{IntoResponse as _, Response};
+use dela_core::usage::Way;
+use dela_protocol::id::FileId;
+use dela_tables::{
+    Csv, Page, Query, Table, write_csv, write_json, write_json_lines, write_spreadsheet_csv,
+};
+use serde_json::json;
+
+use super::files::Shared;
+use super::{datasets, files};
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::usage::{Slip, Use};
+use crate::public_url::PublicAddress;
+use crate::request::{Segment, blocking, blocking_large, word};
+use crate::response::conditional::Asked;
+
+/// The most rows of one answer, but for CSV, which people take as a whole.
+const ROWS_MAX: usize = 1_000;
+
+/// The most cells of one answer: a row of JSON names all its columns.
+const CELLS_MAX: usize = 200_000;
+
+/// The most rows of CSV: what a spreadsheet has room for.
+const CSV_ROWS_MAX: usize = 1_048_575;
+
+/// How many rows answer a question in all: CSV and lines of JSON have no place for it.
+pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
+
+/// The longest answer, as of a whole catalogue. A value can stand once in a short file and in
+/// millions of rows.
+const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// An answer in memory, which ends where it becomes too long.
+#[derive(Debug, Default)]
+pub(crate) struct Answer(pub(crate) Vec<u8>);
+
+impl Write for Answer {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.0.len() + bytes.len() > ANSWER_BYTES_MAX {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.0.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// In which form rows are answered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Json,
+    JsonLines,
+    Csv(Csv),
+    /// CSV in which formulas are escaped.
+    Spreadsheet(Csv),
+}
+
+impl Form {
+    /// Takes the parameters that choose the form out of a question.
+    fn take_from(question: &mut Question) -> Result<Self, Refusal> {
+        let form = match question.take("_format") {
+            Some(name) => word("_format", &name, &FORMS)?,
+            None => Self::Json,
+        };
+        let escapes_formulas = match question.take(ESCAPE_FORMULAS) {
+            Some(value) => word(ESCAPE_FORMULAS, &value, &[("true", true), ("false", false)])?,
+            None => false,
+        };
+        Ok(match form {
+            Self::Csv(csv) if escapes_formulas => Self::Spreadsheet(csv),
+            other => other,
+        })
+    }
+
+    const fn is_csv(self) -> bool {
+        matches!(self, Self::Csv(_) | Self::Spreadsheet(_))
+    }
+}
+
+/// The parameter that requests CSV that is safe to open in a spreadsheet.
+pub(crate) const ESCAPE_FORMULAS: &str = "_escape_formulas";
+
+const FORMS: [(&str, Form); 4] = [
+    ("json", Form::Json),
+    ("jsonl", Form::JsonLines),
+    ("csv", Form::Csv(Csv::Comma)),
+    ("csv-semicolon", Form::Spreadsheet(Csv::Semicolon)),
+];
+
+/// What is asked of a dataset's tables, by the parameters of an address.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Question {
+    /// The file; the first, if none is named.
+    pub(crate) file: Option<String>,
+    /// The table in it, from 0.
+    pub(crate) table: usize,
+    /// The rest: filters and order.
+    pub(crate) rest: Vec<(String, String)>,
+}
+
+/// The parameter with the hash of an older edition. It stays among the rest, and so in the
+/// addresses that are made of a question.
+const EDITION: &str = "_edition";
+
+impl Question {
+    /// Reads the parameters of an address. Names with `_` in front are ours, all others are
+    /// of columns.
+    pub(crate) fn read(query: &str) -> Result<Self, Refusal> {
+        let mut question = Self::default();
+        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+            match &*name {
+                "_file" => question.file = Some(value.into_owned()).filter(|name| !name.is_empty()),
+                // As forms send what nobody filled in.
+                "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
+                "_table" => {
+                    question.table = value.parse().map_err(|_| {
+                        let hint = "use _table=0 for the file's first table, or omit the parameter";
+                        Refusal::new(Kind::BadRequest, "_table is not a number", hint)
+                    })?;
+                }
+                _ => question.rest.push((name.into_owned(), value.into_owned())),
+            }
+        }
+        Ok(question)
+    }
+
+    /// Takes out what a parameter of ours says.
+    pub(crate) fn take(&mut self, name: &str) -> Option<String> {
+        let at = self.rest.iter().position(|(one, _)| one == name)?;
+        Some(self.rest.remove(at).1)
+    }
+
+    /// Returns the question to the table.
+    pub(crate) fn query(&self) -> Result<Query, Refusal> {
+        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        Query::parse(asked).map_err(|error| refused(&error.0))
+    }
+
+    /// Returns which edition is asked, if it is not the newest.
+    fn edition(&self) -> Result<Option<FileId>, Refusal> {
+        let named = self.asked().find(|(name, _)| *name == EDITION);
+        named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
+            let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
+                newest";
+            Refusal::new(Kind::BadRequest, "_edition is not the hash of an edition", hint)
+        })
+    }
+
+    /// Returns the parameters that ask for something: forms send fields that nobody filled
+    /// in as well.
+    pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
+        let needs_no_value = |name: &str| name.ends_with("null") || name.ends_with("blank");
+        let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        pairs.filter(move |(name, value)| !value.is_empty() || needs_no_value(name))
+    }
+}
+
+/// Says why a question has no answer.
+pub(crate) fn refused(refusal: &dela_tables::Refusal) -> Refusal {
+    let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
+    Refusal::new(Kind::BadRequest, refusal.message.to_string(), hint)
+}
+
+/// Says why a table that is here cannot be asked.
+fn unread(error: &io::Error) -> Refusal {
+    if error.kind() != io::ErrorKind::FileTooLarge {
+        return Refusal::internal(error);
+    }
+    let hint = "download the file instead";
+    Refusal::new(Kind::BadRequest, "the table is too large to query on a node", hint)
+}
+
+/// Finds a table, and has its file fetched where it is not here.
+pub(crate) async fn find(
+    app: &App,
+    dataset: dela_core::query::DatasetName,
+    question: &Question,
+) -> Result<(Shared, Arc<Table>), Refusal> {
+    let (finder, file, edition) = (app.clone(), question.file.clone(), question.edition()?);
+    let find = move || files::edition(&finder, &dataset, file.as_deref(), edition.as_ref());
+    let shared = blocking(find).await?;
+    let shelf = app.shelf(&shared).await?;
+    let (id, index) = (shared.edition.file, question.table);
+    let mut table = shelf.ready_table(&id, index);
+    if table.is_none() {
+        let read = move || shelf.table(&id, index).map_err(|error| unread(&error));
+        table = blocking_large(read).await?;
+    }
+    let table = table.ok_or_else(|| {
+        let hint = "download the file instead, or choose one of the tables in its edition's \
+            `tables`";
+        Refusal::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
+    })?;
+    Slip::here().put(Use::Of(shared.dataset(), Way::Table));
+    Ok((shared, table))
+}
+
+/// Query a dataset's table
+///
+/// Any parameter not listed here is a filter on a column: `Halt=5`, `Halt__greater=5`,
+/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. Values are returned
+/// exactly as they appear in the file, and a column's type affects only comparison and sorting. The
+/// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
+/// page.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/rows",
+    operation_id = "rows",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table in the file (the sheet of a workbook), starting \
+            at 0"),
+        ("_edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of an older edition to query"),
+        ("_search" = Option<String>, Query,
+            description = "Words that a row must contain, in any column"),
+        ("_sort" = Option<String>, Query,
+            description = "The column to sort by; use `_sort_desc` for descending order"),
+        ("_columns" = Option<String>, Query,
+            description = "A comma-separated list of the columns to return"),
+        ("_limit" = Option<u64>, Query,
+            description = "The number of rows to return, at most 1,000; CSV returns all rows by \
+            default"),
+        ("_after" = Option<u64>, Query, description = "The number of rows to skip"),
+        ("_format" = Option<String>, Query,
+            description = "The output format: json, jsonl, csv, or csv-semicolon (with decimal \
+            commas)"),
+        ("_escape_formulas" = Option<bool>, Query,
+            description = "With csv, put an apostrophe before text that a spreadsheet would run as \
+            a formula; csv-semicolon always does"),
+    ),
+    responses(
+        (status = 200, content((Object = "application/json"), (String = "text/csv"),
+            (String = "application/x-ndjson")),
+            description = "The matching rows"),
+        Problems
+    )
+)]
+pub(crate) async fn rows(
+    State(app): State<App>,
+    Segment(id): Segment,
+    here: PublicAddress,
+    asked: Asked,
+) -> Result<Response, Refusal> {
+    let mut question = Question::read(&asked.query)?;
+    let form = Form::take_from(&mut question)?;
+    let is_limited = question.rest.iter().any(|(name, _)| name == "_limit");
+    let mut query = question.query()?;
+    let (shared, table) = find(&app, datasets::name(&id)?, &question).await?;
+    let columns =
+        if query.columns.is_empty() { table.columns().len() } else { query.columns.len() };
+    let is_csv = form.is_csv();
+    query.limit = match is_csv {
+        true if !is_limited => CSV_ROWS_MAX,
+        true => query.limit.min(CSV_ROWS_MAX),
+        false => query.limit.min(rows_max(columns)),
+    };
+    let path = asked.path.clone();
+    let make = move || {
+        let page = table.query(&query).map_err(|error| refused(&error.0))?;
+        let next =
+            page.next.map(|next| here.of(&format!("{path}?{}", with_after(&asked.query, next))));
+        answer(&page, form, &shared.name, next)
+    };
+    // A whole table as CSV is as long as its file.
+    if is_csv { blocking_large(make).await } else { blocking(make).await }
+}
+
+/// Returns how many rows with so many columns one answer has at most.
+pub(crate) fn rows_max(columns: usize) -> usize {
+    ROWS_MAX.min(CELLS_MAX / columns.max(1)).max(1)
+}
+
+/// Says that an answer is longer than one may be, and by which parameter it has fewer rows.
+pub(crate) fn too_long(limit: &str) -> Refusal {
+    Refusal::new(
+        Kind::BadRequest,
+        format!("the response is larger than {} MiB", ANSWER_BYTES_MAX >> 20),
+        format!("request fewer rows ({limit}) or columns, or download the file instead"),
+    )
+}
+
+/// Returns the query of the next rows.
+pub(crate) fn with_after(query: &str, after: usize) -> String {
+    let kept = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "_after");
+    let mut next = form_urlencoded::Serializer::new(String::new());
+    next.extend_pairs(kept).append_pair("_after", &after.to_string()).finish()
+}
+
+fn answer(
+    page: &Page<'_>,
+    form: Form,
+    name: &str,
+    next: Option<String>,
+) -> Result<Response, Refusal> {
+    let mut body = Answer::default();
+    let written = match form {
+        Form::Csv(csv) => write_csv(page, csv, &mut body),
+        Form::Spreadsheet(csv) => write_spreadsheet_csv(page, csv, &mut body),
+        Form::JsonLines => write_json_lines(page, &mut body),
+        Form::Json => {
+            let columns: Vec<_> = page
+                .columns()
+                .map(|column| json!({ "name": column.key(), "kind": column.kind() }))
+                .collect();
+            let head = json!({ "total": page.total, "next": next, "columns": columns });
+            let head = head.to_string();
+            let open = head.strip_suffix('}').unwrap_or(&head);
+            write!(body, "{open},\"rows\":")
+                .and_then(|()| write_json(page, &mut body))
+                .and_then(|()| body.write_all(b"}"))
+        }
+    };
+    written.map_err(|_| too_long("_limit"))?;
+    let media_type = match form {
+        Form::Json => "application/json",
+        Form::JsonLines => "application/x-ndjson",
+        Form::Csv(_) | Form::Spreadsheet(_) => crate::response::csv::MEDIA_TYPE,
+    };
+    let mut response = ([(CONTENT_TYPE, media_type)], body.0).into_response();
+    let headers = response.headers_mut();
+    headers.insert(TOTAL, page.total.into());
+    if form.is_csv() {
+        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+        let saved = files::saved_as(&format!("{stem}.csv"));
+        headers
+            .extend(HeaderValue::from_str(&saved).ok().map(|value| (CONTENT_DISPOSITION, value)));
+    }
+    let link = next.and_then(|next| HeaderValue::from_str(&format!("<{next}>; rel=\"next\"")).ok());
+    headers.extend(link.map(|link| (LINK, link)));
+    Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_with_a_line_in_front_are_ours_and_all_others_columns() {
+        let question = Question::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
+        assert_eq!((question.file.as_deref(), question.table), (Some("a.csv"), 1));
+        let query = question.query().unwrap();
+        assert_eq!(query.filters.len(), 2, "a field that nobody filled in is no filter");
+        assert_eq!(Question::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
+        assert_eq!(Question::read("_table=&_format=&_file=").unwrap(), Question::default());
+        assert!(Question::read("_table=x").is_err());
+    }
+
+    #[test]
+    fn the_next_rows_are_asked_for_in_the_same_way() {
+        assert_eq!(with_after("_after=3&Plats=%C3%85viken", 6), "Plats=%C3%85viken&_after=6");
+    }
+}

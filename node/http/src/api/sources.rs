@@ -1,0 +1,328 @@
+//! API endpoints for harvest sources: listing, adding, running and removing them.
+//!
+//! Every endpoint needs a token, even for reading, because the URLs of an agency's internal systems
+//! are private. The public status reports only the number of sources and their health.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Extension, State};
+use axum::http::{HeaderMap, StatusCode};
+use dela_catalogue::reading::Unreadable;
+use dela_core::harvest::source::{Keeper, SourceFault, Sources};
+use dela_core::publish::UploadPolicy;
+use dela_core::sandbox::NOT_STARTED_HINT;
+use dela_os::clock::now;
+use dela_protocol::api::{
+    Extended, ImportFiles, NewSource, Problem, Source, SourceChange, SourceFiles, SourceList,
+    SourceReport,
+};
+
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
+
+impl App {
+    /// Returns who asks the sources.
+    pub(crate) fn keeper(&self) -> Result<&Keeper, Refusal> {
+        self.keeper.as_ref().ok_or_else(|| {
+            Refusal::new(
+                Kind::Unavailable,
+                "this node cannot fetch from URLs",
+                "send the file in the request body instead: POST /api/v1/imports",
+            )
+        })
+    }
+
+    fn sources(&self) -> Result<Sources, Refusal> {
+        Ok(self.keeper()?.sources().clone())
+    }
+}
+
+/// A source with all its fields.
+type FullSource = Extended<Source, SourceFiles>;
+
+/// A [`SourceList`] with all fields of its sources.
+#[derive(Debug, serde::Serialize)]
+pub(crate) struct FullSourceList {
+    sources: Vec<FullSource>,
+}
+
+/// List the sources
+///
+/// Returns the sources in the order they were added, each with its state and latest runs.
+#[utoipa::path(
+    get,
+    path = "/api/v1/sources",
+    operation_id = "sources",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    responses((status = 200, body = SourceList, description = "The sources"), Problems)
+)]
+pub(crate) async fn sources(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<FullSourceList>, Refusal> {
+    parameters.finish()?;
+    let all = app.sources()?;
+    let sources = all.list().into_iter().map(|source| all.with_files(source)).collect();
+    Ok(Json(FullSourceList { sources }))
+}
+
+/// Add a source
+///
+/// The source is harvested immediately and then at its interval. Its datasets are published, and a
+/// dataset that disappears from it is withdrawn after a grace period.
+#[utoipa::path(
+    post,
+    path = "/api/v1/sources",
+    operation_id = "add_source",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+    ),
+    request_body(content = NewSource, description = "The source"),
+    responses(
+        (status = 201, body = Source, description = "The new source"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The source already exists"),
+        Problems
+    )
+)]
+pub(crate) async fn add(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<FullSource>), Refusal> {
+    let withdraw_files = parameters.flag("withdraw_files")?;
+    let new: NewSource = sent(parameters, &headers, stream).await?;
+    let sources = app.sources()?;
+    let source = blocking(move || {
+        let added = sources.add(&new, now())?;
+        if withdraw_files { sources.set_withdraw_files(&added.id, true) } else { Ok(added) }
+    })
+    .await?;
+    about.is(&source.id);
+    Ok((StatusCode::CREATED, Json(app.sources()?.with_files(source))))
+}
+
+/// Get a source
+#[utoipa::path(
+    get,
+    path = "/api/v1/sources/{id}",
+    operation_id = "source",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The source"), Problems)
+)]
+pub(crate) async fn source(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<FullSource>, Refusal> {
+    parameters.finish()?;
+    let sources = app.sources()?;
+    Ok(Json(sources.with_files(sources.source(&id)?)))
+}
+
+/// Change a source's settings
+#[utoipa::path(
+    patch,
+    path = "/api/v1/sources/{id}",
+    operation_id = "change",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+    ),
+    request_body(content = SourceChange, description = "The settings to change"),
+    responses((status = 200, body = Source, description = "The updated source"), Problems)
+)]
+pub(crate) async fn change(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<FullSource>, Refusal> {
+    let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
+    let change: SourceChange = sent(parameters, &headers, stream).await?;
+    let sources = app.sources()?;
+    blocking(move || {
+        let changed = sources.change(&id, &change, now())?;
+        let set = |is_set| sources.set_withdraw_files(&id, is_set);
+        withdraw_files.map_or(Ok(changed), set).map(|source| sources.with_files(source))
+    })
+    .await
+    .map(Json)
+}
+
+/// Remove a source
+///
+/// Its datasets stay published, as if they had been published manually. A run in progress is
+/// cancelled.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/sources/{id}",
+    operation_id = "remove",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The removed source"), Problems)
+)]
+pub(crate) async fn remove(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<Source>, Refusal> {
+    parameters.finish()?;
+    let sources = app.sources()?;
+    blocking(move || sources.remove(&id)).await.map(Json)
+}
+
+/// Harvest a source now
+///
+/// The response is sent when the run ends, even if it failed, and `run` has the outcome. The run
+/// continues if the client disconnects.
+#[utoipa::path(
+    post,
+    path = "/api/v1/sources/{id}/run",
+    operation_id = "run",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("dry_run" = Option<bool>, Query, description = "Report the changes without making them"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+    ),
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
+)]
+pub(crate) async fn run(
+    State(app): State<App>,
+    Segment(id): Segment,
+    mut parameters: Parameters,
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
+    let dry_run = parameters.flag("dry_run")?;
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
+    parameters.finish()?;
+    let keeper = app.keeper()?.clone();
+    to_the_end(async move { keeper.run_with(&id, dry_run, uploads).await }).await.map(Json)
+}
+
+/// Cancel a source's run
+///
+/// Does nothing if no run is in progress.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/sources/{id}/run",
+    operation_id = "cancel",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    responses((status = 200, body = Source, description = "The source"), Problems)
+)]
+pub(crate) async fn cancel(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<Source>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.sources()?.cancel(&id)?))
+}
+
+/// Confirm the withdrawal of datasets missing from a source
+///
+/// The source is harvested again immediately. Datasets that were already missing and still are
+/// missing are withdrawn. Datasets that have disappeared since then wait as usual.
+#[utoipa::path(
+    post,
+    path = "/api/v1/sources/{id}/accept",
+    operation_id = "accept",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("withdraw_files" = Option<bool>, Query,
+            description = "Also withdraw missing datasets that have uploaded files; their files \
+            move to the trash"),
+    ),
+    responses((status = 200, body = SourceReport, description = "The outcome of the run"), Problems)
+)]
+pub(crate) async fn accept(
+    State(app): State<App>,
+    Segment(id): Segment,
+    mut parameters: Parameters,
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
+    let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
+    parameters.finish()?;
+    let keeper = app.keeper()?.clone();
+    to_the_end(async move { keeper.accept_with(&id, uploads).await }).await.map(Json)
+}
+
+impl From<SourceFault> for Refusal {
+    fn from(fault: SourceFault) -> Self {
+        let detail = fault.to_string();
+        match fault {
+            SourceFault::NotFound(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "GET /api/v1/sources (`dela sources`) lists the sources",
+            ),
+            SourceFault::Known(id) => Self::new(
+                Kind::Exists,
+                detail,
+                format!("change it with PATCH /api/v1/sources/{id}, or remove it first"),
+            ),
+            SourceFault::BadAddress(_) => Self::new(
+                Kind::BadContent,
+                detail,
+                "use a URL such as https://data.example.org/catalogue.rdf",
+            ),
+            SourceFault::OutOfRange { .. } => {
+                Self::new(Kind::BadContent, detail, "choose a number in that range")
+            }
+            SourceFault::TooMany => Self::new(
+                Kind::BadContent,
+                detail,
+                "remove a source that is no longer needed: DELETE /api/v1/sources/{id}",
+            ),
+            SourceFault::Busy { .. } => Self::new(
+                Kind::Busy,
+                detail,
+                "wait for the run to finish, or cancel it: DELETE /api/v1/sources/{id}/run",
+            ),
+            SourceFault::NothingWaits(_) => Self::new(
+                Kind::BadContent,
+                detail,
+                "there is nothing to accept; GET /api/v1/sources/{id} shows the source's state",
+            ),
+            SourceFault::File(ref error) => Self::internal(error),
+            SourceFault::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
+            SourceFault::Cancelled => {
+                Self::new(Kind::Busy, detail, "if that was not intended, start the run again")
+            }
+            SourceFault::Stopped => {
+                Self::new(Kind::Unavailable, detail, "retry when the node has started")
+            }
+        }
+    }
+}
+
+impl From<Unreadable> for Refusal {
+    fn from(error: Unreadable) -> Self {
+        // The address itself may be at fault, and not who is there.
+        let kind = if error.is_refused { Kind::BadContent } else { Kind::BadSource };
+        Self::new(kind, error.message, error.hint).at_line(error.line)
+    }
+}

@@ -1,0 +1,390 @@
+//! Statistics on the amount, openness and history of the data, as JSON and CSV.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::http::{HeaderMap, HeaderValue};
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Language;
+use dela_core::query::{Index, IndexError};
+use dela_os::clock::now;
+use dela_protocol::api::{
+    AgencyInsightList, Breakdown, CountReport, HistoryPoint, InsightReport, InsightSort,
+    QualityReport, Sought,
+};
+use dela_protocol::counts::Uses;
+use dela_protocol::dcat::Text;
+use dela_protocol::id::AgencyId;
+
+use super::check::language_of;
+use super::usage;
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking, shown};
+use crate::response::csv;
+use crate::response::csv::Table;
+
+/// The most agencies in one page: as many as a country has.
+const LIMIT_MAX: usize = super::agencies::LIMIT_MAX;
+
+/// How many agencies a page has unless asked otherwise.
+const LIMIT: usize = 100;
+
+/// The orders there are.
+pub(crate) const SORTS: [(&str, InsightSort); 5] = [
+    ("datasets", InsightSort::Datasets),
+    ("name", InsightSort::Name),
+    ("points", InsightSort::Points),
+    ("high_value", InsightSort::HighValue),
+    ("changes", InsightSort::Changes),
+];
+
+/// Get statistics
+///
+/// Returns statistics for one agency or for all: datasets, licences, formats, themes, high-value
+/// datasets, quality and the daily history.
+#[utoipa::path(
+    get,
+    path = "/api/v1/insight",
+    operation_id = "insight",
+    tag = "insight",
+    params(
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("language" = Option<String>, Query,
+            description = "The language of labels: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+    ),
+    responses((status = 200, body = InsightReport, description = "The statistics"), Problems)
+)]
+pub(crate) async fn insight(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<InsightReport>, Refusal> {
+    let agency = parameters.one("agency")?;
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    blocking(move || {
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        app.index.insight(agency.as_ref(), language)
+    })
+    .await
+    .map(Json)
+}
+
+/// List statistics per agency
+#[utoipa::path(
+    get,
+    path = "/api/v1/insight/agencies",
+    operation_id = "list_agency_statistics",
+    tag = "insight",
+    params(
+        ("sort" = Option<InsightSort>, Query,
+            description = "The sort order (default: most datasets first)"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of agencies to return (default: 100)"),
+        ("after" = Option<String>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses(
+        (status = 200, body = AgencyInsightList,
+            description = "A page of agencies with their statistics"),
+        Problems
+    )
+)]
+pub(crate) async fn agencies(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<AgencyInsightList>, Refusal> {
+    let sort = parameters.word("sort", &SORTS)?.unwrap_or_default();
+    let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
+    let after: Option<AgencyId> =
+        parameters.parsed("after", "the `next` value of the previous page")?;
+    parameters.finish()?;
+    blocking(move || app.index.insight_of_agencies(sort, limit, after.as_ref())).await.map(Json)
+}
+
+/// What there are tables of, by the names of their files.
+#[derive(Debug, Clone, Copy)]
+enum Subject {
+    Agencies,
+    Licences,
+    Formats,
+    Themes,
+    HighValue,
+    Years,
+    Quality,
+    History,
+    Uses,
+    Months,
+    Sought,
+}
+
+const SUBJECTS: [(&str, Subject); 11] = [
+    ("agencies.csv", Subject::Agencies),
+    ("licences.csv", Subject::Licences),
+    ("formats.csv", Subject::Formats),
+    ("themes.csv", Subject::Themes),
+    ("high-value.csv", Subject::HighValue),
+    ("years.csv", Subject::Years),
+    ("quality.csv", Subject::Quality),
+    ("history.csv", Subject::History),
+    ("uses.csv", Subject::Uses),
+    ("uses-by-month.csv", Subject::Months),
+    ("sought.csv", Subject::Sought),
+];
+
+/// A table, as a file to download. Parameters it does not know are refused, as
+/// in the API: these are files for programs, too.
+pub(crate) async fn table(
+    State(app): State<App>,
+    Segment(name): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Response, Refusal> {
+    let known = SUBJECTS.iter().find(|(known, _)| *known == name);
+    let (name, subject) = known.copied().ok_or_else(|| {
+        let names: Vec<&str> = SUBJECTS.iter().map(|(name, _)| *name).collect();
+        let hint = format!("the available tables are {}", names.join(", "));
+        Refusal::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
+    })?;
+    let agency = match subject {
+        Subject::Agencies | Subject::Sought => None,
+        _ => parameters.one("agency")?,
+    };
+    // The link of a page says its language as pages do.
+    let asked = parameters.one("lang")?;
+    let language = match asked.as_deref().and_then(Language::of_tag) {
+        Some(language) => language,
+        None => language_of(&mut parameters, &headers)?,
+    };
+    parameters.finish()?;
+    let table = blocking(move || {
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        make(&app.index, subject, agency.as_ref(), language)
+    });
+    let mut response = table.await?.into_string().into_response();
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(csv::MEDIA_TYPE));
+    let disposition = format!("attachment; filename=\"{name}\"");
+    headers.insert(
+        CONTENT_DISPOSITION,
+        HeaderValue::from_str(&disposition).unwrap_or(HeaderValue::from_static("attachment")),
+    );
+    Ok(response)
+}
+
+fn make(
+    index: &Index,
+    subject: Subject,
+    agency: Option<&AgencyId>,
+    language: Language,
+) -> Result<Table, IndexError> {
+    Ok(match subject {
+        Subject::Agencies => of_agencies(index)?,
+        Subject::Quality => of_quality(&index.quality(agency, language)?),
+        Subject::Uses => of_uses(&index.uses(agency, usage::LIMIT_MAX, today())?),
+        Subject::Months => of_months(&index.uses(agency, 0, today())?),
+        Subject::Sought => of_searches(&index.sought(today())?),
+        _ => {
+            let report = index.insight(agency, language)?;
+            match subject {
+                Subject::Licences => of_breakdown("licence", &report.licences),
+                Subject::Formats => of_breakdown("format", &report.formats),
+                Subject::Themes => of_breakdown("theme", &report.themes),
+                Subject::HighValue => of_high_value(&report),
+                Subject::Years => of_years(&report),
+                _ => of_history(&report.history),
+            }
+        }
+    })
+}
+
+fn of_agencies(index: &Index) -> Result<Table, IndexError> {
+    let mut table = Table::new(&[
+        "agency",
+        "name",
+        "datasets",
+        "distributions",
+        "data_services",
+        "open_licence",
+        "without_licence",
+        "machine_readable",
+        "high_value",
+        "points",
+        "created_30_days",
+        "changed_30_days",
+        "withdrawn_30_days",
+    ]);
+    let all = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?;
+    for one in all.agencies {
+        table.row();
+        table.text(&one.id.to_string());
+        table.text(&one.name);
+        for count in [
+            one.datasets,
+            one.distributions,
+            one.data_services,
+            one.open_licence,
+            one.without_licence,
+            one.machine_readable,
+            one.high_value,
+        ] {
+            table.number(count);
+        }
+        table.decimal(one.points);
+        for count in [one.created, one.changed, one.withdrawn] {
+            table.number(count);
+        }
+    }
+    Ok(table)
+}
+
+fn today() -> Day {
+    Day::of(now())
+}
+
+/// Adds a cell for each way in which data are used.
+fn add_uses(table: &mut Table, uses: Uses, counted_by: u64) {
+    for count in [uses.opened, uses.files, uses.tables, counted_by] {
+        table.number(count);
+    }
+}
+
+fn of_uses(report: &CountReport) -> Table {
+    let mut table = Table::new(&[
+        "dataset",
+        "title",
+        "agency",
+        "agency_name",
+        "opened",
+        "files",
+        "tables",
+        "counted_by",
+    ]);
+    for one in &report.datasets {
+        table.row();
+        table.text(&one.dataset.to_string());
+        table.text(Text::in_languages(&one.title, &["sv", "en"]).unwrap_or_default());
+        table.text(&one.agency.to_string());
+        table.text(&one.agency_name);
+        add_uses(&mut table, one.uses, one.counted_by);
+    }
+    table
+}
+
+fn of_months(report: &CountReport) -> Table {
+    let mut table = Table::new(&["month", "opened", "files", "tables", "counted_by"]);
+    for one in &report.months {
+        table.row();
+        table.text(&one.month);
+        add_uses(&mut table, one.uses, one.counted_by);
+    }
+    table
+}
+
+fn of_searches(sought: &[Sought]) -> Table {
+    let mut table = Table::new(&["words", "days", "counted_by", "month"]);
+    for one in sought {
+        table.row();
+        table.text(&one.words);
+        table.number(one.days);
+        table.number(one.counted_by);
+        table.text(&one.month);
+    }
+    table
+}
+
+fn of_breakdown(column: &str, breakdown: &Breakdown) -> Table {
+    let mut table = Table::new(&[column, "label", "datasets"]);
+    for one in &breakdown.values {
+        table.row();
+        table.text(&one.value);
+        table.text(&one.label);
+        table.number(one.datasets);
+    }
+    table
+}
+
+fn of_high_value(report: &InsightReport) -> Table {
+    let mut table = Table::new(&["category", "label", "datasets"]);
+    for one in &report.high_value.categories {
+        table.row();
+        table.text(&one.iri);
+        table.text(&one.label);
+        table.number(one.datasets);
+    }
+    table
+}
+
+fn of_years(report: &InsightReport) -> Table {
+    let mut table = Table::new(&["year", "datasets"]);
+    for one in &report.changed_in {
+        table.row();
+        table.number(one.year.into());
+        table.number(one.datasets);
+    }
+    table
+}
+
+fn of_quality(report: &QualityReport) -> Table {
+    let mut table = Table::new(&[
+        "indicator",
+        "dimension",
+        "label",
+        "of",
+        "met",
+        "total",
+        "checked",
+        "points",
+        "points_max",
+    ]);
+    for one in &report.indicators {
+        table.row();
+        for cell in [&one.name, &one.dimension, &one.label, &one.of] {
+            table.text(cell);
+        }
+        table.number(one.met);
+        table.number(one.total);
+        table.text(if one.checked { "true" } else { "false" });
+        table.decimal(one.points);
+        table.number(one.points_max.into());
+    }
+    table
+}
+
+fn of_history(history: &[HistoryPoint]) -> Table {
+    let mut table = Table::new(&[
+        "date",
+        "agencies",
+        "datasets",
+        "distributions",
+        "open_licence",
+        "without_licence",
+        "machine_readable",
+        "high_value",
+        "points",
+        "records",
+        "created",
+        "changed",
+        "withdrawn",
+    ]);
+    for day in history {
+        table.row();
+        table.text(&day.date);
+        table.maybe(day.agencies);
+        table.number(day.datasets);
+        table.number(day.distributions);
+        table.number(day.open_licence);
+        table.maybe(day.without_licence);
+        table.maybe(day.machine_readable);
+        table.number(day.high_value);
+        table.decimal(day.points);
+        for count in [day.records, day.created, day.changed, day.withdrawn] {
+            table.maybe(count);
+        }
+    }
+    table
+}

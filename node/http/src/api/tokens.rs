@@ -1,0 +1,185 @@
+//! API endpoints for named tokens and the audit log.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Extension, State};
+use axum::http::{HeaderMap, StatusCode};
+use dela_core::identity::tokens::TokenFault;
+use dela_os::clock::now;
+use dela_protocol::api::{MadeToken, NamedToken, NewToken, Problem, TokenFile, TokenList, Trace};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::middleware::auth::{About, ClientAddress, is_local};
+use crate::request::{Parameters, Segment, blocking, sent};
+
+/// How many deeds an answer has, where no number is asked for.
+const DEEDS: usize = 100;
+
+/// The most deeds in an answer, as in every list.
+const DEEDS_MAX: usize = 100;
+
+/// Returns the routes of this part of the API.
+pub(crate) fn api() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(token_file))
+        .routes(routes!(list, add))
+        .routes(routes!(revoke))
+        .routes(routes!(trace))
+}
+
+/// Get the path of the operator's token file
+///
+/// Only clients on the same machine get the path, so that a client run by the node's user can find
+/// the token automatically. The token itself is never sent.
+#[utoipa::path(
+    get,
+    path = "/api/v1/token-file",
+    operation_id = "token_file",
+    tag = "node",
+    responses((status = 200, body = TokenFile, description = "The path"), Problems)
+)]
+pub(crate) async fn token_file(
+    State(app): State<App>,
+    client: Option<Extension<ClientAddress>>,
+    headers: HeaderMap,
+    parameters: Parameters,
+) -> Result<Json<TokenFile>, Refusal> {
+    parameters.finish()?;
+    if is_local(client.map(|Extension(address)| address), &headers) {
+        return Ok(Json(TokenFile { path: app.access.token_file() }));
+    }
+    Err(Refusal::new(
+        Kind::Forbidden,
+        "the path of the token file is only available to clients on the node's machine",
+        "get a token from the node's operator, and pass it explicitly",
+    ))
+}
+
+/// List the named tokens
+///
+/// Returns each token's name, role and expiry date. The operator's token is not included.
+#[utoipa::path(
+    get,
+    path = "/api/v1/tokens",
+    operation_id = "list_tokens",
+    tag = "node",
+    security(("token" = ["govern"])),
+    responses((status = 200, body = TokenList, description = "The tokens"), Problems)
+)]
+pub(crate) async fn list(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<TokenList>, Refusal> {
+    parameters.finish()?;
+    Ok(Json(app.access.tokens().list(now())))
+}
+
+/// Create a token
+///
+/// Create one token for each person or program. The secret is returned only in this response.
+#[utoipa::path(
+    post,
+    path = "/api/v1/tokens",
+    operation_id = "add_token",
+    tag = "node",
+    security(("token" = ["govern"])),
+    request_body(content = NewToken, description = "The token's name, role and expiry date"),
+    responses(
+        (status = 201, body = MadeToken, description = "The new token, with its secret"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "A token with that name already exists"),
+        Problems
+    )
+)]
+pub(crate) async fn add(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<(StatusCode, Json<MadeToken>), Refusal> {
+    let new: NewToken = sent(parameters, &headers, stream).await?;
+    about.is(format_args!("{}: {}", new.name, new.role));
+    let tokens = app.access.tokens().clone();
+    let made = blocking(move || tokens.add(new, now())).await?;
+    Ok((StatusCode::CREATED, Json(made)))
+}
+
+/// Revoke a token
+///
+/// The token stops working immediately, and web UI sessions that were started with it end.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/tokens/{name}",
+    operation_id = "revoke",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(("name" = String, Path, description = "The name of the token")),
+    responses((status = 200, body = NamedToken, description = "The revoked token"), Problems)
+)]
+pub(crate) async fn revoke(
+    State(app): State<App>,
+    Segment(name): Segment,
+    parameters: Parameters,
+) -> Result<Json<NamedToken>, Refusal> {
+    parameters.finish()?;
+    let tokens = app.access.tokens().clone();
+    blocking(move || tokens.revoke(&name, now())).await.map(Json)
+}
+
+/// Read the audit log, newest first
+///
+/// The log records every change made or denied through a token or the web UI, with the user, the
+/// time and the outcome.
+#[utoipa::path(
+    get,
+    path = "/api/v1/trace",
+    operation_id = "trace",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(
+        ("limit" = Option<usize>, Query,
+            description = "The number of entries to return, at most 100"),
+        ("after" = Option<u64>, Query, description = "The `next` value of the previous page"),
+    ),
+    responses((status = 200, body = Trace, description = "A page of audit entries"), Problems)
+)]
+pub(crate) async fn trace(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<Trace>, Refusal> {
+    let limit = parameters.limit(DEEDS, DEEDS_MAX)?;
+    let after = parameters.parsed("after", "the `next` value of the previous page")?;
+    parameters.finish()?;
+    let trace = app.access.trace().clone();
+    let read = move || trace.read(after, limit).map_err(|error| Refusal::internal(&error));
+    blocking(read).await.map(Json)
+}
+
+impl From<TokenFault> for Refusal {
+    fn from(fault: TokenFault) -> Self {
+        let detail = fault.to_string();
+        let (kind, hint) = match fault {
+            TokenFault::BadName => {
+                (Kind::BadContent, "name the token after the person or program that uses it")
+            }
+            TokenFault::BadEnd(_) => {
+                (Kind::BadContent, "give the last valid day in the form 2027-03-31, or omit it")
+            }
+            TokenFault::Known(_) => (
+                Kind::Exists,
+                "choose another name, or revoke the existing token first: DELETE \
+                 /api/v1/tokens/{name} (`dela token revoke`)",
+            ),
+            TokenFault::TooMany => (Kind::BadContent, "revoke expired or unused tokens"),
+            TokenFault::NotFound(_) => {
+                (Kind::NotFound, "GET /api/v1/tokens (`dela token list`) lists the tokens")
+            }
+            TokenFault::File(ref error) => return Self::internal(error),
+        };
+        Self::new(kind, detail, hint)
+    }
+}

@@ -1,0 +1,217 @@
+//! Resumable uploads with the tus 1.0 protocol (<https://tus.io>).
+//!
+//! Client libraries for tus exist in many languages. To share a completed upload, pass its id as
+//! `upload` to an endpoint that accepts a file.
+
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
+use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use dela_core::files::uploads::{UploadError, UploadId};
+use dela_files::Received;
+use dela_protocol::id::FileId;
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+
+use super::files::{number, pour};
+use crate::App;
+use crate::error::{Kind, Problems, Refusal};
+use crate::request::{Parameters, Segment, blocking, media_type};
+
+const VERSION: &str = "1.0.0";
+const TUS: HeaderName = HeaderName::from_static("tus-resumable");
+const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
+const LENGTH: HeaderName = HeaderName::from_static("upload-length");
+
+/// What the bytes of an upload are sent as.
+const MEDIA_TYPE: &str = "application/offset+octet-stream";
+
+/// Says in every answer which version is spoken, and refuses others.
+pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
+    let wanted = request.headers().get(TUS);
+    let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {
+        (StatusCode::PRECONDITION_FAILED, [("tus-version", VERSION)]).into_response()
+    } else {
+        next.run(request).await
+    };
+    response.headers_mut().insert(TUS, HeaderValue::from_static(VERSION));
+    response
+}
+
+/// Start a resumable upload
+///
+/// Follows tus 1.0. If `blake3` is given, repeating the request resumes the existing upload, and
+/// content that does not match the hash is rejected.
+#[utoipa::path(
+    post,
+    path = "/api/v1/uploads",
+    operation_id = "begin",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("Upload-Length" = u64, Header, description = "The size of the file in bytes"),
+        ("blake3" = Option<String>, Query, description = "The BLAKE3 hash of the file"),
+    ),
+    responses(
+        (status = 201,
+            description = "`Location` is the upload's URL, and `Upload-Offset` is the number of \
+            bytes received"),
+        Problems
+    )
+)]
+pub(crate) async fn begin(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    body: Body,
+) -> Result<Response, Refusal> {
+    // Some clients send an empty chunked body. Unless its end is read, the server closes the
+    // connection on which they are about to send the file.
+    drop(to_bytes(body, 0).await);
+    let file: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
+    parameters.finish()?;
+    let bytes = number(&headers, LENGTH).ok_or_else(|| {
+        let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
+        Refusal::new(Kind::BadRequest, "the file size is missing", hint)
+    })?;
+    let uploads = app.publisher.uploads().clone();
+    let begin = move || {
+        let id = uploads.begin(file, bytes)?;
+        Ok::<_, UploadError>((uploads.arrived(&id)?, id))
+    };
+    let (arrived, id) = blocking(begin).await?;
+    let headers = [(LOCATION, format!("/api/v1/uploads/{id}")), (OFFSET, arrived.to_string())];
+    Ok((StatusCode::CREATED, headers).into_response())
+}
+
+/// Get an upload's offset
+#[utoipa::path(
+    head,
+    path = "/api/v1/uploads/{upload}",
+    operation_id = "offset",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
+    responses(
+        (status = 200, description = "`Upload-Offset` is the number of bytes received"),
+        Problems
+    )
+)]
+pub(crate) async fn offset(
+    State(app): State<App>,
+    Segment(id): Segment,
+) -> Result<Response, Refusal> {
+    let id: UploadId = id.parse()?;
+    let uploads = app.publisher.uploads().clone();
+    let bytes = id.bytes;
+    let arrived = blocking(move || uploads.arrived(&id)).await?;
+    let headers = [
+        (OFFSET, arrived.to_string()),
+        (LENGTH, bytes.to_string()),
+        (CACHE_CONTROL, "no-store".to_owned()),
+    ];
+    Ok(headers.into_response())
+}
+
+/// Append data to an upload
+#[utoipa::path(
+    patch,
+    path = "/api/v1/uploads/{upload}",
+    operation_id = "go_on",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("upload" = String, Path, description = "The upload's id, from the `Location` header"),
+        ("Upload-Offset" = u64, Header, description = "The number of bytes already received"),
+    ),
+    request_body(content = Vec<u8>, content_type = "application/offset+octet-stream",
+        description = "The next bytes of the file"),
+    responses(
+        (status = 204, description = "`Upload-Offset` is the number of bytes received so far"),
+        Problems
+    )
+)]
+pub(crate) async fn go_on(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    stream: Body,
+) -> Result<Response, Refusal> {
+    let id: UploadId = id.parse()?;
+    if media_type(&headers) != Some(MEDIA_TYPE) {
+        let hint = format!("send the data as `Content-Type: {MEDIA_TYPE}`");
+        return Err(Refusal::new(
+            Kind::UnsupportedMediaType,
+            "wrong Content-Type for upload data",
+            hint,
+        ));
+    }
+    let offset = number(&headers, OFFSET).ok_or_else(|| {
+        let hint = "send `Upload-Offset`; a HEAD request returns the number of bytes received";
+        Refusal::new(Kind::BadRequest, "the upload offset is missing", hint)
+    })?;
+    let missing = id.bytes.saturating_sub(offset);
+    let too_many = || {
+        let hint = "start a new upload with the file's full size";
+        Refusal::new(Kind::TooLarge, "the data exceeds the upload's declared size", hint)
+    };
+    if number(&headers, CONTENT_LENGTH).is_some_and(|length| length > missing) {
+        return Err(too_many());
+    }
+    let uploads = app.publisher.uploads().clone();
+    let file = blocking(move || uploads.go_on(&id, offset)).await?;
+    let sent = pour(stream.into_data_stream(), file.into(), missing, too_many).await?;
+    Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + sent).to_string())]).into_response())
+}
+
+/// Cancel an upload that has not been shared
+#[utoipa::path(
+    delete,
+    path = "/api/v1/uploads/{upload}",
+    operation_id = "give_up",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
+    responses((status = 204, description = "The upload was deleted"), Problems)
+)]
+pub(crate) async fn give_up(
+    State(app): State<App>,
+    Segment(id): Segment,
+) -> Result<StatusCode, Refusal> {
+    let (id, uploads): (UploadId, _) = (id.parse()?, app.publisher.uploads().clone());
+    blocking(move || uploads.arrived(&id).map(|_| uploads.forget(&id))).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Get the supported tus features
+#[utoipa::path(
+    options,
+    path = "/api/v1/uploads",
+    operation_id = "ability",
+    tag = "publishing",
+    responses(
+        (status = 204,
+            description = "`Tus-Max-Size` is the size limit, and `Tus-Extension` lists the \
+            extensions"),
+    )
+)]
+pub(crate) async fn ability() -> Response {
+    let said = [
+        ("tus-version", VERSION.to_owned()),
+        ("tus-extension", "creation,termination".to_owned()),
+        ("tus-max-size", SHARED_FILE_BYTES_MAX.to_string()),
+    ];
+    (StatusCode::NO_CONTENT, said).into_response()
+}
+
+/// Returns the upload that is named in place of a file.
+pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, Refusal> {
+    parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
+}
+
+/// Takes up an upload that has come whole.
+pub(crate) async fn whole(app: &App, id: UploadId) -> Result<Received, Refusal> {
+    let uploads = app.publisher.uploads().clone();
+    blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
+}

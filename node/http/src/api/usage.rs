@@ -1,0 +1,99 @@
+//! API endpoints for usage counts and for searches without results.
+
+use axum::Json;
+use axum::extract::State;
+use dela_catalogue::calendar::Day;
+use dela_os::clock::now;
+use dela_protocol::api::{CountReport, DayList, SoughtList};
+
+use super::datasets;
+use crate::App;
+use crate::error::{Problems, Refusal};
+use crate::request::{Parameters, blocking};
+
+/// The most datasets that are named, and how many unless asked otherwise.
+pub(crate) const LIMIT_MAX: usize = 1_000;
+const LIMIT: usize = 20;
+
+/// Get usage counts
+///
+/// Returns the counts for the last twelve complete months: for all agencies, for one agency, or for
+/// one dataset broken down by the agency that counted. They are lower bounds, taken from the counts
+/// that agencies recorded on their own nodes and signed. They are also available as CSV at
+/// `/insight/uses.csv` and `/insight/uses-by-month.csv`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/counts",
+    operation_id = "counts",
+    tag = "insight",
+    params(
+        ("agency" = Option<String>, Query,
+            description = "Only this agency: its id, or the first 8 or more digits (default: all \
+            agencies)"),
+        ("dataset" = Option<String>, Query,
+            description = "Only this dataset: its id, the first 8 or more digits of its id, or its \
+            IRI"),
+        ("limit" = Option<u64>, Query, minimum = 1, maximum = 1000,
+            description = "The maximum number of datasets to list (default: 20)"),
+    ),
+    responses((status = 200, body = CountReport, description = "The usage counts"), Problems)
+)]
+pub(crate) async fn counts(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<CountReport>, Refusal> {
+    let (agency, dataset) = (parameters.one("agency")?, parameters.one("dataset")?);
+    let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
+    parameters.finish()?;
+    let dataset = dataset.map(|name| datasets::name(&name)).transpose()?;
+    blocking(move || {
+        let today = Day::of(now());
+        if let Some(name) = dataset {
+            return app.index.uses_of(&name, today);
+        }
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        app.index.uses(agency.as_ref(), limit, today)
+    })
+    .await
+    .map(Json)
+}
+
+/// List searches without results
+///
+/// Returns search terms from the last twelve complete months that still find nothing. A term is
+/// listed only if several people searched for it, on at least five days of a month. The list is
+/// also available as CSV at `/insight/sought.csv`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/counts/searches",
+    operation_id = "searches",
+    tag = "insight",
+    responses((status = 200, body = SoughtList, description = "The search terms"), Problems)
+)]
+pub(crate) async fn searches(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<SoughtList>, Refusal> {
+    parameters.finish()?;
+    let found = blocking(move || app.index.sought(Day::of(now())));
+    Ok(Json(SoughtList { searches: found.await?.to_vec() }))
+}
+
+/// Get this node's daily usage counts
+///
+/// Includes counts that this agency has not signed yet. The list is empty if counting is disabled.
+#[utoipa::path(
+    get,
+    path = "/api/v1/counts/days",
+    operation_id = "days",
+    tag = "insight",
+    responses((status = 200, body = DayList, description = "The counts for each day"), Problems)
+)]
+pub(crate) async fn days(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<DayList>, Refusal> {
+    parameters.finish()?;
+    let days = app.counting.as_ref().map(dela_core::usage::Counting::days);
+    Ok(Json(DayList { days: days.unwrap_or_default() }))
+}

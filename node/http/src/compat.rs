@@ -1,0 +1,5 @@
+//! Read-only compatibility APIs for clients of other software: CKAN, `RowStore` and `data.json`.
+
+pub(crate) mod ckan;
+pub(crate) mod data_json;
+pub(crate) mod rowstore;

@@ -1,0 +1,220 @@
+//! A read-only implementation of CKAN's Action API, for existing CKAN clients.
+//!
+//! Datasets map to packages, agencies to organisations, themes to groups and keywords to tags.
+//! `docs/reference/ckan.md` lists the supported features.
+//!
+//! Invariants:
+//! - There are no writes and no login. An action that would change a site is rejected with
+//!   instructions for publishing.
+//! - An unsupported action or query returns an error in CKAN's format, never the result of a
+//!   different query.
+//! - These paths are not part of the native API or its OpenAPI document, because CKAN accepts any
+//!   argument in any form and the native API rejects such requests.
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::request::Parts;
+use axum::http::{Method, Request};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{MethodRouter, get};
+use dela_core::query::IndexError;
+use dela_search::LIMIT_MAX;
+
+use crate::App;
+use crate::public_url::PublicAddress;
+use crate::request::{Segment, blocking, blocking_large, shown};
+
+mod actions;
+mod arguments;
+mod datastore;
+pub(crate) mod failure;
+pub(crate) mod fields;
+mod list;
+pub(crate) mod lucene;
+mod organization;
+mod package;
+mod search;
+
+use actions::{Action, Context};
+use arguments::Arguments;
+use failure::{Failure, JSON};
+
+/// The version of CKAN whose API this is; clients choose their parameters by it.
+const CKAN_VERSION: &str = "2.11.5";
+
+/// The longest body: as long as the longest query and a list of filters.
+const ARGUMENTS_BYTES_MAX: usize = 256 * 1024;
+
+/// More rows than this make a large page: harvesters ask for a hundred.
+const LARGE_ROWS: usize = 100;
+
+/// The longest name of a JSONP callback: those of jQuery have forty letters.
+const CALLBACK_CHARS_MAX: usize = 100;
+
+/// How to ask, as OpenAPI.
+const DESCRIPTION: &str = include_str!("ckan/openapi.json");
+
+/// Returns the routes.
+pub(crate) fn routes() -> Router<App> {
+    let action = || -> MethodRouter<App> { get(act).post(act) };
+    Router::new()
+        .route("/api/3", get(version))
+        .route("/api/3/", get(version))
+        .route("/api/3/openapi.json", get(description))
+        .route("/api/3/action/{name}", action())
+        .route("/api/action/{name}", action())
+}
+
+/// Returns whether a path is an action: what other sites may ask with POST,
+/// because nothing is changed by it.
+pub(crate) fn is_action(path: &str) -> bool {
+    path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
+}
+
+async fn version() -> Response {
+    ([(CONTENT_TYPE, JSON)], "{\"version\": 3}").into_response()
+}
+
+async fn description() -> Response {
+    ([(CONTENT_TYPE, "application/json")], DESCRIPTION).into_response()
+}
+
+/// Answers an action.
+async fn act(
+    State(app): State<App>,
+    address: PublicAddress,
+    Segment(name): Segment,
+    request: Request<Body>,
+) -> Response {
+    let (parts, body) = request.into_parts();
+    let help = help(&address, &name);
+    match answer(app, address, &name, &parts, body).await {
+        Err(failure) => failure.respond(&help),
+        Ok((result, callback)) => succeed(&help, &result, callback.as_deref()),
+    }
+}
+
+/// Returns the address that explains an action.
+fn help(address: &PublicAddress, name: &str) -> String {
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    query.append_pair("name", &shown(name));
+    address.of(&format!("/api/3/action/help_show?{}", query.finish()))
+}
+
+/// Returns the result of an action as JSON, and the callback it is to be wrapped
+/// in.
+async fn answer(
+    app: App,
+    address: PublicAddress,
+    name: &str,
+    parts: &Parts,
+    body: Body,
+) -> Result<(Vec<u8>, Option<String>), Failure> {
+    let action = Action::named(name)?;
+    let body = axum::body::to_bytes(body, ARGUMENTS_BYTES_MAX).await.map_err(|_| {
+        Failure::BadRequest(format!("the request body is larger than {ARGUMENTS_BYTES_MAX} bytes"))
+    })?;
+    let query = parts.uri.query().unwrap_or_default();
+    let arguments = Arguments::read(&parts.method, &parts.headers, query, &body)?;
+    let callback = match arguments.text("callback")? {
+        Some(name) if parts.method != Method::POST => {
+            let refused =
+                || Failure::BadRequest("callback is not a valid function name".to_owned());
+            Some(Some(name).filter(|name| is_callback(name)).ok_or_else(refused)?)
+        }
+        _ => None,
+    };
+    let is_large = is_large(action, &arguments)?;
+    let table = match action {
+        Action::DatastoreInfo | Action::DatastoreSearch => {
+            datastore::table(&app, &address, &arguments).await?
+        }
+        _ => None,
+    };
+    let answer = move || {
+        let desk = Context { index: &app.index, address: &address, table: table.as_deref() };
+        Ok::<_, IndexError>(desk.answer(action, &arguments))
+    };
+    let done = if is_large { blocking_large(answer).await } else { blocking(answer).await };
+    Ok((done??, callback))
+}
+
+/// Returns whether so much is asked that few may ask it at a time.
+fn is_large(action: Action, arguments: &Arguments) -> Result<bool, Failure> {
+    let rows = match action {
+        Action::CurrentPackages => arguments.natural("limit")?.unwrap_or(LIMIT_MAX),
+        // A row is short beside a package.
+        Action::DatastoreSearch => arguments.natural("limit")?.unwrap_or(0) / 10,
+        _ => arguments.natural("rows")?.unwrap_or(0),
+    };
+    Ok(rows > LARGE_ROWS || arguments.flag("include_datasets", false)?)
+}
+
+/// Returns whether the name of a callback is nothing but a name: what is put in front of the
+/// answer is run as a program by whoever asked.
+pub(crate) fn is_callback(name: &str) -> bool {
+    let is_part = |part: &str| {
+        let letter = |c: char| c.is_ascii_alphabetic() || matches!(c, '_' | '$');
+        part.starts_with(letter) && part.chars().all(|c| letter(c) || c.is_ascii_digit())
+    };
+    name.len() <= CALLBACK_CHARS_MAX && name.split('.').all(is_part)
+}
+
+/// Answers with a call of a function with some JSON (JSONP).
+pub(crate) fn called_back(callback: &str, mut json: Vec<u8>) -> Response {
+    // The comment keeps the answer from being taken for another file.
+    json.splice(0..0, format!("/**/{callback}(").into_bytes());
+    json.extend_from_slice(b");");
+    ([(CONTENT_TYPE, "application/javascript;charset=utf-8")], json).into_response()
+}
+
+/// Puts the envelope around a result.
+fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
+    let mut body = Vec::with_capacity(result.len() + help.len() + 100);
+    body.extend_from_slice(b"{\"help\": ");
+    body.extend_from_slice(serde_json::json!(help).to_string().as_bytes());
+    body.extend_from_slice(b", \"success\": true, \"result\": ");
+    body.extend_from_slice(result);
+    body.push(b'}');
+    match callback {
+        Some(callback) => called_back(callback, body),
+        None => ([(CONTENT_TYPE, JSON)], body).into_response(),
+    }
+}
+
+/// What must hold for whatever stands in a query. See [`crate::fuzz`].
+#[cfg(feature = "fuzz")]
+pub(crate) fn fuzz(text: &str) {
+    let body = axum::body::Bytes::copy_from_slice(text.as_bytes());
+    for method in [Method::GET, Method::POST] {
+        let headers = axum::http::HeaderMap::new();
+        if let Ok(arguments) = Arguments::read(&method, &headers, text, &body) {
+            drop((arguments.natural("rows"), arguments.list("fl"), arguments.texts("fq")));
+        }
+    }
+    if lucene::parse(text).is_ok() {
+        assert!(text.len() <= lucene::QUERY_BYTES_MAX);
+    }
+    drop(fields::order(text));
+    fields::fuzz(text);
+    let is_sign = |c: char| !c.is_ascii_alphanumeric() && !"_$.".contains(c);
+    assert!(!is_callback(text) || !text.contains(is_sign));
+    drop(Action::named(text));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_callback_is_the_name_of_a_function() {
+        for name in ["cb", "jQuery123_456", "$", "a.b.c"] {
+            assert!(is_callback(name), "{name}");
+        }
+        for name in ["", "alert(1)", "a;b", "1a", "a..b", "å", "a b", &"a".repeat(101)] {
+            assert!(!is_callback(name), "{name}");
+        }
+    }
+}

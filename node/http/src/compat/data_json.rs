@@ -1,0 +1,52 @@
+//! `/data.json`: this agency's datasets as DCAT-US, for portals that do not harvest RDF.
+
+use axum::extract::State;
+use axum::response::Response;
+use dela_catalogue::export;
+
+use crate::App;
+use crate::api::files;
+use crate::api::rdf::version_of;
+use crate::error::{Problems, Refusal};
+use crate::limits::Asker;
+use crate::public_url::PublicAddress;
+use crate::request::{Parameters, blocking_large};
+use crate::response::conditional::Asked;
+
+/// Export this agency's datasets as DCAT-US 1.1
+///
+/// This is the format of data.gov and similar portals. If DCAT has several values where DCAT-US
+/// allows one, the first is used. The complete catalogue is at `/datasets/dcat`.
+#[utoipa::path(
+    get,
+    path = "/data.json",
+    operation_id = "data_json",
+    tag = "rdf",
+    responses(
+        (status = 200, body = Object,
+            description = "The catalogue, in the Project Open Data schema"),
+        (status = 304,
+            description = "Not modified, according to `If-None-Match` or `If-Modified-Since`"),
+        Problems
+    )
+)]
+pub(crate) async fn data_json(
+    State(app): State<App>,
+    here: PublicAddress,
+    asked: Asked,
+    parameters: Parameters,
+) -> Result<Response, Refusal> {
+    parameters.finish()?;
+    let asker = Asker::here();
+    blocking_large(move || {
+        let own = app.index.own();
+        let address = here.of("/data.json");
+        let name = app.index.profile(&own)?.name;
+        let version = version_of(&app, &own, "data.json")?.with(&address).with(&name);
+        let shared = (&app.answers, asker.as_ref());
+        version.answer_shared(&asked, "application/json", shared, || {
+            Ok(export::data_json(&files::descriptions(&app.index, &here, &own)?, &name, &address))
+        })
+    })
+    .await
+}

@@ -1,0 +1,369 @@
+//! A read-only implementation of EntryScape's RowStore API.
+//!
+//! Most tables that Swedish agencies offer as an API are served by RowStore, and existing clients
+//! only need to change the host name. `place` maps a RowStore id to the file with the same data.
+//!
+//! Invariants:
+//! - Responses have RowStore's structure and names: column names are lower case, and values are
+//!   strings exactly as they appear in the file.
+//! - Input that RowStore silently ignores, such as an unknown column, is rejected with a reason.
+
+use std::collections::{BTreeSet, HashMap};
+use std::io::Write as _;
+use std::time::Instant;
+
+use axum::extract::State;
+use axum::http::header::{ACCEPT, CONTENT_TYPE};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_core::query::DatasetName;
+use dela_tables::{Comparison, Filter, Page, Query, Table};
+use serde_json::{Value, json};
+
+use super::ckan::{called_back, is_callback};
+use crate::api::files::Shared;
+use crate::api::rows;
+use crate::api::rows::{Answer, Question, rows_max, too_long};
+use crate::error::{Kind, Problems, Refusal};
+use crate::public_url::PublicAddress;
+use crate::request::{Segment, Segments, blocking, shown};
+use crate::response::conditional::Asked;
+use crate::{App, url};
+
+mod place;
+
+/// How many rows are answered unless asked otherwise, as by the original.
+const ROWS: usize = 100;
+
+/// What makes the original take a value for a regular expression; `~` before it does so too.
+const EXPRESSION_SIGNS: [char; 10] = ['^', '$', '(', '|', '[', '*', '+', '{', '?', '/'];
+
+/// What is asked of a RowStore.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Asking {
+    limit: Option<usize>,
+    offset: usize,
+    callback: Option<String>,
+    file: Option<String>,
+    /// Columns in lower case, with the values that are asked for.
+    columns: Vec<(String, String)>,
+}
+
+impl Asking {
+    fn read(query: &str) -> Result<Self, Refusal> {
+        let mut asking = Self::default();
+        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+            let (name, value) = (name.trim(), value.trim());
+            match name {
+                "" | "_sort" => {}
+                // As forms send what nobody filled in.
+                "_limit" | "_offset" | "_callback" | "_file" if value.is_empty() => {}
+                "_limit" => asking.limit = number(name, value)?.filter(|limit| *limit > 0),
+                "_offset" => asking.offset = number(name, value)?.unwrap_or_default(),
+                "_callback" if is_callback(value) => asking.callback = Some(value.to_owned()),
+                "_callback" => {
+                    let hint = "give the name of a function, such as callback";
+                    let detail = "_callback is not a valid function name";
+                    return Err(Refusal::new(Kind::BadRequest, detail, hint));
+                }
+                "_file" => asking.file = Some(value.to_owned()),
+                _ => asking.columns.push((name.to_lowercase(), value.to_owned())),
+            }
+        }
+        Ok(asking)
+    }
+
+    /// Returns the question to a table.
+    fn query(&self, names: &[String], table: &Table) -> Result<Query, Refusal> {
+        let filters = self.columns.iter().map(|(name, value)| {
+            let column = names.iter().position(|one| one == name);
+            let column = column.and_then(|index| table.columns().get(index)).ok_or_else(|| {
+                let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
+                let hint = format!("the columns are: {names}");
+                Refusal::new(Kind::BadRequest, format!("there is no column {}", shown(name)), hint)
+            })?;
+            let (comparison, value) = match value.strip_prefix('~') {
+                Some(value) => (Comparison::Matches, value),
+                None if value.contains(EXPRESSION_SIGNS) => (Comparison::Matches, value.as_str()),
+                None => (Comparison::Exact, value.as_str()),
+            };
+            Ok(Filter { column: column.key().to_owned(), comparison, value: value.to_owned() })
+        });
+        let limit = self.limit.unwrap_or(ROWS).min(rows_max(table.columns().len()));
+        let filters = filters.collect::<Result<_, Refusal>>()?;
+        Ok(Query { filters, limit, after: self.offset, ..Query::default() })
+    }
+}
+
+/// How much of the names of columns a refusal lists.
+const COLUMNS_CHARS_MAX: usize = 400;
+
+/// Reads a number; what is less than nothing is none, as the original has it.
+fn number(name: &str, value: &str) -> Result<Option<usize>, Refusal> {
+    let number: i64 = value.parse().map_err(|_| {
+        let detail = format!("{name}={} is not a number", shown(value));
+        Refusal::new(Kind::BadRequest, detail, format!("use a whole number, such as {name}=100"))
+    })?;
+    Ok(usize::try_from(number).ok())
+}
+
+/// Returns what a RowStore calls the columns: each by its name in lower case.
+fn names(table: &Table) -> Vec<String> {
+    let mut taken = BTreeSet::new();
+    // Names that nothing but capitals tells apart get a number. Where that has led is remembered:
+    // a file can have thousands of them.
+    let mut numbers: HashMap<String, usize> = HashMap::new();
+    let names = table.columns().iter().map(|column| {
+        let plain = column.key().to_lowercase();
+        let mut name = plain.clone();
+        while !taken.insert(name.clone()) {
+            let number = numbers.entry(plain.clone()).or_insert(1);
+            *number += 1;
+            name = format!("{plain}_{number}");
+        }
+        name
+    });
+    names.collect()
+}
+
+/// Query a table through the RowStore API
+///
+/// Clients written for EntryScape's RowStore only need to change the host name. Any parameter not
+/// listed here filters on the column with that lower-case name. A value that starts with `~` or
+/// contains regular expression metacharacters is treated as a regular expression.
+#[utoipa::path(
+    get,
+    path = "/rowstore/dataset/{id}",
+    operation_id = "rowstore",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The id in a distribution's RowStore URL, or a Dela dataset id"),
+        ("_limit" = Option<i64>, Query,
+            description = "The number of rows to return (default: 100, at most 1,000)"),
+        ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
+        ("_callback" = Option<String>, Query,
+            description = "The name of a JSONP callback function"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if the dataset has several (a Dela extension)"),
+    ),
+    responses(
+        (status = 200, body = Object,
+            description = "The rows in `results`, and the total number of matches in \
+            `resultCount`"),
+        (status = 303, description = "For browsers, a redirect to the table's page"),
+        Problems
+    )
+)]
+pub(crate) async fn rows(
+    State(app): State<App>,
+    Segment(id): Segment,
+    here: PublicAddress,
+    asked: Asked,
+) -> Result<Response, Refusal> {
+    let accept = asked.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
+    let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
+    answer(app, id, if is_browser { "html" } else { "json" }, here, asked).await
+}
+
+/// Get a table's rows or metadata through the RowStore API
+///
+/// `json` returns the rows, `info` the columns, and `swagger` a Swagger 2.0 description of the
+/// table's API. `html` redirects to the table's page.
+#[utoipa::path(
+    get,
+    path = "/rowstore/dataset/{id}/{form}",
+    operation_id = "rowstore_form",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The id in a distribution's RowStore URL, or a Dela dataset id"),
+        ("form" = String, Path, description = "The representation: json, info, swagger or html"),
+        ("_limit" = Option<i64>, Query,
+            description = "The number of rows to return (default: 100, at most 1,000)"),
+        ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
+    ),
+    responses(
+        (status = 200, body = Object,
+            description = "The rows, the columns or the Swagger document"),
+        (status = 303, description = "A redirect to the table's page"),
+        Problems
+    )
+)]
+pub(crate) async fn form(
+    State(app): State<App>,
+    Segments(segments): Segments,
+    here: PublicAddress,
+    asked: Asked,
+) -> Result<Response, Refusal> {
+    let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
+    answer(app, id, &form, here, asked).await
+}
+
+async fn answer(
+    app: App,
+    id: String,
+    form: &str,
+    here: PublicAddress,
+    asked: Asked,
+) -> Result<Response, Refusal> {
+    let asking = Asking::read(&asked.query)?;
+    let (index, wanted, named) = (app.index.clone(), id.clone(), asking.file.clone());
+    let (dataset, file) = blocking(move || place::find(&index, &wanted, named)).await?;
+    let question = Question { file, ..Question::default() };
+    let (shared, table) = rows::find(&app, DatasetName::Id(dataset), &question).await?;
+    let path = format!("/rowstore/dataset/{}", url::segment(&id));
+    let told = match form {
+        "json" => {
+            let make = move || json(&asking, &table, &here.of(&path), &asked.query);
+            return blocking(make).await;
+        }
+        "html" => {
+            let page = format!("/dataset/{dataset}/table");
+            let page = url::with_query(&page, [("_file", shared.name.as_str())]);
+            return Ok(Redirect::to(&page).into_response());
+        }
+        "info" => {
+            let make = move || Ok::<_, Refusal>(info(&id, &shared, &table, &here.of(&path)));
+            blocking(make).await?
+        }
+        "swagger" => {
+            let make = move || Ok::<_, Refusal>(swagger(&id, &table, &here.of("/rowstore")));
+            blocking(make).await?
+        }
+        _ => {
+            let detail = format!("unknown table representation {}", shown(form));
+            return Err(Refusal::new(Kind::NotFound, detail, "use json, info, swagger or html"));
+        }
+    };
+    Ok(([(CONTENT_TYPE, "application/json")], told.to_string()).into_response())
+}
+
+/// Answers with rows.
+fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Response, Refusal> {
+    let names = names(table);
+    let query_of_table = asking.query(&names, table)?;
+    let began = Instant::now();
+    let page = table.query(&query_of_table).map_err(|error| rows::refused(&error.0))?;
+    let (limit, offset) = (query_of_table.limit, query_of_table.after);
+    let mut head = json!({
+        "limit": limit,
+        "offset": offset,
+        "resultCount": page.total,
+        "queryTime": u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
+    });
+    let at = |offset: usize| {
+        let rest = form_urlencoded::parse(query.as_bytes())
+            .filter(|(name, _)| !["_offset", "_limit"].contains(&name.trim()));
+        let mut pairs = form_urlencoded::Serializer::new(String::new());
+        pairs.append_pair("_offset", &offset.to_string());
+        pairs.append_pair("_limit", &limit.to_string());
+        json!(format!("{path}/json?{}", pairs.extend_pairs(rest).finish()))
+    };
+    if let Some(before) = offset.checked_sub(limit) {
+        head["prev"] = at(before);
+    }
+    if let Some(next) = page.next {
+        head["next"] = at(next);
+    }
+    let body = written(&head, &page, &names).map_err(|_| too_long("_limit"))?;
+    Ok(match &asking.callback {
+        Some(name) => called_back(name, body.0),
+        None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
+    })
+}
+
+/// Writes the rows after what is said of them.
+fn written(head: &Value, page: &Page<'_>, names: &[String]) -> std::io::Result<Answer> {
+    let names = names.iter().map(serde_json::to_string);
+    let names: Vec<String> = names.collect::<Result<_, _>>()?;
+    let mut body = Answer::default();
+    let head = head.to_string();
+    write!(body, "{},\"results\":[", head.strip_suffix('}').unwrap_or(&head))?;
+    for (number, row) in page.rows().enumerate() {
+        body.write_all(if number > 0 { b",\n{" } else { b"{" })?;
+        for (index, (value, name)) in row.zip(&names).enumerate() {
+            write!(body, "{}{name}:", if index > 0 { "," } else { "" })?;
+            serde_json::to_writer(&mut body, value)?;
+        }
+        body.write_all(b"}")?;
+    }
+    body.write_all(b"]}")?;
+    Ok(body)
+}
+
+/// Tells of a table.
+fn info(id: &str, shared: &Shared, table: &Table, address: &str) -> Value {
+    /// What the original calls a table that can be asked.
+    const AVAILABLE: u8 = 3;
+    json!({
+        "@context": "https://entrystore.org/rowstore/",
+        "@id": address,
+        "identifier": id,
+        "status": AVAILABLE,
+        "created": shared.edition.issued_at.to_string(),
+        "columnnames": names(table),
+        "rowcount": table.rows(),
+        "aliases": [],
+    })
+}
+
+/// Describes how a table is asked, for portals that show it.
+fn swagger(id: &str, table: &Table, base: &str) -> Value {
+    let (scheme, place) = base.split_once("://").unwrap_or(("http", base));
+    let (host, path) = place.split_once('/').unwrap_or((place, ""));
+    let parameter = |name: &str, kind: &str, description: &str| {
+        json!({
+            "name": name, "in": "query", "required": false, "type": kind,
+            "description": description,
+        })
+    };
+    let columns = names(table).into_iter().map(|name| {
+        parameter(&name, "string", "Only rows with this value, which may be a regular expression")
+    });
+    let ours = [
+        parameter(
+            "_limit",
+            "integer",
+            "The number of rows to return (default: 100, at most 1,000)",
+        ),
+        parameter("_offset", "integer", "The number of rows to skip"),
+        parameter("_callback", "string", "The name of a JSONP callback function"),
+    ];
+    let get = json!({
+        "summary": "Query the rows of the table",
+        "operationId": "datasetQuery",
+        "produces": ["application/json"],
+        "parameters": columns.chain(ours).collect::<Vec<_>>(),
+        "responses": {
+            "200": { "description": "The rows" },
+            "400": { "description": "The query is invalid" },
+            "404": { "description": "There is no such table" },
+        },
+    });
+    json!({
+        "swagger": "2.0",
+        "info": {
+            "title": table.title().unwrap_or("A table served through the RowStore API"),
+            "version": dela_os::VERSION,
+        },
+        "schemes": [scheme],
+        "host": host,
+        "basePath": format!("/{path}"),
+        "paths": { format!("/dataset/{id}"): { "get": get } },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_question_is_read_as_the_original_reads_it() {
+        let asking = Asking::read("_limit=500&_offset=-1&%C3%85r=+2024&tom").unwrap();
+        assert_eq!((asking.limit, asking.offset), (Some(500), 0));
+        let columns = [("år".to_owned(), "2024".to_owned()), ("tom".to_owned(), String::new())];
+        assert_eq!(asking.columns, columns);
+        assert_eq!(Asking::read("_limit=0").unwrap(), Asking::default());
+        assert!(Asking::read("_limit=many").is_err());
+    }
+}

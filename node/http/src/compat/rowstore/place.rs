@@ -1,0 +1,178 @@
+//! Resolution of a RowStore id to the shared file with the same data.
+//!
+//! An agency describes a RowStore table as a distribution with a URL such as
+//! `https://data.example/rowstore/dataset/0f1d…`. The words in URLs are in the search index, so no
+//! separate list of ids is needed.
+//!
+//! Invariant: an id resolves to exactly one file, or the request is rejected with the candidates.
+//! This agency's own datasets take precedence over those of other agencies.
+
+use dela_core::query::{DatasetName, Entry, Index, IndexError};
+use dela_protocol::dcat::{Distribution, Text, term};
+use dela_protocol::description::{Node, Object};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
+use dela_search::{Condition, Key, Order, Selection, Term};
+
+use crate::error::{Kind, Refusal};
+use crate::request::shown;
+
+/// The longest id: a UUID has 36 characters, and an alias is a word.
+const ID_BYTES_MAX: usize = 100;
+
+/// How many datasets that have the address are looked at: one, and those who repeat it.
+const CLAIMS_MAX: usize = 20;
+
+/// Finds the dataset that an id stands for, and its file: the one that is named, or the one
+/// that the id stands for.
+pub(super) fn find(
+    index: &Index,
+    id: &str,
+    named: Option<String>,
+) -> Result<(EntityId, Option<String>), Refusal> {
+    let own = id.parse::<DatasetName>().and_then(|name| index.record(&name));
+    match own {
+        Ok(record) => return Ok((record.entity(), named)),
+        Err(IndexError::NotFound(_) | IndexError::BadName(_)) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let mut found = claims(index, id, Condition::Is(Term::Agency, index.own().to_string()))?;
+    if found.is_empty() {
+        found = claims(index, id, Condition::Everything)?;
+    }
+    match found.as_slice() {
+        [(entry, _)] if named.is_some() => Ok((entry.id, named)),
+        [(entry, files)] => Ok((entry.id, Some(file(index, id, entry, files)?))),
+        [] => Err(Refusal::new(
+            Kind::NotFound,
+            format!("no dataset with a shared table has the URL …/rowstore/dataset/{}", shown(id)),
+            "the dataset's agency can share the file with `dela put`; a Dela dataset id also works \
+             here",
+        )),
+        several => {
+            let ids = several.iter().map(|(entry, _)| entry.id).collect();
+            Err(IndexError::Ambiguous { name: shown(id), ids }.into())
+        }
+    }
+}
+
+/// Returns the datasets that have a distribution at this id and share tables, among those
+/// that fulfil a condition.
+fn claims(
+    index: &Index,
+    id: &str,
+    among: Condition,
+) -> Result<Vec<(Entry, Vec<DataFile>)>, Refusal> {
+    let mut found = Vec::new();
+    if id.len() > ID_BYTES_MAX {
+        return Ok(found);
+    }
+    let words = id.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() > 1);
+    let words = ["rowstore"].into_iter().chain(words);
+    let words = words.map(|word| Condition::Is(Term::Address, word.to_lowercase()));
+    let selection = Selection {
+        condition: Condition::All(words.chain([among]).collect()),
+        order: vec![Order { key: Key::Id, descending: false }],
+        offset: 0,
+        limit: CLAIMS_MAX,
+        counted: Vec::new(),
+    };
+    let claimed = index.entries(&selection)?;
+    if claimed.total > CLAIMS_MAX as u64 {
+        // Whoever repeats an address often enough would hide whose it is.
+        let ids = claimed.entries.iter().map(|entry| entry.id).collect();
+        return Err(IndexError::Ambiguous { name: shown(id), ids }.into());
+    }
+    for entry in claimed.entries {
+        let editions = index.editions(&entry.agency.id, &entry.id)?;
+        let mut files = editions.map(|editions| editions.files).unwrap_or_default();
+        files.retain(DataFile::has_table);
+        let is_there = entry.resource.distribution.iter().any(|form| is_at(form, id));
+        if is_there && !files.is_empty() {
+            found.push((entry, files));
+        }
+    }
+    Ok(found)
+}
+
+/// Returns whether a distribution is what a RowStore serves under an id.
+fn is_at(form: &Distribution, id: &str) -> bool {
+    form.access_url.iter().chain(&form.download_url).any(|address| {
+        let after = address.split_once("/rowstore/dataset/").map(|(_, after)| after);
+        let named = after.and_then(|after| after.split(['/', '?', '#']).next());
+        named.is_some_and(|named| named.eq_ignore_ascii_case(id))
+    })
+}
+
+/// Finds the file that a distribution stands for: the only one, or the one that is called as
+/// the distribution, or as the one that its API was made of.
+fn file(index: &Index, id: &str, entry: &Entry, files: &[DataFile]) -> Result<String, Refusal> {
+    if let [only] = files {
+        return Ok(only.name.clone());
+    }
+    let description = index.described(&DatasetName::Id(entry.id))?.description;
+    let forms = || entry.resource.distribution.iter();
+    let made_of = |form: &Distribution| {
+        let subject = form.iri.clone().map(Node::Iri);
+        let sources = subject.map(|subject| description.objects(&subject, term::DCTERMS_SOURCE));
+        let is_source = |one: &&Distribution| {
+            sources
+                .unwrap_or_default()
+                .iter()
+                .any(|source| matches!(source, Object::Iri(iri) if Some(iri) == one.iri.as_ref()))
+        };
+        forms().filter(is_source).collect::<Vec<_>>()
+    };
+    let here: Vec<_> = forms().filter(|form| is_at(form, id)).collect();
+    let sources: Vec<_> = here.iter().flat_map(|form| made_of(form)).collect();
+    let names: Vec<String> = here.into_iter().chain(sources).flat_map(names).collect();
+    let called = files.iter().filter(|file| names.contains(&bare(&file.name)));
+    if let [one] = called.collect::<Vec<_>>().as_slice() {
+        return Ok(one.name.clone());
+    }
+    let all: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
+    Err(Refusal::new(
+        Kind::Ambiguous,
+        "the dataset has several tables, and none is named after this distribution",
+        format!("add _file= with one of {}", all.join(", ")),
+    ))
+}
+
+/// Returns what a distribution is called: its titles, and the files at its addresses.
+fn names(form: &Distribution) -> Vec<String> {
+    let titles = form.title.iter().map(|Text { text, .. }| bare(text));
+    let files = form.download_url.iter().filter_map(|address| address.rsplit('/').next());
+    titles.chain(files.map(bare)).filter(|name| !name.is_empty()).collect()
+}
+
+/// Returns a name without the end that says what it is, its capitals and its signs.
+fn bare(name: &str) -> String {
+    let is_end = |end: &str| end.len() <= 5 && end.chars().all(char::is_alphanumeric);
+    let name = name.rsplit_once('.').filter(|(_, end)| is_end(end)).map_or(name, |(name, _)| name);
+    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_distribution_is_known_by_the_id_in_its_address() {
+        let form = |address: &str| Distribution {
+            access_url: vec![address.to_owned()],
+            ..Distribution::default()
+        };
+        let id = "0f1d2c3b-0000-4000-8000-000000000001";
+        for end in ["", "/json", "/json?_limit=5", "?a=b"] {
+            assert!(is_at(&form(&format!("https://a.example/rowstore/dataset/{id}{end}")), id));
+        }
+        assert!(!is_at(&form(&format!("https://a.example/dataset/{id}")), id));
+        assert!(!is_at(&form(&format!("https://a.example/rowstore/dataset/{id}")), "0f1d2c3b"));
+    }
+
+    #[test]
+    fn names_are_alike_whatever_their_ends_and_signs() {
+        assert_eq!(bare("Badplatser 2024.csv"), bare("badplatser_2024"));
+        assert_ne!(bare("Badplatser 1.2 norr"), bare("Badplatser 1"));
+    }
+}

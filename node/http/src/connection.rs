@@ -1,0 +1,365 @@
+//! The HTTP listener: connection limits, idle timeouts and graceful shutdown.
+//!
+//! Invariant: idle connections cannot block new clients. At the connection limit, the connection
+//! that has waited longest for its client is closed.
+
+use core::future::Future as _;
+use core::pin::Pin;
+use core::task::{Context, Poll};
+use core::time::Duration;
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::Router;
+use axum::extract::connect_info::Connected;
+use axum::serve::{IncomingStream, Listener};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{Instant, Sleep};
+use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
+
+use crate::limits::Client;
+
+/// How many connections are open at a time: half of the 2,048 files a service may
+/// commonly have open, less the store's.
+const CONNECTIONS_MAX: usize = 1_024;
+
+/// How many of them one client may have: browsers open six, and many people may sit
+/// behind one address.
+const CONNECTIONS_PER_CLIENT_MAX: usize = 512;
+
+/// How long a connection waits for its client: for a request to come whole, or for
+/// the next piece of an answer to be taken.
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// How long requests under way may go on when the node stops.
+const STOP_WITHIN: Duration = Duration::from_secs(10);
+
+/// Serves `app` at `listener` until `stop` is cancelled; requests under way are
+/// then finished, for ten seconds at most.
+pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) -> io::Result<()> {
+    let listener = Bounded { listener, open: Arc::default() };
+    let service = app.into_make_service_with_connect_info::<Peer>();
+    let stopping = stop.clone();
+    let serving = axum::serve(listener, service)
+        .with_graceful_shutdown(async move { stopping.cancelled().await });
+    let overdue = async {
+        stop.cancelled().await;
+        tokio::time::sleep(STOP_WITHIN).await;
+    };
+    tokio::select! {
+        served = serving => served,
+        () = overdue => {
+            tracing::warn!("shutdown timed out with requests still in progress");
+            Ok(())
+        }
+    }
+}
+
+/// Who is at the other end of a connection, and what happens on it.
+#[derive(Debug, Clone)]
+pub(crate) struct Peer {
+    pub(crate) address: SocketAddr,
+    pub(crate) doing: Arc<Doing>,
+}
+
+/// What happens on a connection.
+#[derive(Debug)]
+pub(crate) struct Doing {
+    client: Client,
+    begun: Instant,
+    /// How many requests are worked on.
+    working: AtomicUsize,
+    /// Of those, how many wait for more from the client.
+    waiting: AtomicUsize,
+    /// When the client was last served something, in milliseconds after the beginning.
+    served_at: AtomicU64,
+    /// Ends the connection.
+    end: CancellationToken,
+}
+
+/// Something that goes on until it is dropped.
+pub(crate) struct GoingOn {
+    doing: Arc<Doing>,
+    what: fn(&Doing) -> &AtomicUsize,
+}
+
+impl Drop for GoingOn {
+    fn drop(&mut self) {
+        self.doing.serve();
+        (self.what)(&self.doing).fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl Doing {
+    fn new(client: Client) -> Self {
+        Self {
+            client,
+            begun: Instant::now(),
+            working: AtomicUsize::new(0),
+            waiting: AtomicUsize::new(0),
+            served_at: AtomicU64::new(0),
+            end: CancellationToken::new(),
+        }
+    }
+
+    /// Notes that a request is worked on.
+    pub(crate) fn work(self: &Arc<Self>) -> GoingOn {
+        self.go_on(|doing| &doing.working)
+    }
+
+    /// Notes that the work waits for the client.
+    pub(crate) fn wait(self: &Arc<Self>) -> GoingOn {
+        self.go_on(|doing| &doing.waiting)
+    }
+
+    fn go_on(self: &Arc<Self>, what: fn(&Self) -> &AtomicUsize) -> GoingOn {
+        what(self).fetch_add(1, Ordering::Relaxed);
+        GoingOn { doing: Arc::clone(self), what }
+    }
+
+    /// Notes that the client was served something.
+    fn serve(&self) {
+        let at = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.served_at.store(at, Ordering::Relaxed);
+    }
+
+    /// Returns since when the node waits for the client; `None` while it works.
+    fn waits_since(&self) -> Option<Instant> {
+        let (working, waiting) =
+            (self.working.load(Ordering::Relaxed), self.waiting.load(Ordering::Relaxed));
+        let served_at = Duration::from_millis(self.served_at.load(Ordering::Relaxed));
+        (working <= waiting).then(|| self.begun + served_at)
+    }
+}
+
+/// The connections that are open.
+#[derive(Debug, Default)]
+struct Open {
+    next: u64,
+    connections: BTreeMap<u64, Arc<Doing>>,
+}
+
+type Shared = Arc<Mutex<Open>>;
+
+fn locked(open: &Shared) -> MutexGuard<'_, Open> {
+    open.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Open {
+    /// Takes in a connection, if there is room, or one that can give way; returns its
+    /// number.
+    fn add(&mut self, doing: &Arc<Doing>) -> Option<u64> {
+        let client = doing.client;
+        let own = self.connections.values().filter(|open| open.client == client).count();
+        if own >= CONNECTIONS_PER_CLIENT_MAX {
+            self.make_room(|open| open.client == client)?;
+        } else if self.connections.len() >= CONNECTIONS_MAX {
+            self.make_room(|_| true)?;
+        }
+        let number = self.next;
+        self.next += 1;
+        self.connections.insert(number, Arc::clone(doing));
+        Some(number)
+    }
+
+    /// Ends the connection that has waited longest for its client, of those that `may`
+    /// give way.
+    fn make_room(&mut self, may: impl Fn(&Doing) -> bool) -> Option<()> {
+        let waiting = self.connections.iter().filter(|(_, open)| may(open));
+        let waiting = waiting.filter_map(|(number, open)| Some((open.waits_since()?, *number)));
+        let (_, longest) = waiting.min()?;
+        self.connections.remove(&longest)?.end.cancel();
+        Some(())
+    }
+}
+
+/// A listener that takes no more connections than there may be.
+struct Bounded {
+    listener: TcpListener,
+    open: Shared,
+}
+
+impl Listener for Bounded {
+    type Io = Connection;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (Connection, SocketAddr) {
+        loop {
+            let (stream, address) = Listener::accept(&mut self.listener).await;
+            let doing = Arc::new(Doing::new(Client::at(address.ip())));
+            let Some(number) = locked(&self.open).add(&doing) else {
+                tracing::debug!(%address, "rejected a connection: all open connections are busy");
+                continue;
+            };
+            if let Err(error) = stream.set_nodelay(true) {
+                tracing::debug!(%error, "could not set TCP_NODELAY on a connection");
+            }
+            let ended = Box::pin(doing.end.clone().cancelled_owned());
+            let look = Box::pin(tokio::time::sleep(WAIT_MAX));
+            let open = Arc::clone(&self.open);
+            return (Connection { stream, doing, ended, look, number, open }, address);
+        }
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.listener.local_addr()
+    }
+}
+
+impl Connected<IncomingStream<'_, Bounded>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, Bounded>) -> Self {
+        Self { address: *stream.remote_addr(), doing: Arc::clone(&stream.io().doing) }
+    }
+}
+
+/// A connection that ends when it waits too long for its client, or has to give way.
+struct Connection {
+    stream: TcpStream,
+    doing: Arc<Doing>,
+    ended: Pin<Box<WaitForCancellationFutureOwned>>,
+    look: Pin<Box<Sleep>>,
+    number: u64,
+    open: Shared,
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        locked(&self.open).connections.remove(&self.number);
+    }
+}
+
+impl Connection {
+    /// Looks whether the connection is to end.
+    fn may_go_on(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if self.ended.as_mut().poll(context).is_ready() {
+            return Err(io::ErrorKind::ConnectionAborted.into());
+        }
+        while self.look.as_mut().poll(context).is_ready() {
+            let until = match self.doing.waits_since() {
+                Some(since) if since.elapsed() >= WAIT_MAX => {
+                    return Err(io::ErrorKind::TimedOut.into());
+                }
+                Some(since) => since + WAIT_MAX,
+                None => Instant::now() + WAIT_MAX,
+            };
+            self.look.as_mut().reset(until);
+        }
+        Ok(())
+    }
+
+    /// Returns how writing went, and notes it.
+    fn written<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        written: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        if written.is_ready() {
+            self.doing.serve();
+            return written;
+        }
+        self.may_go_on(context).map_or_else(|error| Poll::Ready(Err(error)), |()| Poll::Pending)
+    }
+}
+
+impl AsyncRead for Connection {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        // Also where something came: a request is to come whole in time, and not a
+        // letter at a time for ever.
+        if let Err(error) = self.may_go_on(context) {
+            return Poll::Ready(Err(error));
+        }
+        Pin::new(&mut self.stream).poll_read(context, buffer)
+    }
+}
+
+impl AsyncWrite for Connection {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write(context, bytes);
+        self.written(context, written)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
+        self.written(context, written)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn doing(address: &str) -> Arc<Doing> {
+        Arc::new(Doing::new(Client::at(address.parse().unwrap())))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn who_has_waited_longest_gives_way_and_who_is_served_stays() {
+        let mut open = Open::default();
+        let busy = doing("192.0.2.1");
+        let work = busy.work();
+        open.add(&busy).unwrap();
+        let idle: Vec<_> =
+            (0..CONNECTIONS_PER_CLIENT_MAX + 10).map(|_| doing("192.0.2.1")).collect();
+        for one in &idle {
+            tokio::time::advance(Duration::from_millis(1)).await;
+            open.add(one).unwrap();
+        }
+        assert_eq!(open.connections.len(), CONNECTIONS_PER_CLIENT_MAX);
+        assert!(!busy.end.is_cancelled());
+        let ended = idle.iter().take_while(|one| one.end.is_cancelled()).count();
+        assert_eq!(ended, 11, "the oldest gave way");
+        // Others are not harmed, and are let in however many there are.
+        let other = doing("192.0.2.2");
+        open.add(&other).unwrap();
+        for number in 0..2_000_u32 {
+            tokio::time::advance(Duration::from_millis(1)).await;
+            open.add(&Arc::new(Doing::new(Client::at(core::net::Ipv4Addr::from(number).into()))));
+        }
+        assert_eq!(open.connections.len(), CONNECTIONS_MAX);
+        assert!(!busy.end.is_cancelled());
+        drop(work);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_waits_where_the_work_waits_for_its_client() {
+        let doing = doing("192.0.2.1");
+        assert!(doing.waits_since().is_some());
+        let work = doing.work();
+        assert!(doing.waits_since().is_none());
+        let wait = doing.wait();
+        assert!(doing.waits_since().is_some());
+        drop(wait);
+        assert!(doing.waits_since().is_none());
+        tokio::time::advance(Duration::from_secs(5)).await;
+        drop(work);
+        assert!(doing.waits_since().unwrap().elapsed() < Duration::from_millis(2));
+    }
+}

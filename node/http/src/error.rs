@@ -1,0 +1,559 @@
+//! Error responses: the one place where errors are converted to [`Problem`]s.
+//!
+//! Invariant: every response with a status of 400 or above is an `application/problem+json` with a
+//! hint, or an HTML page or CKAN error with the same information. Internal errors are logged here,
+//! once, and their details are not sent to the client.
+
+use std::collections::BTreeMap;
+
+use axum::extract::Request;
+use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use dela_catalogue::language::Language;
+use dela_core::control::command::PublishRefused;
+use dela_core::files::cache::NotFetched;
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::{HINT_CLOCK, HINT_DISK, PublishError, in_language};
+use dela_core::query::IndexError;
+use dela_core::sandbox::NOT_STARTED_HINT;
+use dela_protocol::api::{Finding, Problem, Severity};
+use utoipa::openapi::RefOr;
+
+/// The media type of a [`Problem`].
+const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
+
+/// How long a client should wait before it asks a busy node again: the node
+/// takes in thousands of changes a second, so seconds are enough.
+pub(crate) const RETRY_AFTER_SECONDS: HeaderValue = HeaderValue::from_static("5");
+
+/// Marks an answer that says itself what went wrong, in words its clients
+/// understand: it is not turned into a [`Problem`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SelfExplained;
+
+/// What kinds of problem there are; their names are part of the API.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    BadRequest,
+    Unauthorized,
+    Forbidden,
+    NotFound,
+    MethodNotAllowed,
+    NotAcceptable,
+    Timeout,
+    Ambiguous,
+    Shrink,
+    Exists,
+    Busy,
+    Gone,
+    TooLarge,
+    UnsupportedMediaType,
+    WrongHost,
+    BadContent,
+    Faulty,
+    BadSource,
+    NoSay,
+    Internal,
+    Recovering,
+    Unavailable,
+}
+
+impl Kind {
+    const fn status(self) -> StatusCode {
+        match self {
+            Self::BadRequest => StatusCode::BAD_REQUEST,
+            Self::Unauthorized => StatusCode::UNAUTHORIZED,
+            Self::Forbidden => StatusCode::FORBIDDEN,
+            Self::NotFound => StatusCode::NOT_FOUND,
+            Self::MethodNotAllowed => StatusCode::METHOD_NOT_ALLOWED,
+            Self::NotAcceptable => StatusCode::NOT_ACCEPTABLE,
+            Self::Timeout => StatusCode::REQUEST_TIMEOUT,
+            Self::Ambiguous | Self::Shrink | Self::Exists | Self::Busy | Self::NoSay => {
+                StatusCode::CONFLICT
+            }
+            Self::Gone => StatusCode::GONE,
+            Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+            Self::UnsupportedMediaType => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            Self::WrongHost => StatusCode::MISDIRECTED_REQUEST,
+            Self::BadContent | Self::Faulty => StatusCode::UNPROCESSABLE_ENTITY,
+            Self::BadSource => StatusCode::BAD_GATEWAY,
+            Self::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+            Self::Recovering | Self::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+        }
+    }
+
+    const fn name(self) -> (&'static str, &'static str) {
+        match self {
+            Self::BadRequest => ("/problems/bad-request", "Invalid request"),
+            Self::Unauthorized => ("/problems/unauthorized", "Authentication required"),
+            Self::Forbidden => ("/problems/forbidden", "Not allowed"),
+            Self::NotFound => ("/problems/not-found", "Not found"),
+            Self::MethodNotAllowed => ("/problems/method-not-allowed", "Method not allowed"),
+            Self::NotAcceptable => ("/problems/not-acceptable", "Format not available"),
+            Self::Timeout => ("/problems/timeout", "Request timed out"),
+            Self::Ambiguous => ("/problems/ambiguous", "More than one match"),
+            Self::Shrink => ("/problems/shrink", "The catalogue would lose many datasets"),
+            Self::Exists => ("/problems/exists", "Already exists"),
+            Self::Busy => ("/problems/busy", "Already in progress"),
+            Self::Gone => ("/problems/gone", "No longer available"),
+            Self::TooLarge => ("/problems/too-large", "Request too large"),
+            Self::UnsupportedMediaType => {
+                ("/problems/unsupported-media-type", "Unsupported format")
+            }
+            Self::WrongHost => ("/problems/wrong-host", "Unknown host name"),
+            Self::BadContent => ("/problems/bad-content", "Invalid content"),
+            Self::Faulty => ("/problems/faulty", "The description has errors"),
+            Self::NoSay => ("/problems/no-say", "This node cannot make that decision"),
+            Self::BadSource => ("/problems/bad-source", "The URL could not be read"),
+            Self::Internal => ("/problems/internal", "Internal error"),
+            Self::Recovering => ("/problems/recovering", "The node is recovering its catalogue"),
+            Self::Unavailable => ("/problems/unavailable", "Temporarily unavailable"),
+        }
+    }
+
+    /// Returns what to say where a layer refused without a word.
+    pub(crate) fn of_status(status: StatusCode) -> Refusal {
+        let (kind, detail, hint) = match status {
+            StatusCode::UNAUTHORIZED => (Self::Unauthorized, "no token was sent", HINT_TOKEN),
+            StatusCode::FORBIDDEN => (Self::Forbidden, "this request is not allowed", HINT_TOKEN),
+            StatusCode::NOT_FOUND => (Self::NotFound, "no such path", HINT_PATHS),
+            StatusCode::METHOD_NOT_ALLOWED => (
+                Self::MethodNotAllowed,
+                "this path does not support the method",
+                "the Allow header lists the supported methods",
+            ),
+            StatusCode::REQUEST_TIMEOUT | StatusCode::GATEWAY_TIMEOUT => (
+                Self::Timeout,
+                "the response was not ready in time",
+                "request less at a time, or retry when the node is less busy",
+            ),
+            StatusCode::PAYLOAD_TOO_LARGE => {
+                (Self::TooLarge, "the request body exceeds the limit for this path", HINT_SPLIT)
+            }
+            StatusCode::UNSUPPORTED_MEDIA_TYPE => {
+                (Self::UnsupportedMediaType, "the format is not supported", HINT_FORMATS)
+            }
+            StatusCode::SERVICE_UNAVAILABLE => {
+                (Self::Unavailable, "the node is overloaded", "retry in a few seconds")
+            }
+            client if client.is_client_error() => {
+                (Self::BadRequest, "the request is invalid", HINT_API)
+            }
+            _ => (Self::Internal, "an internal error occurred", HINT_LOG),
+        };
+        let mut refusal = Refusal::new(kind, detail, hint);
+        refusal.problem.status = status.as_u16();
+        refusal
+    }
+}
+
+/// Where all paths are described.
+pub(crate) const HINT_API: &str = "GET /api/v1/openapi.json describes every path and parameter";
+pub(crate) const HINT_PATHS: &str = "the API starts at /api/v1/status and the web UI at /; \
+    GET /api/v1/openapi.json lists every path";
+pub(crate) const HINT_LOG: &str =
+    "for details, search the node's log for the X-Request-Id of this response";
+pub(crate) const HINT_RECOVERING: &str =
+    "wait until a peer that has the catalogue is connected; GET /api/v1/status shows the progress";
+pub(crate) const HINT_SPLIT: &str =
+    "split the file: the limit is 64 MiB for an import and 1 MiB for a JSON body";
+pub(crate) const HINT_TOKEN: &str = "send `Authorization: Bearer TOKEN`; the operator's token is \
+    in the file `token` in the node's data folder, and anyone with the role `govern` can create \
+    others with `dela token add`";
+pub(crate) const HINT_ANSWER_FORMATS: &str =
+    "use Accept or ?format= to request one of turtle, rdf-xml, json-ld, n-triples, n-quads, trig";
+pub(crate) const HINT_FORMATS: &str = "set the format with Content-Type or ?format=: turtle, \
+    rdf-xml, json-ld, n-triples, n-quads or trig";
+
+/// An error on its way to the client.
+#[derive(Debug, Clone)]
+pub(crate) struct Refusal {
+    pub(crate) problem: Box<Problem>,
+    headers: HeaderMap,
+}
+
+impl Refusal {
+    /// Says what happened and what to do.
+    pub(crate) fn new(kind: Kind, detail: impl Into<String>, hint: impl Into<String>) -> Self {
+        let (problem_type, title) = kind.name();
+        let problem = Problem {
+            problem_type: problem_type.to_owned(),
+            title: title.to_owned(),
+            status: kind.status().as_u16(),
+            detail: detail.into(),
+            hint: Some(hint.into()),
+            line: None,
+            findings: Vec::new(),
+        };
+        let refusal = Self { problem: Box::new(problem), headers: HeaderMap::new() };
+        match kind {
+            Kind::Unavailable | Kind::Recovering => {
+                refusal.with(RETRY_AFTER, RETRY_AFTER_SECONDS.clone())
+            }
+            _ => refusal,
+        }
+    }
+
+    /// Adds a header to the answer.
+    pub(crate) fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
+        self.headers.insert(name, value);
+        self
+    }
+
+    /// Says in which line of the sent file it happened.
+    pub(crate) fn at_line(mut self, line: Option<u64>) -> Self {
+        self.problem.line = line;
+        self
+    }
+
+    /// Returns the status of the answer.
+    pub(crate) fn status(&self) -> StatusCode {
+        StatusCode::from_u16(self.problem.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+    }
+
+    /// Returns the headers of the answer beside those of its body.
+    pub(crate) fn into_headers(self) -> HeaderMap {
+        self.headers
+    }
+
+    /// As [`Self::internal`], to who runs the node: it may know what is on the disk.
+    pub(crate) fn internal_for_operator(error: &dyn std::error::Error) -> Self {
+        let refusal = Self::internal(error);
+        Self::new(
+            Kind::Internal,
+            Causes(error).to_string(),
+            refusal.problem.hint.unwrap_or_default(),
+        )
+    }
+
+    /// Logs what went wrong inside, and tells the client that something did.
+    pub(crate) fn internal(error: &dyn std::error::Error) -> Self {
+        tracing::error!(error = %Causes(error), "a request failed with an internal error");
+        Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
+    }
+}
+
+/// An error with all its causes, for the log.
+struct Causes<'a>(&'a dyn std::error::Error);
+
+impl core::fmt::Display for Causes<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        write!(f, "{}", self.0)?;
+        let mut cause = self.0.source();
+        while let Some(error) = cause {
+            write!(f, ": {error}")?;
+            cause = error.source();
+        }
+        Ok(())
+    }
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        let status = self.status();
+        let body = serde_json::to_vec(&self.problem).unwrap_or_default();
+        let mut response = (status, self.headers, body).into_response();
+        response.headers_mut().insert(CONTENT_TYPE, PROBLEM_JSON.clone());
+        response
+    }
+}
+
+impl From<IndexError> for Refusal {
+    fn from(error: IndexError) -> Self {
+        let detail = error.to_string();
+        match &error {
+            IndexError::Rebuilding { .. } => Self::new(
+                Kind::Unavailable,
+                detail,
+                "retry in a few seconds; GET /readyz reports when the node is ready",
+            ),
+            IndexError::OutOfStep(_) => Self::new(Kind::Unavailable, detail, HINT_CLOCK),
+            IndexError::Recovering { .. } => Self::new(Kind::Recovering, detail, HINT_RECOVERING),
+            IndexError::NotFound(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "search with GET /api/v1/datasets?q=, or look up an IRI with ?iri=",
+            ),
+            IndexError::NoNote(_) => {
+                Self::new(Kind::NotFound, detail, "GET /api/v1/notes lists the notes")
+            }
+            IndexError::NotHidden => {
+                Self::new(Kind::NotFound, detail, "GET /api/v1/hidden lists the hidden entries")
+            }
+            IndexError::NotScored(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "search with kind=dataset, or use GET /api/v1/quality for an agency's score",
+            ),
+            IndexError::NoAgency(_) => {
+                Self::new(Kind::NotFound, detail, "GET /api/v1/agencies lists the known agencies")
+            }
+            IndexError::Withdrawn { .. } => Self::new(
+                Kind::Gone,
+                detail,
+                "this node knows of no replacement, so contact the agency; `dela agencies` (GET \
+                 /api/v1/agencies) lists all agencies",
+            ),
+            IndexError::Hidden { .. } => Self::new(
+                Kind::Gone,
+                detail,
+                "the operator has hidden it on this node only; contact the operator, or try \
+                 another node in the federation",
+            ),
+            IndexError::Ambiguous { .. } => {
+                Self::new(Kind::Ambiguous, detail, "give more digits of the id")
+            }
+            IndexError::BadName(_) => Self::new(
+                Kind::BadRequest,
+                detail,
+                "identify a dataset by its id (32 hexadecimal digits), the first 8 or more digits \
+                 of its id, or its percent-encoded IRI",
+            ),
+            IndexError::BadSearch(_) => {
+                Self::new(Kind::BadRequest, detail, "use fewer search terms")
+            }
+            IndexError::BadCursor => Self::new(
+                Kind::BadRequest,
+                detail,
+                "pass the `next` value of the previous page, and keep the other parameters \
+                 unchanged",
+            ),
+            IndexError::CursorTooOld { .. } | IndexError::CursorUnknown { .. } => Self::new(
+                Kind::Gone,
+                detail,
+                "fetch the current state with GET /api/v1/datasets, then subscribe again without \
+                 `after`",
+            ),
+            IndexError::Unproven(_) | IndexError::Incomplete(_) => {
+                Self::new(Kind::Unavailable, detail, "retry in a few seconds")
+            }
+            IndexError::Storage(_) | IndexError::Search(_) | IndexError::Unreadable { .. } => {
+                Self::internal(&error)
+            }
+        }
+    }
+}
+
+impl From<PublishError> for Refusal {
+    fn from(error: PublishError) -> Self {
+        let detail = error.to_string();
+        match error {
+            PublishError::Import { line, hint, .. } => {
+                let hint = hint.unwrap_or_else(|| {
+                    "fix the file at that position; `dela check FILE` lists all its problems"
+                        .to_owned()
+                });
+                Self::new(Kind::BadContent, detail, hint).at_line(line)
+            }
+            PublishError::Dataset { hint, .. } => Self::new(Kind::BadContent, detail, hint),
+            PublishError::Shrink { .. } => Self::new(
+                Kind::Shrink,
+                detail,
+                "nothing was changed; if the file is complete, repeat with --allow-shrink \
+                 (?allow_shrink=true)",
+            ),
+            PublishError::Faulty { findings, .. } => {
+                let mut refusal = Self::new(
+                    Kind::Faulty,
+                    detail,
+                    "nothing was changed; fix the errors in `findings` (POST /api/v1/check lists \
+                     them all), or repeat without `strict`",
+                );
+                refusal.problem.findings = findings;
+                refusal
+            }
+            PublishError::NotOne { .. } => Self::new(
+                Kind::BadContent,
+                detail,
+                "to publish a whole catalogue, use POST /api/v1/imports (`dela import`)",
+            ),
+            PublishError::NotOwn(_) => Self::new(
+                Kind::Forbidden,
+                detail,
+                "only the agency that published it can withdraw it, on its own node",
+            ),
+            PublishError::Sensitive { findings, language, .. } => {
+                let mut refusal = Self::new(
+                    Kind::Faulty,
+                    detail,
+                    "nothing was shared; review `findings`, and repeat with --force (?anyway=true) \
+                     to share the file regardless",
+                );
+                refusal.problem.findings =
+                    findings.iter().map(|one| sensitive(one, language)).collect();
+                refusal
+            }
+            error @ (PublishError::FileName(_)
+            | PublishError::NoFile(_)
+            | PublishError::NoDataset(_)
+            | PublishError::TooManyFiles
+            | PublishError::OtherFile
+            | PublishError::Disk(_)) => no_file(&error),
+            PublishError::Upload(error) => error.into(),
+            PublishError::Index(index) => index.into(),
+            PublishError::Refused(refused) => refused.into(),
+            PublishError::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
+            PublishError::Stopped => {
+                Self::new(Kind::Unavailable, detail, "retry when the node has started")
+            }
+        }
+    }
+}
+
+/// Says why a file is not shared, or not taken back.
+fn no_file(error: &PublishError) -> Refusal {
+    let (kind, hint) = match error {
+        PublishError::FileName(_) => {
+            let hint = "rename it, for example to prover-2026.csv: use letters, digits, spaces and \
+                        punctuation, without control or text-direction characters";
+            (Kind::BadRequest, hint)
+        }
+        PublishError::NoFile(_) => {
+            (Kind::NotFound, "the dataset's `files` field lists its shared files")
+        }
+        PublishError::TooManyFiles => (
+            Kind::BadContent,
+            "remove some files, combine several tables in one workbook, or split the dataset",
+        ),
+        PublishError::Disk(_) => (Kind::Unavailable, HINT_DISK),
+        _ => (Kind::BadContent, "name one of your agency's datasets"),
+    };
+    Refusal::new(kind, error.to_string(), hint)
+}
+
+impl From<UploadError> for Refusal {
+    fn from(error: UploadError) -> Self {
+        let (kind, hint) = match &error {
+            UploadError::TooLarge => (
+                Kind::TooLarge,
+                "host the file on a web server, and put its URL in the dataset's description",
+            ),
+            UploadError::Full => (
+                Kind::Unavailable,
+                "share the pending uploads, or wait: an upload that has been idle for an hour is \
+                 dropped to make room",
+            ),
+            UploadError::NotFound => {
+                (Kind::NotFound, "start a new upload; idle uploads expire after a day")
+            }
+            UploadError::Elsewhere(_) => {
+                (Kind::Exists, "get the current offset with HEAD, and resume from there")
+            }
+            UploadError::NotWhole { .. } => {
+                (Kind::BadContent, "upload the rest, then share the file")
+            }
+            UploadError::Others => {
+                (Kind::BadContent, "the file changed during the upload; start a new upload")
+            }
+            UploadError::Disk(_) => (Kind::Unavailable, HINT_DISK),
+        };
+        Self::new(kind, error.to_string(), hint)
+    }
+}
+
+/// Returns what was found in a file, as findings are told.
+fn sensitive(found: &dela_tables::Finding, language: Language) -> Finding {
+    Finding {
+        severity: Severity::Error,
+        rule: "file-content".to_owned(),
+        subject: found.column.clone().unwrap_or_default(),
+        path: None,
+        line: None,
+        message: in_language(&found.message, language),
+        why: String::new(),
+        remedy: in_language(&found.remedy, language),
+    }
+}
+
+impl From<NotFetched> for Refusal {
+    fn from(error: NotFetched) -> Self {
+        let hint = match &error {
+            NotFetched::Nowhere(_) => {
+                "retry later; the node of the agency that shares the file may be down"
+            }
+            NotFetched::TakenBack => {
+                let hint = "the dataset's page lists its current files";
+                return Self::new(Kind::Gone, error.to_string(), hint);
+            }
+            NotFetched::Coming => "retry in a few seconds",
+            NotFetched::Disk(_) => HINT_DISK,
+            NotFetched::Stopped => "retry when the node has started",
+        };
+        Self::new(Kind::Unavailable, error.to_string(), hint)
+    }
+}
+
+impl From<PublishRefused> for Refusal {
+    fn from(refused: PublishRefused) -> Self {
+        let detail = refused.to_string();
+        match &refused {
+            PublishRefused::Recovering { .. } => {
+                Self::new(Kind::Recovering, detail, HINT_RECOVERING)
+            }
+            PublishRefused::TooMany { .. } | PublishRefused::TooMuch { .. } => Self::new(
+                Kind::BadContent,
+                detail,
+                "divide the catalogue between several agencies, each with a node",
+            ),
+            PublishRefused::Clock(_) => Self::new(Kind::Unavailable, detail, HINT_CLOCK),
+            PublishRefused::NoRoom => Self::new(Kind::Unavailable, detail, HINT_DISK),
+            PublishRefused::Store(_) => Self::internal(&refused),
+        }
+    }
+}
+
+/// Answers for a handler that panicked. What it said is in the log, by the
+/// panic hook, and not for strangers.
+pub(crate) fn panicked() -> Response {
+    StatusCode::INTERNAL_SERVER_ERROR.into_response()
+}
+
+/// Turns whatever a layer or the framework refused into a [`Problem`].
+pub(crate) async fn explain(request: Request, next: Next) -> Response {
+    let path = request.uri().path().to_owned();
+    let method = request.method().clone();
+    let response = next.run(request).await;
+    let status = response.status();
+    if !(status.is_client_error() || status.is_server_error()) || is_told(&response) {
+        return response;
+    }
+    let mut refusal = Kind::of_status(status);
+    if matches!(status, StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) {
+        let shown: String = path.chars().take(200).collect();
+        refusal.problem.detail = format!("{}: {method} {shown}", refusal.problem.detail);
+    }
+    let mut told = refusal.into_response();
+    for (name, value) in response.headers() {
+        if name != CONTENT_TYPE && name != axum::http::header::CONTENT_LENGTH {
+            told.headers_mut().insert(name, value.clone());
+        }
+    }
+    told
+}
+
+fn is_told(response: &Response) -> bool {
+    if response.extensions().get::<SelfExplained>().is_some() {
+        return true;
+    }
+    response
+        .headers()
+        .get(CONTENT_TYPE)
+        .is_some_and(|found| *found == PROBLEM_JSON || found.as_bytes().starts_with(b"text/html"))
+}
+
+/// How every endpoint of the API answers what it refuses.
+pub(crate) struct Problems;
+
+impl utoipa::IntoResponses for Problems {
+    fn responses() -> BTreeMap<String, RefOr<utoipa::openapi::Response>> {
+        let schema = utoipa::openapi::Ref::from_schema_name("Problem");
+        let content = utoipa::openapi::ContentBuilder::new().schema(Some(schema)).build();
+        let response = utoipa::openapi::ResponseBuilder::new()
+            .description("An error, as an RFC 9457 problem with a hint")
+            .content("application/problem+json", content)
+            .build();
+        BTreeMap::from([("default".to_owned(), RefOr::T(response))])
+    }
+}

@@ -1,0 +1,246 @@
+//! Rate limits: how much concurrent work and memory each client may use, and all clients together.
+//!
+//! A global limit alone would let one client shut out the others, and a per-client limit alone
+//! would let many clients exhaust the node. Every costly resource therefore has both, and a slow
+//! client ties up only its own share.
+//!
+//! Invariants:
+//! - A permit is held until the work ends, even if the client disconnects earlier.
+//! - Authenticated requests have their own share and do not compete with anonymous clients.
+
+use core::net::IpAddr;
+use core::time::Duration;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::error::{Kind, Refusal};
+
+/// Who asks, as far as shares go.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Client {
+    /// Whoever has the node's token.
+    Agency,
+    /// An address; of version 6 the network, in which a machine has as many as it
+    /// likes.
+    Network(IpAddr),
+}
+
+impl Client {
+    /// Returns the client at an address.
+    pub(crate) fn at(address: IpAddr) -> Self {
+        Self::Network(match address.to_canonical() {
+            IpAddr::V6(address) => {
+                let network = u128::from(address) & (u128::MAX << 64);
+                IpAddr::V6(network.into())
+            }
+            v4 @ IpAddr::V4(_) => v4,
+        })
+    }
+}
+
+/// Something of which there is so much.
+#[derive(Debug)]
+pub(crate) struct Allowance {
+    all: Arc<Semaphore>,
+    each: u32,
+    clients: Mutex<HashMap<Client, Weak<Semaphore>>>,
+}
+
+/// What was taken of it, until this is dropped.
+#[derive(Debug)]
+pub(crate) struct Taken {
+    own: OwnedSemaphorePermit,
+    /// Of what all strangers share.
+    all: Option<OwnedSemaphorePermit>,
+}
+
+impl Taken {
+    /// Joins two things taken by one client.
+    pub(crate) fn merge(&mut self, other: Self) {
+        self.own.merge(other.own);
+        if let (Some(all), Some(other)) = (&mut self.all, other.all) {
+            all.merge(other);
+        }
+    }
+}
+
+/// So many clients are remembered before those are forgotten that hold nothing.
+const CLIENTS_KEPT: usize = 1_024;
+
+impl Allowance {
+    /// Allows so much in all, and so much of it to each.
+    pub(crate) fn new(all: u32, each: u32) -> Self {
+        let all = Arc::new(Semaphore::new(usize::try_from(all).unwrap_or(usize::MAX)));
+        Self { all, each, clients: Mutex::default() }
+    }
+
+    /// Returns what is left of a client's share.
+    fn share(&self, client: Client) -> Arc<Semaphore> {
+        let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(share) = clients.get(&client).and_then(Weak::upgrade) {
+            return share;
+        }
+        if clients.len() >= CLIENTS_KEPT {
+            // As many are left as hold something, and that is bounded.
+            clients.retain(|_, share| share.strong_count() > 0);
+        }
+        let share = Arc::new(Semaphore::new(usize::try_from(self.each).unwrap_or(usize::MAX)));
+        clients.insert(client, Arc::downgrade(&share));
+        share
+    }
+
+    /// Waits for one; clients that wait are served in turn.
+    pub(crate) async fn wait(&self, client: Client) -> Option<Taken> {
+        // First of its own share, so that one client waits for the others only once.
+        let own = self.share(client).acquire_owned().await.ok()?;
+        if client == Client::Agency {
+            return Some(Taken { own, all: None });
+        }
+        let all = Arc::clone(&self.all).acquire_owned().await.ok()?;
+        Some(Taken { own, all: Some(all) })
+    }
+
+    /// Takes so much, if it is there; who wants more than a share gets all of one.
+    pub(crate) fn take(&self, client: Client, amount: usize) -> Option<Taken> {
+        let amount = u32::try_from(amount).unwrap_or(u32::MAX).min(self.each);
+        let own = self.share(client).try_acquire_many_owned(amount).ok()?;
+        if client == Client::Agency {
+            return Some(Taken { own, all: None });
+        }
+        let all = Arc::clone(&self.all).try_acquire_many_owned(amount).ok()?;
+        Some(Taken { own, all: Some(all) })
+    }
+}
+
+/// What the unit of memory is in which bodies are counted.
+const KIBIBYTE: usize = 1_024;
+
+/// Returns how many units so many bytes are.
+pub(crate) fn kibibytes(bytes: usize) -> usize {
+    bytes.div_ceil(KIBIBYTE)
+}
+
+/// All that clients share.
+#[derive(Debug)]
+pub(crate) struct Allowances {
+    /// Threads that read the disk or search: more than there are processors, since
+    /// some of them wait, and few enough that each goes on.
+    pub(crate) work: Allowance,
+    /// Answers that may be as long as a whole catalogue, while they are made: with
+    /// its graph, one of the largest Swedish publisher takes a hundred megabytes.
+    pub(crate) large: Allowance,
+    /// Files of strangers that are checked: each may take a reader's gigabyte.
+    pub(crate) checks: Allowance,
+    /// Kibibytes of what clients send, from its first byte until it has been dealt
+    /// with: one of the longest files, and half of another.
+    pub(crate) sent: Allowance,
+    /// Kibibytes of long answers that are on their way; what several clients read
+    /// counts once.
+    pub(crate) answered: Allowance,
+    /// Clients that follow events: each costs a connection and a look at the log of
+    /// changes per change.
+    pub(crate) followers: Allowance,
+}
+
+impl Default for Allowances {
+    fn default() -> Self {
+        let mebibytes = |number: u32| number * 1_024;
+        Self {
+            work: Allowance::new(32, 16),
+            large: Allowance::new(1, 1),
+            checks: Allowance::new(2, 1),
+            sent: Allowance::new(mebibytes(96), mebibytes(65)),
+            answered: Allowance::new(mebibytes(96), mebibytes(65)),
+            followers: Allowance::new(256, 64),
+        }
+    }
+}
+
+/// How long a request waits for its turn: whoever waits longer is told, and can come
+/// back.
+const TURN_WITHIN: Duration = Duration::from_secs(20);
+
+/// Whose request a task works on.
+#[derive(Debug, Clone)]
+pub(crate) struct Asker {
+    pub(crate) client: Client,
+    pub(crate) allowances: Arc<Allowances>,
+}
+
+tokio::task_local! {
+    /// Known to all that is done for a request, so that no handler has to hand it on.
+    static ASKER: Asker;
+}
+
+impl Asker {
+    /// Works on a request for it.
+    pub(crate) async fn serve<T>(self, work: impl Future<Output = T>) -> T {
+        ASKER.scope(self, work).await
+    }
+
+    /// Returns whose request this task works on, if it does.
+    pub(crate) fn here() -> Option<Self> {
+        ASKER.try_with(Clone::clone).ok()
+    }
+}
+
+/// Waits for this task's turn at something; there is none to wait for where no
+/// client asked.
+pub(crate) async fn turn(of: impl Fn(&Allowances) -> &Allowance) -> Result<Option<Taken>, Refusal> {
+    let Some(asker) = Asker::here() else { return Ok(None) };
+    let waiting = of(&asker.allowances).wait(asker.client);
+    match tokio::time::timeout(TURN_WITHIN, waiting).await {
+        Ok(taken) => Ok(taken),
+        Err(_) => Err(busy("the node is busy with other requests")),
+    }
+}
+
+/// Says that there is no room now.
+pub(crate) fn busy(detail: &str) -> Refusal {
+    Refusal::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn client(address: &str) -> Client {
+        Client::at(address.parse().unwrap())
+    }
+
+    #[test]
+    fn a_machine_is_one_client_whichever_address_it_takes() {
+        assert_eq!(client("2001:db8::1"), client("2001:db8::ffff:1:2:3"));
+        assert_ne!(client("2001:db8::1"), client("2001:db8:0:1::1"));
+        assert_eq!(client("192.0.2.1"), client("::ffff:192.0.2.1"));
+        assert_ne!(client("192.0.2.1"), client("192.0.2.2"));
+    }
+
+    #[tokio::test]
+    async fn who_takes_its_share_leaves_the_others_theirs() {
+        let allowance = Allowance::new(4, 2);
+        let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
+        let held = [allowance.take(greedy, 1).unwrap(), allowance.take(greedy, 1).unwrap()];
+        assert!(allowance.take(greedy, 1).is_none());
+        // More than a share is all of one, or a long answer could never be given.
+        let all = allowance.take(other, 100).unwrap();
+        assert!(allowance.take(client("192.0.2.3"), 1).is_none(), "there is no more");
+        assert!(allowance.take(Client::Agency, 1).is_some(), "the agency has its own");
+        drop(held);
+        assert!(allowance.wait(greedy).await.is_some());
+        drop(all);
+    }
+
+    #[test]
+    fn clients_that_hold_nothing_are_forgotten() {
+        let allowance = Allowance::new(4, 2);
+        let held = allowance.take(client("198.51.100.1"), 1);
+        for number in 0..5_000_u32 {
+            drop(allowance.take(Client::at(core::net::Ipv4Addr::from(number).into()), 1));
+        }
+        assert!(allowance.clients.lock().unwrap().len() <= CLIENTS_KEPT);
+        drop(held);
+    }
+}

@@ -1,0 +1,8 @@
+//! Middleware that runs around every handler.
+
+pub(crate) mod auth;
+pub(crate) mod cors;
+pub(crate) mod request_context;
+pub(crate) mod request_log;
+pub(crate) mod usage;
+pub(crate) mod websocket;

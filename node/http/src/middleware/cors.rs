@@ -1,0 +1,95 @@
+//! CORS: scripts on other sites may read all public data.
+//!
+//! A browser sends a preflight request before a script's request that goes beyond a plain link,
+//! such as a conditional request, a range request or one with a content type. Preflights are
+//! handled here, in the same way for all paths and before any other processing.
+//!
+//! Invariants:
+//! - A script on any site can read anything that is public, in every way that the path supports.
+//! - No response allows a method that changes data. A cross-site write that needs no preflight is
+//!   rejected by [`within_share`](super::asking::within_share).
+
+use axum::extract::Request;
+use axum::http::header::{
+    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
+    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD,
+    CONTENT_TYPE,
+};
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+
+use crate::compat::ckan;
+use crate::ui;
+
+/// How a path is read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Reading {
+    /// As everything on the web.
+    Plain,
+    /// As CKAN, whose clients also ask with POST and send a key if they have one.
+    Ckan,
+    /// By nobody elsewhere: it is for those who are signed in or on this machine.
+    HereOnly,
+}
+
+impl Reading {
+    fn of(path: &str) -> Self {
+        if ckan::is_action(path) {
+            Self::Ckan
+        } else if ui::is_behind_sign_in(path) || matches!(path, "/api/v1/token-file" | "/metrics") {
+            Self::HereOnly
+        } else {
+            Self::Plain
+        }
+    }
+
+    fn allows(self, method: &Method) -> bool {
+        match self {
+            Self::Plain => [Method::GET, Method::HEAD].contains(method),
+            Self::Ckan => [Method::GET, Method::HEAD, Method::POST].contains(method),
+            Self::HereOnly => false,
+        }
+    }
+}
+
+/// Lets scripts of other sites read what is open.
+pub(crate) async fn let_read(request: Request, next: Next) -> Response {
+    let reading = Reading::of(request.uri().path());
+    let asks_first = request.method() == Method::OPTIONS
+        && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
+    if asks_first && reading != Reading::HereOnly {
+        return may(reading);
+    }
+    let is_allowed = reading.allows(request.method());
+    let mut response = next.run(request).await;
+    let is_page = response
+        .headers()
+        .get(CONTENT_TYPE)
+        .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
+    // Pages are for people.
+    if is_allowed && !is_page {
+        let headers = response.headers_mut();
+        headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+        let exposed = "x-request-id, x-total-count, retry-after, etag, link";
+        headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
+    }
+    response
+}
+
+/// Answers a browser that asks what a script may send.
+fn may(reading: Reading) -> Response {
+    let (methods, headers) = match reading {
+        Reading::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
+        Reading::Plain | Reading::HereOnly => {
+            ("GET, HEAD", "content-type, if-none-match, if-modified-since, range, last-event-id")
+        }
+    };
+    let headers = [
+        (ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
+        (ACCESS_CONTROL_ALLOW_METHODS, methods),
+        (ACCESS_CONTROL_ALLOW_HEADERS, headers),
+        (ACCESS_CONTROL_MAX_AGE, "86400"),
+    ];
+    (StatusCode::NO_CONTENT, headers).into_response()
+}

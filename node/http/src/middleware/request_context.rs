@@ -1,0 +1,256 @@
+//! Middleware for every request: client identification, the CSRF check and body limits.
+//!
+//! It identifies the client, also behind a trusted reverse proxy, and applies the timeout for
+//! request bodies and the memory limits for request and response bodies.
+//!
+//! Invariant: handlers do not need to know about any of this.
+
+use core::net::IpAddr;
+use core::pin::Pin;
+use core::task::{Context, Poll};
+use core::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use axum::body::{Body, Bytes, HttpBody};
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::HeaderMap;
+use axum::http::header::HOST;
+use axum::http::request::Parts;
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use dela_core::fetch::Networks;
+use futures::{StreamExt as _, TryStreamExt as _};
+use http_body::{Frame, SizeHint};
+
+use super::auth::is_own;
+use crate::api::files;
+use crate::compat::ckan;
+use crate::connection::{Doing, Peer};
+use crate::error::{Kind, Refusal};
+use crate::limits::{Asker, Client, Taken, busy, kibibytes};
+use crate::{App, ClientAddress, ui};
+
+/// How long a client may take for the next piece of what it sends.
+const PIECE_WITHIN: Duration = Duration::from_secs(30);
+
+/// The shortest answer that is counted: shorter ones are bounded by the connections
+/// there can be.
+const LONG_ANSWER_BYTES: u64 = 64 * 1024;
+
+/// A mark on an answer whose bytes are counted already, because others read them too.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Counted;
+
+/// Why what a client sends was not taken to its end.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SendError {
+    /// The client was too slow.
+    #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
+    Slow,
+    /// There is no room for it.
+    #[error("the node has reached its memory limit for request bodies")]
+    NoRoom,
+    /// The connection broke.
+    #[error(transparent)]
+    Broken(#[from] axum::Error),
+}
+
+/// Serves a request within its client's share.
+pub(crate) async fn within_share(
+    State(app): State<App>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let peer =
+        request.extensions().get::<ConnectInfo<Peer>>().map(|ConnectInfo(peer)| peer.clone());
+    if let Some(peer) = &peer {
+        request.extensions_mut().insert(ClientAddress(peer.address));
+    }
+    let headers = request.headers();
+    if headers.get_all(HOST).iter().count() > 1 {
+        return Refusal::new(
+            Kind::BadRequest,
+            "the request has more than one Host header",
+            "send `Host` once",
+        )
+        .into_response();
+    }
+    let has_token = app.access.who(headers).is_ok();
+    let is_of_agency = has_token || ui::who_is_signed_in(&app, headers).is_some();
+    let (mut parts, body) = request.into_parts();
+    if !has_token && changes(&parts) && !is_own(&mut parts, &app).await {
+        return Refusal::new(
+            Kind::Forbidden,
+            "cross-site requests that can change data are not allowed",
+            "other sites can only read open data; to publish, use the node's web UI, `dela`, or \
+             the API with a token",
+        )
+        .into_response();
+    }
+    let request = Request::from_parts(parts, body);
+    let Some(ClientAddress(address)) = request.extensions().get::<ClientAddress>().copied() else {
+        // Asked from within, as tests do.
+        return next.run(request).await;
+    };
+    let client = if is_of_agency {
+        Client::Agency
+    } else {
+        Client::at(behind_proxies(address.ip(), request.headers(), app.access.proxies()))
+    };
+    let asker = Asker { client, allowances: Arc::clone(&app.allowances) };
+    let doing = peer.map(|peer| peer.doing);
+    // Held until the answer begins: by then what was sent has been dealt with.
+    let held = Arc::new(Mutex::new(None));
+    let is_file = is_of_agency && files::takes_files(request.uri().path());
+    let request = if request.body().is_end_stream() {
+        request
+    } else {
+        let (asker, doing) = (asker.clone(), doing.clone());
+        // A file takes none of the memory: it is written as it comes.
+        let held = (!is_file).then(|| Arc::clone(&held));
+        request.map(|body| received(body, asker, held, doing))
+    };
+    let working = doing.as_ref().map(Doing::work);
+    let response = asker.clone().serve(next.run(request)).await;
+    drop((working, held));
+    within_room(response, &asker)
+}
+
+/// Returns whether a request may change something, or have a file read. The forms of
+/// the page look for themselves, and explain it to people.
+fn changes(request: &Parts) -> bool {
+    let path = request.uri.path();
+    !request.method.is_safe() && !ckan::is_action(path) && !ui::is_behind_sign_in(path)
+}
+
+/// Returns the address of who asks: where proxies that are trusted hand requests on,
+/// the last one that they name and that is none of them.
+pub(crate) fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networks) -> IpAddr {
+    let is_proxy = |address: &IpAddr| proxies.contains(address.to_canonical());
+    if !is_proxy(&peer) {
+        return peer;
+    }
+    let lines = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
+    let mut named: Vec<Option<IpAddr>> =
+        lines.flat_map(|line| line.split(',')).map(|name| name.trim().parse().ok()).collect();
+    while let Some(Some(address)) = named.pop() {
+        if !is_proxy(&address) {
+            return address;
+        }
+    }
+    peer
+}
+
+/// What a client has sent so far takes this much.
+type Held = Arc<Mutex<Option<Taken>>>;
+
+/// Takes what a client sends, as it comes: within its share of the memory, and no
+/// slower than it may be.
+fn received(body: Body, asker: Asker, held: Option<Held>, doing: Option<Arc<Doing>>) -> Body {
+    let pieces = body.into_data_stream().map_err(SendError::from);
+    let taken = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
+        let (asker, held, doing) = (asker.clone(), held.clone(), doing.clone());
+        async move {
+            let waiting = doing.as_ref().map(Doing::wait);
+            let next = tokio::time::timeout(PIECE_WITHIN, pieces.next()).await;
+            drop(waiting);
+            let Some(piece) = next.map_err(|_| SendError::Slow)? else {
+                return Ok::<_, SendError>(None);
+            };
+            let piece: Bytes = piece?;
+            let Some(held) = held else { return Ok(Some((piece, pieces))) };
+            let sent = &asker.allowances.sent;
+            let more = sent.take(asker.client, kibibytes(piece.len())).ok_or(SendError::NoRoom)?;
+            let mut held = held.lock().unwrap_or_else(PoisonError::into_inner);
+            match held.as_mut() {
+                Some(held) => held.merge(more),
+                None => *held = Some(more),
+            }
+            drop(held);
+            Ok(Some((piece, pieces)))
+        }
+    });
+    Body::from_stream(taken)
+}
+
+/// Counts a long answer until it has been read, or refuses it where clients have not
+/// read others.
+fn within_room(response: Response, asker: &Asker) -> Response {
+    let length = response.body().size_hint().lower();
+    if length < LONG_ANSWER_BYTES || response.extensions().get::<Counted>().is_some() {
+        return response;
+    }
+    let length = usize::try_from(length).unwrap_or(usize::MAX);
+    match asker.allowances.answered.take(asker.client, kibibytes(length)) {
+        Some(taken) => response.map(|body| Body::new(Holding { body, _taken: taken })),
+        None => busy("too many large responses are still being downloaded").into_response(),
+    }
+}
+
+/// A body that holds what it takes until it has been read or given up.
+struct Holding {
+    body: Body,
+    _taken: Taken,
+}
+
+impl HttpBody for Holding {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        Pin::new(&mut self.body).poll_frame(context)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        for (name, value) in pairs {
+            headers.append(*name, value.parse().unwrap());
+        }
+        headers
+    }
+
+    #[test]
+    fn a_client_is_where_a_trusted_proxy_says_and_nobody_elses_word_counts() {
+        let proxies = Networks::read(&["127.0.0.1".to_owned(), "10.0.0.0/8".to_owned()]).unwrap();
+        let client = |peer: &str, named: &[(&'static str, &str)]| {
+            behind_proxies(peer.parse().unwrap(), &headers(named), &proxies).to_string()
+        };
+        let name = "x-forwarded-for";
+        assert_eq!(client("127.0.0.1", &[]), "127.0.0.1");
+        assert_eq!(client("127.0.0.1", &[(name, "192.0.2.1")]), "192.0.2.1");
+        // What the client itself wrote in front does not matter.
+        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, 192.0.2.1, 10.1.1.1")]), "192.0.2.1");
+        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1"), (name, "192.0.2.1")]), "192.0.2.1");
+        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, nonsense")]), "127.0.0.1");
+        assert_eq!(client("198.51.100.1", &[(name, "192.0.2.1")]), "198.51.100.1");
+    }
+
+    #[tokio::test]
+    async fn a_long_answer_holds_its_room_until_it_is_read() {
+        let allowances = Arc::new(crate::limits::Allowances::default());
+        let client = Client::at("192.0.2.1".parse().unwrap());
+        let asker = Asker { client, allowances };
+        let long = || Response::new(Body::from(vec![0; 60 * 1024 * 1024]));
+        let first = within_room(long(), &asker);
+        assert_eq!(first.body().size_hint().exact(), Some(60 * 1024 * 1024));
+        assert_eq!(within_room(long(), &asker).status(), 503);
+        drop(first);
+        assert_eq!(within_room(long(), &asker).status(), 200);
+    }
+}

@@ -1,0 +1,174 @@
+//! Usage counting middleware: decides which responses count as a use of data.
+//!
+//! Dataset page views and searches without results are counted for people using a browser. File
+//! downloads and table queries are also counted for scripts. Crawlers that identify themselves,
+//! other nodes, browser prefetches, the agency's own staff, `HEAD` requests and 304 responses are
+//! not counted. Feeds and exports do not count as use.
+//!
+//! Invariant: handlers only report what they served, and do not know which clients are counted.
+
+use std::sync::{Arc, OnceLock};
+
+use axum::extract::{Request, State};
+use axum::http::header::USER_AGENT;
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::Response;
+use dela_core::usage::Way;
+use dela_os::clock::now;
+use dela_protocol::id::EntityId;
+
+use crate::App;
+use crate::limits::{Asker, Client};
+
+/// What stands in the names of programs that go through everything, in lower case. Most have an
+/// address in their name at which they explain themselves.
+const ROBOTS: [&str; 14] = [
+    "bot",
+    "crawl",
+    "spider",
+    "slurp",
+    "harvest",
+    "archive",
+    "monitor",
+    "preview",
+    "scan",
+    "feed",
+    "external",
+    "headless",
+    "lighthouse",
+    "+http",
+];
+
+/// What this software calls itself where one node asks another.
+const NODE: &str = "Dela/";
+
+/// What all browsers begin their names with.
+const BROWSER: &str = "Mozilla/";
+
+/// The header of a question that somebody is still typing.
+const TYPING: &str = "x-typing";
+
+/// What a request has used.
+#[derive(Debug)]
+pub(crate) enum Use {
+    /// A dataset.
+    Of(EntityId, Way),
+    /// Words that find nothing.
+    InVain(String),
+}
+
+/// Where a handler notes what it has answered.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Slip(Arc<OnceLock<Use>>);
+
+tokio::task_local! {
+    /// Known to all that is done for a request, so that no handler has to hand it on.
+    static SLIP: Slip;
+}
+
+impl Slip {
+    /// Returns the note of the request that this task works on.
+    pub(crate) fn here() -> Self {
+        SLIP.try_with(Clone::clone).unwrap_or_default()
+    }
+
+    /// Says what was used; the first word counts.
+    pub(crate) fn put(&self, used: Use) {
+        drop(self.0.set(used));
+    }
+}
+
+/// Who asks, as far as that matters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    Person,
+    /// Somebody who is in the middle of a word.
+    Typing,
+    /// A program of somebody's own.
+    Program,
+    /// One that goes through everything, or nobody who reads.
+    Nobody,
+}
+
+impl Reader {
+    fn of(method: &Method, headers: &HeaderMap) -> Self {
+        let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+        let looks_ahead = ["purpose", "sec-purpose", "x-moz"]
+            .into_iter()
+            .filter_map(header)
+            .any(|purpose| purpose.contains("prefetch"));
+        let name = header(USER_AGENT.as_str()).unwrap_or_default();
+        let lower = name.to_ascii_lowercase();
+        let is_robot = ROBOTS.iter().any(|part| lower.contains(part)) || name.starts_with(NODE);
+        match name.starts_with(BROWSER) {
+            _ if *method == Method::HEAD || looks_ahead || is_robot => Self::Nobody,
+            true if headers.contains_key(TYPING) => Self::Typing,
+            true => Self::Person,
+            false => Self::Program,
+        }
+    }
+}
+
+/// Counts what a request has used.
+pub(crate) async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
+    let reader = Reader::of(request.method(), request.headers());
+    let (Some(counting), true) = (app.counting.clone(), reader != Reader::Nobody) else {
+        return next.run(request).await;
+    };
+    let slip = Slip::default();
+    let response = SLIP.scope(slip.clone(), next.run(request)).await;
+    let is_answered = matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT);
+    let client = Asker::here().map(|asker| asker.client);
+    let (Some(used), true, Some(Client::Network(visitor))) = (slip.0.get(), is_answered, client)
+    else {
+        return response;
+    };
+    match used {
+        Use::Of(_, Way::Opened) if reader == Reader::Program => {}
+        Use::Of(dataset, way) => {
+            if counting.used(*dataset, *way, visitor, now()) {
+                app.metrics.used(way.name());
+            }
+        }
+        Use::InVain(words) if reader == Reader::Person => {
+            counting.searched_in_vain(words, visitor, now());
+        }
+        Use::InVain(_) => {}
+    }
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn programs_that_go_through_everything_are_nobody() {
+        let reader = |name: &str, header: Option<(&'static str, &str)>| {
+            let mut headers = HeaderMap::new();
+            headers.insert(USER_AGENT, name.parse().unwrap());
+            if let Some((name, value)) = header {
+                headers.insert(name, value.parse().unwrap());
+            }
+            Reader::of(&Method::GET, &headers)
+        };
+        let firefox = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
+        assert_eq!(reader(firefox, None), Reader::Person);
+        assert_eq!(reader(firefox, Some((TYPING, "1"))), Reader::Typing);
+        assert_eq!(reader(firefox, Some(("sec-purpose", "prefetch"))), Reader::Nobody);
+        assert_eq!(Reader::of(&Method::HEAD, &HeaderMap::new()), Reader::Nobody);
+        for name in ["curl/8.14", "python-requests/2.32", "Microsoft.Data.Mashup", "dela/0.1", ""] {
+            assert_eq!(reader(name, None), Reader::Program, "{name}");
+        }
+        for name in [
+            "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)",
+            "Mozilla/5.0 AppleWebKit/537.36 (compatible; GPTBot/1.2; +https://openai.com/gptbot)",
+            "facebookexternalhit/1.1",
+            "ckanext-harvest",
+            "Dela/0.1 (+https://data.exempelby.example)",
+        ] {
+            assert_eq!(reader(name, None), Reader::Nobody, "{name}");
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Inbound peer connections over WebSocket, on the web UI's URL and through its reverse proxy.
+//!
+//! Invariant: only nodes may open a WebSocket, never browsers, so that a page on another site
+//! cannot use its visitor's browser to reach the node. An open WebSocket counts towards its
+//! client's connection limit.
+
+use axum::body::Body;
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::header::ORIGIN;
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use dela_p2p::ws_inbound::{Call, MESSAGE_BYTES_MAX};
+use hyper::upgrade::{OnUpgrade, Upgraded};
+use hyper_util::rt::TokioIo;
+use soketto::connection::Error;
+use soketto::handshake::http::{Server, is_upgrade_request};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
+use tokio_util::compat::TokioAsyncReadCompatExt as _;
+
+use super::request_context::behind_proxies;
+use crate::App;
+use crate::connection::Peer;
+use crate::error::{Kind, Refusal};
+
+/// What was read on one side and not yet taken on the other.
+const PIPE_BYTES: usize = 64 * 1024;
+
+/// Passes peers on to the network, and everybody else to the page.
+pub(crate) async fn take_calls(
+    State(app): State<App>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    if !is_upgrade_request(&request) {
+        return next.run(request).await;
+    }
+    let mut handshake = Server::new();
+    let is_browser = request.headers().contains_key(ORIGIN);
+    let answer = handshake.receive_request(&request).ok().filter(|_| !is_browser);
+    let upgrade = request.extensions_mut().remove::<OnUpgrade>();
+    let peer = request.extensions_mut().remove::<ConnectInfo<Peer>>();
+    let (Some(calls), Some(answer), Some(upgrade), Some(ConnectInfo(peer))) =
+        (app.calls.clone(), answer, upgrade, peer)
+    else {
+        let hint = "to follow changes, use /api/v1/events";
+        let refusal = Refusal::new(Kind::BadRequest, "only nodes may open a WebSocket here", hint);
+        return refusal.into_response();
+    };
+    let proxies = app.access.proxies();
+    let from = behind_proxies(peer.address.ip(), request.headers(), proxies);
+    let from = Some(from.to_canonical()).filter(|from| !proxies.contains(*from));
+    tokio::spawn(async move {
+        let _working = peer.doing.work();
+        // Where the client has gone meanwhile there is nobody to pass on.
+        let Ok(upgraded) = upgrade.await else { return };
+        let (stream, pipe) = tokio::io::duplex(PIPE_BYTES);
+        if calls.send(Call { from, stream }).await.is_ok()
+            && let Err(error) = carry(handshake, upgraded, pipe).await
+        {
+            tracing::debug!(%error, "a peer's WebSocket closed");
+        }
+    });
+    answer.map(|()| Body::empty())
+}
+
+/// Carries bytes between a WebSocket and a pipe until one of them ends.
+async fn carry(handshake: Server, socket: Upgraded, pipe: DuplexStream) -> Result<(), Error> {
+    let mut socket = handshake.into_builder(TokioIo::new(socket).compat());
+    socket.set_max_message_size(MESSAGE_BYTES_MAX);
+    socket.set_max_frame_size(MESSAGE_BYTES_MAX);
+    let (mut sender, mut receiver) = socket.finish();
+    let (mut from_node, mut to_node) = tokio::io::split(pipe);
+    let receiving = async {
+        let mut message = Vec::new();
+        loop {
+            message.clear();
+            receiver.receive_data(&mut message).await?;
+            to_node.write_all(&message).await?;
+        }
+    };
+    let sending = async {
+        let mut buffer = vec![0; PIPE_BYTES];
+        loop {
+            match from_node.read(&mut buffer).await? {
+                0 => return sender.close().await,
+                length => sender.send_binary(&buffer[..length]).await?,
+            }
+            sender.flush().await?;
+        }
+    };
+    tokio::select! {
+        ended = receiving => ended,
+        ended = sending => ended,
+    }
+}

@@ -1,0 +1,48 @@
+//! The node's public URL, used to build absolute links.
+//!
+//! Feeds, catalogue pages and sitemaps are stored and followed elsewhere, so their links must be
+//! absolute. Behind a reverse proxy the node cannot see its own URL, so the `public_url` setting
+//! supplies it. Otherwise the URL comes from the request's host, which
+//! [`check_host`](super::access::check_host) has validated. Forwarding headers are not trusted,
+//! because a proxy may or may not have set them.
+
+use axum::extract::FromRequestParts;
+use axum::http::header::HOST;
+use axum::http::request::Parts;
+use axum::http::uri::Authority;
+
+use crate::App;
+use crate::error::Refusal;
+
+/// The scheme and authority of this node's addresses, and the path they begin
+/// with, without a slash at the end: `https://data.example.org`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PublicAddress(String);
+
+impl PublicAddress {
+    /// Returns the absolute address of a path of this node, which begins with a
+    /// slash.
+    pub(crate) fn of(&self, path: &str) -> String {
+        format!("{}{path}", self.0)
+    }
+
+    /// Returns the address at which a request found this node.
+    pub(crate) fn called(parts: &Parts, app: &App) -> Self {
+        if let Some(configured) = app.access.public_url() {
+            return Self(configured.trim_end_matches('/').to_owned());
+        }
+        let header = || parts.headers.get(HOST)?.to_str().ok();
+        let called = parts.uri.authority().map(Authority::as_str).or_else(header);
+        // Only a client of HTTP/1.0 names no host, and it is on this machine or
+        // knows where it called.
+        Self(format!("http://{}", called.unwrap_or("localhost")))
+    }
+}
+
+impl FromRequestParts<App> for PublicAddress {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Refusal> {
+        Ok(Self::called(parts, app))
+    }
+}

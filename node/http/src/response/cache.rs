@@ -1,0 +1,122 @@
+//! A response cache for large responses, each built once per version and shared by all clients.
+//!
+//! Invariant: a whole catalogue is in memory only once, however many clients download it and
+//! however slowly. Its memory counts against the client that requested it first.
+
+use core::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::body::Bytes;
+use tokio::time::Instant;
+
+use crate::error::Refusal;
+use crate::limits::{Asker, Taken, busy, kibibytes};
+
+/// How long an answer is kept that nobody asks for again: harvesters that follow the
+/// same clock come within a minute.
+const KEPT_FOR: Duration = Duration::from_secs(60);
+
+/// How many are kept: the catalogue in the forms that portals ask for.
+const KEPT_MAX: usize = 4;
+
+/// The answers that are kept. Cloning shares them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Answers {
+    kept: Arc<Mutex<Vec<Kept>>>,
+}
+
+#[derive(Debug)]
+struct Kept {
+    tag: String,
+    asked_at: Instant,
+    bytes: Bytes,
+}
+
+/// The bytes of an answer, with the room they take.
+struct Made {
+    bytes: Vec<u8>,
+    _taken: Option<Taken>,
+}
+
+impl AsRef<[u8]> for Made {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl Answers {
+    /// Returns the answer of that tag, which is made for `asker` if it is not there.
+    pub(crate) fn shared(
+        &self,
+        tag: &str,
+        asker: Option<&Asker>,
+        make: impl FnOnce() -> Result<Vec<u8>, Refusal>,
+    ) -> Result<Bytes, Refusal> {
+        if let Some(kept) = self.current().iter_mut().find(|kept| kept.tag == tag) {
+            kept.asked_at = Instant::now();
+            return Ok(kept.bytes.clone());
+        }
+        let bytes = make()?;
+        let taken = asker.map(|asker| {
+            let taken = asker.allowances.answered.take(asker.client, kibibytes(bytes.len()));
+            taken.ok_or_else(|| busy("too many large responses are still being downloaded"))
+        });
+        let bytes = Bytes::from_owner(Made { bytes, _taken: taken.transpose()? });
+        let mut kept = self.current();
+        if kept.len() >= KEPT_MAX {
+            kept.sort_by_key(|kept| kept.asked_at);
+            kept.remove(0);
+        }
+        kept.push(Kept { tag: tag.to_owned(), asked_at: Instant::now(), bytes: bytes.clone() });
+        drop(kept);
+        self.forget_later();
+        Ok(bytes)
+    }
+
+    /// Returns those that are kept still.
+    fn current(&self) -> MutexGuard<'_, Vec<Kept>> {
+        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        kept.retain(|kept| kept.asked_at.elapsed() < KEPT_FOR);
+        kept
+    }
+
+    /// Gives the memory back, also where nobody asks for anything more.
+    fn forget_later(&self) {
+        let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
+        let answers = self.clone();
+        runtime.spawn(async move {
+            while !answers.current().is_empty() {
+                tokio::time::sleep(KEPT_FOR).await;
+            }
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::limits::{Allowances, Client};
+
+    fn asker(allowances: &Arc<Allowances>, address: &str) -> Asker {
+        let client = Client::at(address.parse().unwrap());
+        Asker { client, allowances: Arc::clone(allowances) }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_is_made_once_and_its_room_is_given_back() {
+        let (answers, allowances) = (Answers::default(), Arc::new(Allowances::default()));
+        let (first, other) = (asker(&allowances, "192.0.2.1"), asker(&allowances, "192.0.2.2"));
+        let long = || Ok(vec![1; 50 * 1024 * 1024]);
+        let unwanted = || -> Result<Vec<u8>, Refusal> { unreachable!("it was made") };
+        let read = answers.shared("a", Some(&first), long).unwrap();
+        let again = answers.shared("a", Some(&other), unwanted).unwrap();
+        assert_eq!(read.as_ptr(), again.as_ptr());
+        // The first has no room for another; who only read has.
+        assert_eq!(answers.shared("b", Some(&first), long).unwrap_err().problem.status, 503);
+        let small = answers.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
+        drop((read, again, small));
+        tokio::time::sleep(3 * KEPT_FOR).await;
+        assert!(answers.kept.lock().unwrap().is_empty());
+        assert!(answers.shared("b", Some(&first), long).is_ok());
+    }
+}

@@ -1,0 +1,226 @@
+//! The admin pages ("Share data"). Agency staff sign in with a token to add, edit, import and
+//! withdraw datasets, manage sources and govern the federation.
+//!
+//! Invariants:
+//! - CSRF protection: a request changes nothing if it comes from another site or if its body lacks
+//!   the session's CSRF token ([`signed::Submitted`]).
+//! - A session gives access to the web UI but not to the API. The token never appears in a URL, and
+//!   no response may be cached.
+//! - Every change is followed by a redirect, so that reloading a page does not repeat it.
+
+pub(super) use auth::secret_of;
+pub(crate) use auth::who_is_signed_in;
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, State};
+use axum::response::Response;
+use axum::routing::{get, post};
+use dela_protocol::limits::FILE_BYTES_MAX;
+pub(super) use files::offer;
+use maud::html;
+
+use super::i18n::language::Language;
+use super::i18n::notes::desk;
+use super::i18n::{admin as say, council, files as words, links as linked};
+use super::{App, PageRequest};
+
+mod ask;
+mod auth;
+mod confirm;
+mod dataset;
+mod dataset_form;
+mod datasets;
+mod draft;
+mod field;
+mod files;
+mod findings;
+mod govern;
+mod health;
+mod import;
+mod layout;
+mod links;
+mod notes;
+mod preview;
+mod sign_in;
+mod sources;
+mod tokens;
+mod trash;
+
+use auth::SignedIn;
+use files::{Chosen, chooser};
+use layout::FormPage;
+
+/// The parts of an upload beside the file itself: the form's secret and the
+/// borders between parts.
+const UPLOAD_FRAME_BYTES: usize = 64 * 1024;
+
+/// How much of what was typed is shown again where it could not be used: as much
+/// as an address may have.
+const TYPED_CHARS_MAX: usize = 2_000;
+
+/// What lies on somebody's desk: what is being worked on in one session.
+#[derive(Debug, Default)]
+pub(crate) struct Workspace {
+    sketches: draft::Sketches,
+    import: Option<import::StagedImport>,
+    /// The file of a published dataset, with the name by which the page calls that.
+    file: Option<(String, files::WaitingFile)>,
+    typed: Typed,
+    /// A token that was just made, until it was shown once.
+    made: Option<tokens::Shown>,
+}
+
+/// What was typed about an address and could not be used, to be shown again. Not
+/// in the address of the page: it may be internal, or carry a key.
+#[derive(Debug, Clone, Default)]
+struct Typed {
+    address: String,
+    every: String,
+    grace: String,
+}
+
+/// A mark on a page that shows something to one who is signed in, and nobody else.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ForOne;
+
+/// Has no cache keep a page, and its forms say where they come from.
+pub(super) fn for_one(mut response: Response) -> Response {
+    response.extensions_mut().insert(ForOne);
+    response
+}
+
+/// Returns whether a path belongs to what people sign in for.
+pub(crate) fn is_behind_sign_in(path: &str) -> bool {
+    path == "/share" || path.starts_with("/share/")
+}
+
+/// Returns whether the form of a path changes more than what lies on somebody's desk.
+pub(crate) fn changes_something(path: &str) -> bool {
+    const ON_THE_DESK: [&str; 6] = [
+        "/share/sign-in",
+        "/share/dataset",
+        "/share/dataset/check",
+        "/share/import/file",
+        "/share/import/address",
+        "/share/files/send",
+    ];
+    is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
+}
+
+/// Returns the routes that answer at once.
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route("/share", get(home))
+        .route("/share/sign-in", post(sign_in::sign_in))
+        .route("/share/sign-out", post(sign_in::sign_out))
+        .route("/share/dataset", get(dataset::form).post(dataset::submit))
+        .route("/share/dataset/check", post(dataset::check))
+        .route("/share/dataset/preview", get(dataset::preview))
+        .route("/share/dataset/publish", post(dataset::publish))
+        .route("/share/datasets", get(datasets::list))
+        .route("/share/withdraw", get(datasets::confirm).post(datasets::withdraw))
+        .route("/share/undo", post(datasets::undo))
+        .route("/share/resume", post(datasets::resume))
+        .route("/share/files", get(files::page))
+        .route("/share/files/take-back", post(files::take_back))
+        .route(trash::PATH, get(trash::list))
+        .route("/share/trash/file", get(trash::download))
+        .route("/share/trash/delete", post(trash::delete))
+        .route("/share/import", get(import::form))
+        .route("/share/import/difference", get(import::difference))
+        .route("/share/import/report", get(import::report))
+        .route("/share/sources", get(sources::list).post(sources::add))
+        .route("/share/sources/run", post(sources::run))
+        .route("/share/sources/accept", post(sources::accept))
+        .route("/share/sources/change", post(sources::change))
+        .route("/share/sources/remove", post(sources::remove))
+        .route("/share/health", get(health::page))
+        .route(tokens::PATH, get(tokens::page).post(tokens::add))
+        .route("/share/access/revoke", post(tokens::revoke))
+        .route(notes::PATH, get(notes::list).post(notes::settle))
+        .route("/share/note", get(notes::form).post(notes::submit))
+        .merge(ask::routes())
+        .route(links::PATH, get(links::list).post(links::turn))
+        .route("/share/federation", get(govern::page))
+        .route("/share/federation/show", post(govern::show))
+        .route("/share/federation/domain", post(govern::domain))
+        .route("/share/federation/{deed}", get(confirm::ask).post(confirm::carry_out))
+}
+
+/// Returns the routes that read whole catalogues.
+pub(crate) fn slow_routes() -> Router<App> {
+    Router::new()
+        .route("/share/import/file", post(import::read_file))
+        .route("/share/import/address", post(import::read_address))
+        .route("/share/trash/restore", post(trash::restore))
+        .route("/share/import/do", post(import::carry_out))
+        .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
+        .merge(
+            // As long as a file may be: it is written as it comes.
+            Router::new()
+                .route("/share/files/send", post(files::send))
+                .route("/share/files/share", post(files::share))
+                .layer(DefaultBodyLimit::disable()),
+        )
+}
+
+/// What can be done, or where to sign in.
+async fn home(
+    State(app): State<App>,
+    signed: Result<SignedIn, Response>,
+    place: sign_in::Place,
+    visit: PageRequest,
+) -> Response {
+    let Ok(signed) = signed else { return sign_in::page(app, visit, place, None).await };
+    let (council, lacks_file) = (app.council().ok(), signed.asked("done") == "none");
+    let people = app.clone();
+    signed
+        .show(app, move |_, sheet| {
+            let awaiting = council.map_or(0, |council| council.awaiting_own());
+            Ok(overview(sheet, awaiting, people.asked(sheet.holder.role).len(), lacks_file))
+        })
+        .await
+}
+
+/// Lists what can be done, how many motions wait for the agency's vote, and how many people for
+/// its word.
+fn overview(sheet: &FormPage<'_>, awaiting: usize, asked: usize, lacks_file: bool) -> maud::Markup {
+    let tasks = [
+        ("/share/dataset", say::NEW, say::NEW_TEXT),
+        ("/share/datasets", say::OWN, say::OWN_TEXT),
+        ("/share/import", say::IMPORT, say::IMPORT_TEXT),
+        ("/share/sources", say::SOURCES, say::SOURCES_TEXT),
+        (links::PATH, linked::LINKS, linked::LINKS_TEXT),
+        (trash::PATH, trash::NAME, trash::TEXT),
+        (notes::PATH, desk::NAME, desk::NAME_TEXT),
+        ("/share/federation", council::GOVERN, council::GOVERN_TASK),
+        ("/share/health", health::NAME, health::TEXT),
+        (tokens::PATH, tokens::NAME, tokens::TEXT),
+    ];
+    let main = html! {
+        h1 { (sheet.text(say::NAME)) }
+        @if awaiting > 0 && sheet.opens("/share/federation") {
+            p.warning {
+                a href=(sheet.path("/share/federation")) { (sheet.text(council::AWAITING_OWN)) ": " (awaiting) }
+            }
+        }
+        @if asked > 0 && sheet.opens(notes::PATH) {
+            p.warning { a href=(sheet.path(notes::PATH)) { (sheet.text(desk::ASKED)) ": " (asked) } }
+        }
+        @if sheet.opens("/share/dataset") {
+            section.first {
+                h2 { (sheet.text(words::I_HAVE_A_FILE)) }
+                p { (sheet.text(words::I_HAVE_A_FILE_TEXT)) }
+                (chooser(sheet.frame, sheet.secret, Chosen::Draft(""), lacks_file))
+            }
+        }
+        ul.tasks {
+            @for (path, name, text) in tasks.into_iter().filter(|(path, ..)| sheet.opens(path)) {
+                li {
+                    h2 { a href=(sheet.path(path)) { (sheet.text(name)) } }
+                    p { (sheet.text(text)) }
+                }
+            }
+        }
+    };
+    sheet.around(say::NAME.text(sheet.language()), "/share", &main)
+}

@@ -1,0 +1,306 @@
+//! Drafts of datasets being edited in the form, and their conversion to publishable descriptions.
+
+use data_encoding::HEXLOWER;
+use dela_catalogue::calendar::Day;
+use dela_catalogue::compose::draft::{
+    Draft, DraftDistribution, EditError, Existing, Fault, FieldFault, Issuer, Kept,
+    LICENCES_OFFERED, composed, iri_for,
+};
+use dela_catalogue::language::Language;
+use dela_core::query::{DatasetName, Described, Index, IndexError, SearchRequest};
+use dela_os::clock::now;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::Sort;
+use dela_protocol::dcat::term;
+use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{AgencyId, EntityId, RecordId};
+use dela_protocol::record::RecordKind;
+use dela_search::{Filters, Term};
+
+use super::files::WaitingFile;
+use crate::error::{Kind, Refusal};
+
+/// How many drafts a session keeps: somebody who has more open has forgotten the
+/// first. Each may have 512 KiB.
+const SKETCHES_MAX: usize = 4;
+
+/// How many of the agency's records are looked through for who publishes them:
+/// agencies that describe their publisher at all do so in every dataset.
+const ISSUER_LOOKED_THROUGH_MAX: usize = 500;
+
+/// A dataset that is being filled in.
+#[derive(Debug, Clone, Default)]
+pub(super) struct SavedDraft {
+    /// Its name in the session.
+    pub(super) id: String,
+    /// What was typed.
+    pub(super) draft: Draft,
+    /// Which published dataset it changes.
+    pub(super) of: Option<Of>,
+    /// The file that is shared with it.
+    pub(super) file: Option<WaitingFile>,
+}
+
+/// A published dataset, as it was when somebody opened it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Of {
+    pub(super) id: EntityId,
+    pub(super) record: RecordId,
+}
+
+/// What a sketch comes to.
+pub(super) enum Outcome {
+    /// A description, and what of it the form does not change.
+    Made(Box<Description>, Closed),
+    /// Fields are to be mended.
+    Faults(Vec<FieldFault>),
+    /// The dataset was changed by somebody else meanwhile.
+    Moved,
+}
+
+/// Which fields are not on the form of a dataset, so that nobody is sent there.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Closed {
+    kept: Vec<Kept>,
+    /// Which fields about the publisher.
+    publisher: &'static [&'static str],
+}
+
+impl Closed {
+    /// Returns whether a field is missing.
+    pub(super) fn has(&self, field: &str) -> bool {
+        let is_contact = field.starts_with("contact_");
+        let is_kept = |kept: &Kept| {
+            kept.field.as_deref() == Some(field)
+                || (is_contact && kept.property == term::DCAT_CONTACT_POINT)
+        };
+        self.publisher.contains(&field) || self.kept.iter().any(is_kept)
+    }
+}
+
+/// The sketches of one session, the latest last.
+#[derive(Debug, Default)]
+pub(super) struct Sketches(Vec<SavedDraft>);
+
+impl Sketches {
+    /// Keeps a sketch, under a new name if it has none, and returns its name.
+    pub(super) fn keep(&mut self, mut sketch: SavedDraft) -> Result<String, getrandom::Error> {
+        if !self.0.iter().any(|known| known.id == sketch.id) || sketch.id.is_empty() {
+            let mut bytes = [0; 8];
+            getrandom::fill(&mut bytes)?;
+            sketch.id = HEXLOWER.encode(&bytes);
+        }
+        let known = self.0.iter().position(|known| known.id == sketch.id);
+        let known = known.map(|place| self.0.remove(place));
+        // A form carries no file.
+        sketch.file = sketch.file.or(known.and_then(|known| known.file));
+        if self.0.len() >= SKETCHES_MAX {
+            self.0.remove(0);
+        }
+        let id = sketch.id.clone();
+        self.0.push(sketch);
+        Ok(id)
+    }
+
+    /// Finds a sketch.
+    pub(super) fn find(&self, id: &str) -> Option<SavedDraft> {
+        self.0.iter().find(|known| known.id == id).cloned()
+    }
+
+    /// Forgets a sketch.
+    pub(super) fn forget(&mut self, id: &str) {
+        self.0.retain(|known| known.id != id);
+    }
+}
+
+impl SavedDraft {
+    /// A new dataset, of today, with a licence and with room for one distribution.
+    pub(super) fn blank(issuer: &Issuer, licence: String) -> Self {
+        let today = Day::of(now()).to_string();
+        let publisher_name = match issuer {
+            // A name that the node made up is no beginning.
+            Issuer::Asked { name, .. } if !name.starts_with("Unnamed agency") => name.clone(),
+            Issuer::Asked { .. } | Issuer::Known { .. } => String::new(),
+        };
+        let draft = Draft {
+            licence,
+            access_rights: "PUBLIC".to_owned(),
+            issued: today.clone(),
+            modified: today,
+            publisher_name,
+            distributions: vec![DraftDistribution::default()],
+            ..Draft::default()
+        };
+        Self { draft, ..Self::default() }
+    }
+
+    /// Returns the files that the dataset will share: the published ones and the one that waits.
+    pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, Refusal> {
+        let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
+        let mut files = published.flatten().map(|editions| editions.files).unwrap_or_default();
+        files.extend(self.file.as_ref().map(WaitingFile::listed));
+        Ok(files)
+    }
+
+    /// A new dataset, with what its file says of itself. Reads the disk.
+    pub(super) fn begun_with(
+        index: &Index,
+        file: WaitingFile,
+        language: Language,
+    ) -> Result<Self, Refusal> {
+        let mut sketch = Self::blank(&issuer(index)?, usual_licence(index));
+        let (draft, about) = (&mut sketch.draft, &file.contents.about);
+        // The file is where the data are.
+        draft.distributions.clear();
+        if about.is_swedish {
+            draft.languages = vec!["SWE".to_owned()];
+        }
+        let texts = if about.is_swedish || language == Language::Swedish {
+            (&mut draft.title_sv, &mut draft.description_sv, &about.description.swedish)
+        } else {
+            (&mut draft.title_en, &mut draft.description_en, &about.description.english)
+        };
+        let (title, description, said) = texts;
+        title.clone_from(&about.title);
+        description.clone_from(said);
+        if let Some((first, last)) = &about.period {
+            (draft.period_start, draft.period_end) = (first.clone(), last.clone());
+        }
+        sketch.file = Some(file);
+        Ok(sketch)
+    }
+
+    /// Makes the description, or says why there is none, in the fields of a form in
+    /// this language. Reads the disk.
+    pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, Refusal> {
+        let own = index.own();
+        let issuer = issuer(index)?;
+        let about_publisher = &["publisher_type", "publisher_number", "publisher_name"];
+        let mut closed = Closed { publisher: &[], kept: Vec::new() };
+        if matches!(issuer, Issuer::Known { .. }) {
+            closed.publisher = about_publisher;
+        }
+        let made = if let Some(of) = self.of {
+            let (described, existing) = own_dataset(index, of.id)?;
+            if described.record.id() != of.record {
+                return Ok(Outcome::Moved);
+            }
+            closed.kept = existing.kept(&self.draft);
+            if existing.has_publisher() {
+                closed.publisher = about_publisher;
+            } else if !closed.publisher.is_empty() {
+                // That the one who is known publishes this too can be ticked.
+                closed.publisher = &["publisher_type", "publisher_number"];
+            }
+            existing.edited(&self.draft, Some(&issuer))
+        } else {
+            let made = composed(&self.draft, &issuer, &own);
+            let id = EntityId::of(&own, &iri_for(&self.draft, &own));
+            if made.is_ok() && is_published(index, id)? {
+                Err(EditError::Fields(vec![FieldFault::new("title", Fault::Taken)]))
+            } else {
+                made
+            }
+        };
+        match made {
+            Ok(description) => Ok(Outcome::Made(Box::new(description), closed)),
+            Err(EditError::Fields(faults)) => Ok(Outcome::Faults(in_fields_of(language, faults))),
+            Err(EditError::Description(_)) => {
+                let faults = vec![FieldFault::new("description", Fault::TooMuch)];
+                Ok(Outcome::Faults(in_fields_of(language, faults)))
+            }
+            Err(error @ EditError::Unsettled(_)) => Err(Refusal::new(
+                Kind::BadContent,
+                error.to_string(),
+                "edit it at its source, or publish it as RDF with `dela publish`",
+            )),
+        }
+    }
+}
+
+/// Says of the field in the language of the page what could be said of any.
+fn in_fields_of(language: Language, mut faults: Vec<FieldFault>) -> Vec<FieldFault> {
+    for fault in &mut faults {
+        if matches!(fault.field.as_str(), "title" | "description") {
+            fault.field = format!("{}_{}", fault.field, language.tag());
+        }
+    }
+    faults
+}
+
+/// Returns the licence of the dataset that the agency changed last, if the form offers
+/// it, else the recommended one.
+pub(super) fn usual_licence(index: &Index) -> String {
+    let request = SearchRequest {
+        filters: Filters::default().with(Term::Agency, [index.own().to_string()]),
+        sort: Sort::Modified,
+        limit: 1,
+        ..SearchRequest::default()
+    };
+    // While nothing can be searched, the form is still there.
+    let found = index.search(&request).map(|found| found.datasets).unwrap_or_default();
+    let used = found.into_iter().flat_map(|dataset| dataset.licences);
+    let [recommended, ..] = LICENCES_OFFERED;
+    let mut offered = used.filter(|key| LICENCES_OFFERED.contains(&key.as_str()));
+    offered.next().unwrap_or_else(|| recommended.to_owned())
+}
+
+/// Returns a dataset of the agency's own, as far as the form shows it.
+pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Existing), Refusal> {
+    let described = index.described(&DatasetName::Id(id))?;
+    let record = &described.record;
+    if record.agency() != index.own() || record.kind() != RecordKind::Dataset {
+        return Err(IndexError::NotFound(id.to_string()).into());
+    }
+    let existing = Existing::read(described.description.clone());
+    Ok((described, existing))
+}
+
+fn is_published(index: &Index, id: EntityId) -> Result<bool, Refusal> {
+    match index.record(&DatasetName::Id(id)) {
+        Ok(_) => Ok(true),
+        Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Finds who publishes: as the agency's other datasets say it, else as the form
+/// asks.
+pub(super) fn issuer(index: &Index) -> Result<Issuer, Refusal> {
+    let own: AgencyId = index.own();
+    for record in index.reader().records(&own).take(ISSUER_LOOKED_THROUGH_MAX) {
+        let record = record.map_err(IndexError::from)?;
+        if record.kind() != RecordKind::Dataset {
+            continue;
+        }
+        // What cannot be read here is told where it is asked for.
+        if let Ok(Some(description)) = record.description()
+            && let Some(known) = Issuer::of(&description)
+        {
+            return Ok(known);
+        }
+    }
+    let name = index.profile(&own)?.name;
+    Ok(Issuer::Asked { name, iri: profile_iri(&own) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_desk_keeps_the_latest_few_sketches_and_names_them_itself() {
+        let mut sketches = Sketches::default();
+        let named = |id: &str| SavedDraft { id: id.to_owned(), ..SavedDraft::default() };
+        let first = sketches.keep(named("of somebody else")).unwrap();
+        assert_ne!(first, "of somebody else");
+        assert_eq!(sketches.keep(named(&first)).unwrap(), first, "what is changed stays the same");
+        let others: Vec<String> =
+            (0..SKETCHES_MAX).map(|_| sketches.keep(named("")).unwrap()).collect();
+        assert!(sketches.find(&first).is_none());
+        assert!(others.iter().all(|id| sketches.find(id).is_some()));
+        sketches.forget(&others[0]);
+        assert!(sketches.find(&others[0]).is_none() && sketches.find("").is_none());
+    }
+}

@@ -1,0 +1,8 @@
+//! Parts that several pages share: the layout, charts, maps and icons.
+
+pub(crate) mod chart;
+pub(crate) mod layout;
+pub(crate) mod map;
+pub(crate) mod theme_icon;
+pub(crate) mod trend;
+pub(crate) mod visualisation;

@@ -1,0 +1,16 @@
+//! The translated texts (i18n) of the web UI, in Swedish and English, with one module per page.
+
+pub(super) mod about;
+pub(super) mod admin;
+pub(super) mod council;
+pub(super) mod dataset;
+pub(super) mod federation;
+pub(super) mod files;
+pub(super) mod insight;
+pub(crate) mod language;
+pub(super) mod links;
+pub(super) mod notes;
+pub(super) mod picture;
+pub(super) mod start;
+pub(super) mod uses;
+pub(super) mod year;

@@ -1,0 +1,381 @@
+//! Texts for the admin pages.
+//!
+//! They are written for the people who look after a municipality's data, not for metadata
+//! specialists.
+
+use dela_catalogue::language::{Words, words};
+
+pub(crate) mod form;
+
+// Menu and frame
+
+pub(crate) const NAME: Words = words("Dela data", "Share data");
+pub(crate) const MENU: Words = words("Meny för Dela data", "Share data menu");
+pub(crate) const OVERVIEW: Words = words("Översikt", "Overview");
+pub(crate) const OWN: Words = words("Våra datamängder", "Our datasets");
+pub(crate) const NEW: Words = words("Ny datamängd", "New dataset");
+pub(crate) const IMPORT: Words = words("Läs in en katalog", "Import a catalogue");
+pub(crate) const SOURCES: Words = words("Källor", "Sources");
+pub(crate) const SIGN_OUT: Words = words("Logga ut", "Sign out");
+pub(crate) const BACK: Words = words("Tillbaka", "Back");
+pub(crate) const CANCEL: Words = words("Avbryt", "Cancel");
+
+// Signing in
+
+pub(crate) const SIGN_IN_LEAD: Words = words(
+    "Här lägger organisationens egna medarbetare in och ändrar datamängder. Logga in med din \
+     nyckel. Den som sköter noden delar ut dem.",
+    "Agency staff can add and edit datasets here. Sign in with your token. You can get one from \
+     the person who runs the node.",
+);
+pub(crate) const TOKEN: Words = words("Inloggningsnyckel", "Token");
+pub(crate) const TOKEN_FILE: Words = words(
+    "Nyckeln finns i den här filen på datorn:",
+    "The token is in this file on this computer:",
+);
+pub(crate) const TOKEN_ASK: Words = words(
+    "Fråga den som sköter noden. Hens egen nyckel finns i filen token i nodens datamapp.",
+    "Ask the person who runs the node. Their own token is in the file named token in the node's \
+     data folder.",
+);
+pub(crate) const TOKEN_USE: Words = words(
+    "Den som har nyckeln kan publicera i organisationens namn. Lämna den inte vidare. Den sparas \
+     inte i webbläsaren. Du loggas ut om du inte gör något på fyra timmar och när noden startas \
+     om.",
+    "Anyone who has the token can publish in your agency's name, so do not share it. It is not \
+     stored in your browser. You will be signed out after 4 hours of inactivity, or when the node \
+     restarts.",
+);
+pub(crate) const SIGN_IN: Words = words("Logga in", "Sign in");
+pub(crate) const WRONG_TOKEN: Words =
+    words("Nyckeln stämmer inte", "The token is not correct");
+pub(crate) const WRONG_TOKEN_TEXT: Words = words(
+    "Kontrollera att du har kopierat hela raden i filen och ingenting annat.",
+    "Check that you copied the whole line from the file and nothing else.",
+);
+pub(crate) const TOO_MANY_TRIES: Words =
+    words("För många försök", "Too many attempts");
+pub(crate) const TOO_MANY_TRIES_TEXT: Words = words(
+    "Nyckeln har varit fel för många gånger. Vänta tio minuter och försök igen.",
+    "An incorrect token has been entered too many times. Wait 10 minutes and try again.",
+);
+pub(crate) const LACKS_ROLE: Words =
+    words("Din nyckel räcker inte till det här", "Your token does not allow this");
+pub(crate) const TAKES_PUBLISH: Words = words(
+    "Det kräver en nyckel med rollen publish. Den som sköter noden kan ge dig en. Ingenting har \
+     ändrats.",
+    "You need a token with the publish role. The person who runs the node can give you one. \
+     Nothing has changed.",
+);
+pub(crate) const TAKES_GOVERN: Words = words(
+    "Det kräver en nyckel med rollen govern. Den som sköter noden kan ge dig en. Ingenting har \
+     ändrats.",
+    "You need a token with the govern role. The person who runs the node can give you one. Nothing \
+     has changed.",
+);
+pub(crate) const ONLY_READS: Words = words(
+    "Med din nyckel kan du se allt här, men inte ändra något.",
+    "Your token lets you view these pages but not make changes.",
+);
+pub(crate) const SIGNED_OUT: Words = words("Du är utloggad", "You are signed out");
+pub(crate) const SIGNED_OUT_TEXT: Words = words(
+    "Logga in igen. Om du höll på att skriva något: gå bakåt i webbläsaren, kopiera texten och \
+     logga in i en annan flik först.",
+    "Sign in again. If you were filling in a form, go back in your browser and copy your text \
+     first, then sign in using another tab.",
+);
+pub(crate) const DONE_SIGNED_OUT: Words =
+    words("Du är utloggad.", "You are signed out.");
+pub(crate) const FOREIGN: Words =
+    words("Formuläret togs inte emot", "The form was not accepted");
+pub(crate) const FOREIGN_TEXT: Words = words(
+    "Det skickades inte från den här sidan, eller var för gammalt. Ingenting har ändrats. Öppna \
+     sidan igen och försök en gång till.",
+    "The form has expired or was not sent from this site. Nothing has changed. Reload the page and \
+     try again.",
+);
+pub(crate) const TOO_LARGE: Words =
+    words("Filen är för stor", "The file is too large");
+pub(crate) const TOO_LARGE_TEXT: Words = words(
+    "Ingenting har ändrats. En fil får vara högst 64 MiB.",
+    "Nothing has changed. The file must be 64 MiB or smaller.",
+);
+
+// Overview
+
+pub(crate) const NEW_TEXT: Words = words(
+    "Beskriv en datamängd i ett formulär. Du behöver inte kunna något om metadata.",
+    "Describe a dataset in a form. You do not need to know anything about metadata.",
+);
+pub(crate) const OWN_TEXT: Words = words(
+    "Sök, ändra och återkalla det som organisationen har publicerat.",
+    "Search, edit and withdraw your agency's datasets.",
+);
+pub(crate) const IMPORT_TEXT: Words = words(
+    "Har ni redan en katalog, i en fil eller på en webbadress? Se vad som skulle ändras innan du \
+     läser in den.",
+    "Import an existing catalogue from a file or a web address. You can review the changes first.",
+);
+pub(crate) const SOURCES_TEXT: Words = words(
+    "Låt noden hämta katalogen själv och hålla den aktuell.",
+    "Let the node fetch your catalogue and keep it up to date.",
+);
+
+// Own datasets
+
+pub(crate) const SEARCH_OWN: Words =
+    words("Sök bland våra datamängder", "Search our datasets");
+pub(crate) const SEARCH: Words = words("Sök", "Search");
+pub(crate) const NOTHING_OWN: Words = words("Inga träffar.", "No results.");
+pub(crate) const NONE_OWN: Words = words(
+    "Organisationen har inte publicerat något än.",
+    "Your agency has not published anything yet.",
+);
+pub(crate) const CHANGE: Words = words("Ändra", "Edit");
+pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
+pub(crate) const NEXT_PAGE: Words = words("Nästa sida", "Next page");
+pub(crate) const CHANGED_AT: Words = words("Ändrad", "Updated");
+pub(crate) const FOUND: Words = words("Antal:", "Total:");
+pub(crate) const PUBLISHED: Words = words(
+    "Publicerad. Det brukar ta några sekunder innan andra noder har den.",
+    "Published. It usually takes a few seconds to reach other nodes.",
+);
+pub(crate) const UNCHANGED: Words = words(
+    "Du hade inte ändrat något, så inget nytt publicerades.",
+    "You had not changed anything, so nothing new was published.",
+);
+pub(crate) const VIEW: Words = words("Visa datamängden", "View the dataset");
+pub(crate) const KEPT_BY_SOURCE: Words = words(
+    "Datamängden kommer från en källa. Nästa gång källan läses blir den som i källan igen. Ändra \
+     den i källan i stället.",
+    "This dataset comes from a source. Your changes will be overwritten the next time the source \
+     is read. Edit it at the source instead.",
+);
+
+// Withdrawing
+
+pub(crate) const WITHDRAW_TITLE: Words =
+    words("Återkalla datamängden?", "Withdraw the dataset?");
+pub(crate) const WITHDRAW_TEXT: Words = words(
+    "Datamängden försvinner ur sökningen på alla noder. En återkallelse går inte att ta tillbaka, \
+     men du kan publicera datamängden på nytt. Uppladdade filer flyttas till papperskorgen.",
+    "The dataset will be removed from search results on all nodes. You cannot reverse a \
+     withdrawal, but you can publish the dataset again. Uploaded files move to the trash.",
+);
+pub(crate) const WITHDRAW_UNDO: Words =
+    words("Du kan ångra dig i 30 sekunder.", "You will have 30 seconds to undo this.");
+pub(crate) const REASON: Words = words("Varför? (frivilligt)", "Reason (optional)");
+pub(crate) const REASON_HINT: Words = words(
+    "Visas för den som letar efter datamängden. Till exempel: Ersatt av nya mätningar.",
+    "Shown to anyone who looks for the dataset. For example: Replaced by new measurements.",
+);
+pub(crate) const PENDING: Words =
+    words("Väntar på att återkallas", "Waiting to be withdrawn");
+pub(crate) const DUE: Words = words("Tas bort om", "Will be withdrawn in");
+pub(crate) const SECONDS: Words = words("sekunder", "seconds");
+pub(crate) const DUE_HINT: Words =
+    words("Ladda om sidan för att se hur det gick.", "Reload the page to see the result.");
+pub(crate) const SIGNING: Words =
+    words("Återkallas just nu.", "Being withdrawn now.");
+pub(crate) const INTERRUPTED: Words = words(
+    "Noden startades om innan återkallelsen hann gå ut. Datamängden är fortfarande publicerad. \
+     Välj om du vill behålla eller återkalla den.",
+    "The node restarted before the withdrawal was sent. The dataset is still published. Choose \
+     whether to keep it or withdraw it.",
+);
+pub(crate) const FAILED: Words = words(
+    "Det gick inte att återkalla datamängden. Den är fortfarande publicerad.",
+    "The dataset could not be withdrawn. It is still published.",
+);
+pub(crate) const UNDO: Words = words("Ångra", "Undo");
+pub(crate) const KEEP: Words = words("Behåll den", "Keep it");
+pub(crate) const WITHDRAW_AFTER_ALL: Words =
+    words("Återkalla ändå", "Withdraw anyway");
+pub(crate) const UNDONE: Words = words(
+    "Ångrat. Datamängden är fortfarande publicerad.",
+    "Withdrawal cancelled. The dataset is still published.",
+);
+pub(crate) const TOO_LATE: Words = words(
+    "För sent: återkallelsen har redan gått ut. Du kan publicera datamängden igen.",
+    "The withdrawal has already been sent and cannot be cancelled. You can publish the dataset \
+     again.",
+);
+
+// Import
+
+pub(crate) const IMPORT_LEAD: Words = words(
+    "Katalogen jämförs med det ni har publicerat. Ingenting ändras förrän du har sett skillnaden \
+     och bekräftat den. Sedan väljer du om det som saknas i den nya katalogen ska återkallas eller \
+     ligga kvar. Det som kommer från en källa ligger alltid kvar.",
+    "The catalogue is compared with your published datasets. Nothing changes until you have \
+     reviewed and confirmed the differences. You then choose whether to withdraw or keep anything \
+     that is missing from the new catalogue. Datasets that come from a source are always kept.",
+);
+pub(crate) const FROM_FILE: Words = words("Från en fil", "From a file");
+pub(crate) const FILE: Words = words("Fil", "File");
+pub(crate) const FILE_HINT: Words = words(
+    "DCAT som Turtle, RDF/XML eller JSON-LD, eller en export från CKAN. Högst 64 MiB.",
+    "DCAT as Turtle, RDF/XML or JSON-LD, or a CKAN export. Maximum 64 MiB.",
+);
+pub(crate) const FROM_ADDRESS: Words =
+    words("Från en webbadress", "From a web address");
+pub(crate) const ADDRESS: Words = words("Webbadress", "Web address");
+pub(crate) const ADDRESS_HINT: Words = words(
+    "Till exempel https://data.kommun.example/katalog.rdf. Noden hämtar den.",
+    "For example https://data.agency.example/catalogue.rdf. The node fetches it.",
+);
+pub(crate) const COMPARE: Words = words("Läs in och jämför", "Read and compare");
+pub(crate) const NO_FILE: Words =
+    words("Välj en fil att läsa in.", "Choose a file to import.");
+pub(crate) const NO_ADDRESS: Words = words(
+    "Skriv en adress som börjar med https:// eller http:// och leder till en webbserver.",
+    "Enter a web address that starts with https:// or http:// and points to a web server.",
+);
+pub(crate) const UNREADABLE: Words =
+    words("Katalogen kunde inte läsas", "The catalogue could not be read");
+pub(crate) const LINE: Words = words("Rad", "Line");
+pub(crate) const DIFFERENCE: Words =
+    words("Det här skulle ändras", "What would change");
+pub(crate) const READ_FROM: Words = words("Inläst från", "Read from");
+pub(crate) const CREATED: Words = words("Nya", "New");
+pub(crate) const CHANGED: Words = words("Ändrade", "Changed");
+pub(crate) const WITHDRAWN: Words = words("Återkallade", "Withdrawn");
+pub(crate) const SAME: Words = words("Oförändrade", "Unchanged");
+pub(crate) const NOTHING_DIFFERS: Words = words(
+    "Allt är redan som i katalogen. Det finns ingenting att göra.",
+    "Everything already matches the catalogue. There is nothing to do.",
+);
+pub(crate) const MORE_CHANGES: Words =
+    words("och fler, som inte visas här", "and more, not shown here");
+pub(crate) const NOT_CARRIED: Words =
+    words("Uppgifter som inte följer med", "Information that will not be imported");
+pub(crate) const NOT_CARRIED_TEXT: Words = words(
+    "De hör inte till någon datamängd eller tjänst i katalogen.",
+    "It does not belong to any dataset or service in the catalogue.",
+);
+pub(crate) const SHRINKS: Words =
+    words("Mycket skulle återkallas", "This would withdraw a large part of your catalogue");
+pub(crate) const SHRINKS_TEXT: Words = words(
+    "Katalogen kanske inte är hel. Kontrollera listan noga.",
+    "The catalogue may not be complete. Check the list carefully.",
+);
+pub(crate) const SHRINK_MEANT: Words = words(
+    "Ja, katalogen är hel. Återkalla allt som står under Återkallade.",
+    "Yes, the catalogue is complete. Withdraw everything listed under Withdrawn.",
+);
+pub(crate) const SHRINK_NEEDED: Words = words(
+    "Kryssa i att katalogen är hel, eller avbryt.",
+    "Tick the box to confirm that the catalogue is complete, or cancel.",
+);
+pub(crate) const DO_IT: Words = words("Genomför ändringarna", "Apply the changes");
+pub(crate) const ADD_ONLY: Words = words(
+    "Lägg till och ändra, men återkalla inget",
+    "Add and update only, without withdrawing anything",
+);
+pub(crate) const IMPORT_KEPT: Words = words(
+    "Noden sparar jämförelsen i högst 15 minuter.",
+    "The node keeps this comparison for up to 15 minutes.",
+);
+pub(crate) const IMPORT_GONE: Words =
+    words("Jämförelsen finns inte kvar", "The comparison has expired");
+pub(crate) const IMPORT_GONE_TEXT: Words = words(
+    "Noden sparar bara den senaste, i högst 15 minuter. Läs in katalogen igen.",
+    "The node only keeps the latest one, for up to 15 minutes. Import the catalogue again.",
+);
+pub(crate) const IMPORT_MOVED: Words = words(
+    "Något annat har ändrats sedan du såg skillnaden. Titta igen innan du bekräftar.",
+    "Your catalogue has changed since you reviewed the differences. Check them again before you \
+     confirm.",
+);
+pub(crate) const IMPORT_DONE: Words =
+    words("Klart. Så här blev det:", "Done. This is what changed:");
+
+// Sources
+
+pub(crate) const SOURCES_LEAD: Words = words(
+    "En källa är en adress som noden läser regelbundet. Det som är nytt där publiceras. Det som \
+     försvinner därifrån återkallas först efter en tid, så att ett tillfälligt fel inte tömmer \
+     katalogen.",
+    "A source is a web address that the node reads regularly. New entries in the source are \
+     published. Entries that disappear are only withdrawn after a delay, so that a temporary fault \
+     does not empty your catalogue.",
+);
+pub(crate) const NO_SOURCES: Words =
+    words("Det finns inga källor än.", "There are no sources yet.");
+pub(crate) const ADD_SOURCE: Words = words("Lägg till en källa", "Add a source");
+pub(crate) const ADD: Words = words("Lägg till", "Add");
+pub(crate) const EVERY: Words =
+    words("Hur ofta källan läses, i minuter", "How often to read the source, in minutes");
+pub(crate) const EVERY_UNIT: Words =
+    words("5 till 43 200. 360 är var sjätte timme.", "5 to 43,200. 360 is every six hours.");
+pub(crate) const GRACE: Words = words(
+    "Hur länge det som har försvunnit ligger kvar, i timmar",
+    "How long to keep missing entries, in hours",
+);
+pub(crate) const GRACE_UNIT: Words =
+    words("0 till 2 160. 72 är tre dygn.", "0 to 2,160. 72 is three days.");
+pub(crate) const RUN: Words = words("Läs nu", "Read now");
+pub(crate) const ACCEPT: Words =
+    words("Ja, ta bort det som saknas i källan", "Yes, withdraw the missing entries");
+pub(crate) const SAVE: Words = words("Spara", "Save");
+pub(crate) const PAUSED: Words =
+    words("Läs inte källan automatiskt", "Do not read the source automatically");
+pub(crate) const REMOVE: Words = words("Ta bort källan", "Remove the source");
+pub(crate) const REMOVE_TEXT: Words = words(
+    "Det som har kommit från källan ligger kvar, som om ni hade lagt in det själva.",
+    "Datasets from this source will stay published, as if you had added them yourselves.",
+);
+pub(crate) const REMOVE_SURE: Words = words("Ja, ta bort den", "Yes, remove it");
+pub(crate) const SOURCE_ADDED: Words = words(
+    "Källan är tillagd och läses strax.",
+    "The source has been added and will be read shortly.",
+);
+pub(crate) const SOURCE_RUNS: Words = words(
+    "Källan läses. Ladda om sidan om en stund.",
+    "The source is being read. Reload the page in a moment.",
+);
+pub(crate) const SOURCE_SAVED: Words = words("Sparat.", "Saved.");
+pub(crate) const SOURCE_REMOVED: Words =
+    words("Källan är borttagen.", "The source has been removed.");
+pub(crate) const SOURCE_SETTINGS: Words =
+    words("Ändra eller ta bort", "Change or remove");
+pub(crate) const LAST_READ: Words = words("Senast läst", "Last read");
+pub(crate) const NEXT_READ: Words = words("Läses nästa gång", "Next read");
+pub(crate) const NEVER: Words = words("aldrig", "never");
+pub(crate) const BY_HAND: Words = words("inte automatiskt", "not automatically");
+pub(crate) const RECORDS: Words = words("Poster", "Records");
+pub(crate) const LAST_ERROR: Words =
+    words("Senaste försöket misslyckades", "The last attempt failed");
+pub(crate) const MANAGE: Words = words("Hantera källorna", "Manage sources");
+pub(crate) const NUMBER_NEEDED: Words =
+    words("Skriv ett heltal inom gränserna.", "Enter a whole number within the limits.");
+
+// What is found, and the score
+
+pub(crate) const CHECKED: Words = words("Granskning", "Checks");
+pub(crate) const IDENTITY_NUMBER: Words = words(
+    "Texten innehåller ett personnummer. Ta bort det om det inte ska vara offentligt.",
+    "The text contains a personal identity number. Remove it unless it is meant to be public.",
+);
+pub(crate) const NO_FINDINGS: Words =
+    words("Inga problem hittades.", "No problems found.");
+pub(crate) const TO_MEND: Words =
+    words("Måste rättas för att följa DCAT-AP-SE", "Must be fixed to comply with DCAT-AP-SE");
+pub(crate) const TO_BETTER: Words =
+    words("Kan bli bättre", "Suggested improvements");
+pub(crate) const SCORE: Words =
+    words("Beskrivningens kvalitet", "Quality of the description");
+pub(crate) const OF: Words = words("av", "out of");
+pub(crate) const POINTS: Words = words("poäng", "points");
+pub(crate) const GAINS: Words =
+    words("Det här ger mest", "What would improve it most");
+pub(crate) const UNCHECKED: Words = words(
+    "poäng till är möjliga om adresserna svarar, men det har inte prövats",
+    "more points are available if the links work, but they have not been tested",
+);
+pub(crate) const MORE_FINDINGS: Words = words("fler", "more");
+pub(crate) const FILL_IN: Words = words("Fyll i:", "Fill in:");
+pub(crate) const REST: Words = words(
+    "poäng kan formuläret inte ge. De beror på hur filer och format beskrivs",
+    "points cannot be gained in the form. They depend on how files and formats are described",
+);

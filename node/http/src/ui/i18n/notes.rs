@@ -1,0 +1,250 @@
+//! Texts for notes, the status of requests, the public submission form and its moderation.
+
+use dela_catalogue::language::{Words, words};
+use dela_protocol::note::{NoteKind, RequestState};
+
+pub(crate) const TITLE: Words = words("Frågor och önskemål", "Questions and requests");
+pub(crate) const LEDE: Words = words(
+    "Fråga om data, önska det som saknas, och läs vad data används till och vad andra har lärt \
+     sig.",
+    "Ask about data, request data that is missing, and find out how others use data and what they \
+     have learnt.",
+);
+pub(crate) const SEARCH: Words =
+    words("Sök bland frågor, önskemål och erfarenheter", "Search questions, requests and notes");
+pub(crate) const ALL: Words = words("Allt", "All");
+
+pub(crate) const WAITING: Words = words("Väntar på svar", "Waiting for an answer");
+pub(crate) const NOBODY_WAITS: Words =
+    words("Ingen väntar på svar just nu.", "Nothing is waiting for an answer.");
+pub(crate) const SHOW_ALL: Words = words("Visa alla", "Show all");
+pub(crate) const NONE: Words = words(
+    "Här finns inga inlägg än. Den som delar data skriver dem under Dela data.",
+    "Nothing has been posted yet. Agency staff can write notes under Share data.",
+);
+pub(crate) const NOT_FOUND: Words = words(
+    "Inget av det vi vet passar. Pröva färre ord, eller visa allt.",
+    "No results. Try using fewer words, or show all.",
+);
+pub(crate) const MORE_MAY_FOLLOW: Words =
+    words("Det kan finnas fler på nästa sida.", "There may be more on the next page.");
+
+pub(crate) const ON_DATASET: Words =
+    words("Vad andra vet om de här uppgifterna", "What others say about this data");
+pub(crate) const TO_AGENCY: Words =
+    words("Frågor och önskemål till organisationen", "Questions and requests to this agency");
+pub(crate) const BY_AGENCY: Words =
+    words("Erfarenheter från organisationen", "Notes from this agency");
+pub(crate) const ANSWERS_REQUEST: Words = words("Svarar på", "In reply to");
+
+pub(crate) const ONE_FOUND: Words = words("inlägg om det här", "note about this");
+pub(crate) const FOUND: Words = words("inlägg om det här", "notes about this");
+
+pub(crate) const THROUGH: Words = words("genom", "via");
+pub(crate) const ANSWER: Words = words("svar", "answer");
+pub(crate) const ANSWERS: Words = words("svar", "answers");
+pub(crate) const ALSO_WAITS: Words = words("väntar också", "also waiting");
+pub(crate) const UNANSWERED: Words = words("Obesvarad", "Unanswered");
+pub(crate) const ABOUT: Words = words("Handlar om", "About");
+pub(crate) const HEADING_ANSWERS: Words = words("Svar", "Answers");
+pub(crate) const NO_ANSWERS: Words = words("Ingen har svarat än.", "Nobody has answered yet.");
+pub(crate) const HEADING_JOINED: Words = words("Väntar på samma sak", "Others waiting for this");
+pub(crate) const ANSWERED_WITH: Words = words("Datan finns här", "Get the data");
+pub(crate) const WAY: Words = words("Önskemålets väg", "Progress of this request");
+pub(crate) const ASKED: Words = words("Ställt", "Submitted");
+pub(crate) const BENEFIT: Words = words("Nytta", "Benefit");
+pub(crate) const COST: Words = words("Kostnad", "Cost");
+pub(crate) const PAGE: Words = words("Läs mer", "Read more");
+pub(crate) const CODE: Words = words("Källkod", "Source code");
+pub(crate) const FROM: Words = words("Från", "From");
+pub(crate) const UNKNOWN: Words = words("finns inte här", "not available on this site");
+
+/// Returns what a list of notes of a kind is called.
+pub(crate) const fn several(kind: NoteKind) -> Words {
+    match kind {
+        NoteKind::Use => words("Så används data", "How data is used"),
+        NoteKind::Request => words("Önskemål om data", "Requests for data"),
+        NoteKind::Question => words("Frågor", "Questions"),
+        NoteKind::Answer => words("Svar", "Answers"),
+        NoteKind::Lesson => words("Lärdomar", "Lessons learnt"),
+        NoteKind::Tool => words("Verktyg att dela", "Tools to share"),
+    }
+}
+
+/// Says what becomes of a request.
+pub(crate) const fn state(state: RequestState) -> Words {
+    match state {
+        RequestState::Seen => words("Undersöks", "Under review"),
+        RequestState::Planned => words("Planerat", "Planned"),
+        RequestState::Published => words("Publicerat", "Published"),
+        RequestState::Declined => words("Avböjt", "Declined"),
+    }
+}
+
+/// Where the public writes.
+pub(crate) mod ask {
+    use dela_protocol::note::NoteKind;
+
+    use super::{Words, words};
+
+    pub(crate) const TITLE: Words = words("Fråga eller berätta", "Ask a question or give feedback");
+    pub(crate) const LEDE: Words = words(
+        "Du behöver inget konto och ingen e-postadress. Det du skriver läses av oss innan det syns \
+         för någon annan, och du får en adress där svaret kommer.",
+        "You do not need an account or an email address. We read your message before anyone else \
+         can see it. You will get a link to a page where you can check for an answer.",
+    );
+    pub(crate) const KIND: Words = words("Vad gäller det?", "What is your message about?");
+    pub(crate) const LINE: Words = words("I korthet", "Summary");
+    pub(crate) const LINE_HINT: Words = words(
+        "Till exempel: Djupkarta över Havsviken",
+        "For example, depth chart of Havsviken bay",
+    );
+    pub(crate) const TEXT: Words = words("Berätta mer", "More details");
+    pub(crate) const TEXT_HINT: Words = words(
+        "Vad behöver du det till? Skriv inget personligt om dig eller någon annan.",
+        "Tell us what you need it for. Do not include personal information about yourself or \
+         anyone else.",
+    );
+    pub(crate) const CREATOR: Words =
+        words("Ditt eller organisationens namn", "Your name or your organisation's name");
+    pub(crate) const CREATOR_HINT: Words = words(
+        "Frivilligt. Syns för alla om vi publicerar det du skrivit.",
+        "Optional. This will be public if we publish your message.",
+    );
+    pub(crate) const PAGE: Words =
+        words("Var kan man se det du har gjort?", "Link to what you made");
+    pub(crate) const PAGE_HINT: Words =
+        words("Frivilligt. En webbadress.", "Optional. Enter a web address.");
+    pub(crate) const SEND: Words = words("Skicka", "Send");
+    pub(crate) const ABOUT: Words = words("Det handlar om", "Your message is about");
+    pub(crate) const MISSING: Words =
+        words("Skriv med några ord vad det gäller.", "Enter a short summary.");
+    pub(crate) const TOO_LONG: Words = words(
+        "Något är för långt: högst 200 tecken på en rad och 3 000 i texten.",
+        "Your message is too long. Single-line fields must be 200 characters or fewer, and the \
+         details 3,000 or fewer.",
+    );
+    pub(crate) const FORM: Words = words(
+        "Formuläret hade legat för länge, eller kom från ett annat nät. Tryck på Skicka en gång \
+         till; det du skrev finns kvar.",
+        "The form was open for too long, or your network has changed. We have kept your message. \
+         Select Send again.",
+    );
+    pub(crate) const TOO_MANY: Words = words(
+        "Flera frågor från samma nät väntar redan på att läsas. Försök igen om några dagar, eller \
+         skriv till kontakten på sidan Om.",
+        "Several messages from your network are already waiting to be read. Try again in a few \
+         days, or use the contact details on the About this site page.",
+    );
+    pub(crate) const FULL: Words = words(
+        "Vi får mer skräp än vi hinner läsa, och kan inte ta emot det här nu. Skriv gärna till \
+         kontakten på sidan Om.",
+        "We cannot accept your message at the moment because we are receiving too much spam. Use \
+         the contact details on the About this site page instead.",
+    );
+
+    pub(crate) const WAITS: Words = words(
+        "Väntar på att läsas. Spara adressen till den här sidan: svaret kommer här, och ingen \
+         annan känner till den.",
+        "We have not read your message yet. Save the link to this page, as our answer will appear \
+         here. Nobody else has this link.",
+    );
+    pub(crate) const PUBLISHED: Words = words(
+        "Publicerat i organisationens namn. Svaren kommer där, och syns för alla.",
+        "Your message has been published in the agency's name. Answers will appear with it, and \
+         anyone can read them.",
+    );
+    pub(crate) const OPEN: Words = words("Visa svaren", "View the answers");
+    pub(crate) const PASSED_OVER: Words =
+        words("Vi publicerar inte det här:", "We will not publish your message:");
+    pub(crate) const RECEIVED: Words = words("Skickat", "Sent");
+    pub(crate) const JOIN: Words =
+        words("Jag väntar också på det här", "I am waiting for this too");
+    pub(crate) const OF_DATASET: Words = words(
+        "Fråga om datan, eller berätta vad du använder den till",
+        "Ask about this data or tell us how you use it",
+    );
+    pub(crate) const WISH: Words = words("Önska data som saknas", "Request missing data");
+
+    /// Says what somebody can write, as they would.
+    pub(crate) const fn choice(kind: NoteKind) -> Words {
+        match kind {
+            NoteKind::Request => words("Jag saknar data", "I cannot find the data I need"),
+            NoteKind::Use => {
+                words("Jag har använt data till något", "I want to tell you how I used data")
+            }
+            _ => words("Jag har en fråga", "I have a question"),
+        }
+    }
+}
+
+/// Where the agency's own people read and write.
+pub(crate) mod desk {
+    use super::{Words, words};
+
+    pub(crate) const NAME: Words = words("Frågor och erfarenheter", "Questions and notes");
+    pub(crate) const NAME_TEXT: Words = words(
+        "Läs vad allmänheten frågar, svara, och berätta vad ni har lärt er.",
+        "Read and answer messages from the public, and share what you have learnt.",
+    );
+    pub(crate) const LETTERS: Words = words("Från allmänheten", "Messages from the public");
+    pub(crate) const NO_LETTERS: Words =
+        words("Inget väntar på att läsas.", "There are no unread messages.");
+    pub(crate) const LETTERS_TEXT: Words = words(
+        "Det här har bara ni sett. Publicerar ni det signeras det i organisationens namn, och \
+         frågan når alla noder.",
+        "Only your agency can see these messages. If you publish one, it is signed in your \
+         agency's name and sent to every node.",
+    );
+    pub(crate) const WAITING: Words = words("som väntar på att läsas", "waiting to be read");
+    pub(crate) const ASKED: Words = words("Väntar på ert svar", "Waiting for your answer");
+    pub(crate) const NOT_ASKED: Words =
+        words("Ingen väntar på svar från er.", "Nobody is waiting for an answer from you.");
+    pub(crate) const ANSWER: Words = words("Svara", "Answer");
+    pub(crate) const WRITE: Words = words("Skriv ner en erfarenhet", "Write a note");
+    pub(crate) const OWN: Words = words("Det ni har skrivit", "Your notes");
+    pub(crate) const PUBLISH: Words = words("Publicera", "Publish");
+    pub(crate) const PUBLISH_OWN: Words = words("Publicera, vi svarar", "Publish for us to answer");
+    pub(crate) const PUBLISH_OPEN: Words =
+        words("Publicera, fråga alla", "Publish for anyone to answer");
+    pub(crate) const REASON: Words = words("Skäl att inte publicera", "Reason for not publishing");
+    pub(crate) const PASS_OVER: Words = words("Publicera inte", "Do not publish");
+    pub(crate) const DELETE: Words = words("Ta bort", "Delete");
+    pub(crate) const DONE: Words = words("Klart.", "Done.");
+    pub(crate) const SIMILAR: Words = words("Finns det redan?", "Has this already been posted?");
+    pub(crate) const SIMILAR_TEXT: Words = words(
+        "Det här liknar det du skriver. Stämmer det inte, publicera ändå.",
+        "These notes are similar to yours. If yours is different, you can still publish it.",
+    );
+    pub(crate) const ANYWAY: Words = words("Publicera ändå", "Publish anyway");
+    pub(crate) const KIND: Words = words("Vad är det?", "Type of note");
+    pub(crate) const TITLE: Words = words("Rubrik", "Title");
+    pub(crate) const TEXT: Words = words("Text", "Text");
+    pub(crate) const TEXT_HINT: Words = words(
+        "Vad gjorde ni, hur gick det, vad skulle ni göra om?",
+        "What did you do, how did it go and what would you do again?",
+    );
+    pub(crate) const ABOUT: Words = words("Handlar om", "About");
+    pub(crate) const ABOUT_HINT: Words = words(
+        "Frivilligt. Adressen till datamängdens sida, eller ett ämne med sin kod: ENVI.",
+        "Optional. Enter the web address of the dataset's page, or a theme code such as ENVI.",
+    );
+    pub(crate) const CREATOR: Words = words("Vem det kommer från", "Author");
+    pub(crate) const CREATOR_HINT: Words = words(
+        "Om det inte är ni själva.",
+        "Only needed if the note comes from outside your agency.",
+    );
+    pub(crate) const PAGE: Words = words("Webbadress", "Web address");
+    pub(crate) const COST: Words = words("Vad det kostade", "Cost");
+    pub(crate) const COST_HINT: Words =
+        words("I pengar eller tid, med egna ord.", "In money or time, in your own words.");
+    pub(crate) const STATE: Words = words("Vad blir det av önskemålet?", "Status of the request");
+    pub(crate) const NO_STATE: Words = words("Bara ett svar", "Reply without a status");
+    pub(crate) const DATASET: Words =
+        words("Datamängden som svarar", "Dataset that meets the request");
+    pub(crate) const DATASET_HINT: Words =
+        words("Adressen till dess sida.", "Enter the web address of its page.");
+    pub(crate) const CANNOT: Words =
+        words("Det går inte att publicera så här:", "The note cannot be published:");
+}

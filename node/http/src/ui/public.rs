@@ -1,0 +1,16 @@
+//! The pages that anyone can see without signing in.
+
+pub(crate) mod about;
+pub(crate) mod agency;
+pub(crate) mod annual_report;
+pub(crate) mod council;
+pub(crate) mod dataset;
+pub(crate) mod federation;
+pub(crate) mod notes;
+pub(crate) mod quality;
+pub(crate) mod schema_org;
+pub(crate) mod search;
+pub(crate) mod sources;
+pub(crate) mod start;
+pub(crate) mod statistics;
+pub(crate) mod table;

@@ -1,0 +1,86 @@
+//! Renders untrusted text from agencies as safe HTML.
+//!
+//! Invariant: the input is displayed only as text. [`Prose`] has stripped all markup from it, and
+//! links point only to the web or to an email address.
+
+use dela_catalogue::prose::{Block, Part, Prose};
+use maud::{Markup, html};
+
+/// Shows a text with its paragraphs, lists and links.
+pub(crate) fn prose(text: &str) -> Markup {
+    shown(&Prose::read(text))
+}
+
+/// Shows the beginning of a text: as many of its parts as fit into so many bytes, and
+/// one at least.
+pub(crate) fn beginning(text: &str, bytes_max: usize) -> Markup {
+    let mut read = Prose::read(text);
+    let mut bytes = 0;
+    let size = |parts: &[Part]| -> usize {
+        let size = |part: &Part| match part {
+            Part::Text(text) | Part::Link { text, .. } => text.len(),
+            Part::Break => 1,
+        };
+        parts.iter().map(size).sum()
+    };
+    let fitting = read.blocks.iter().take_while(|block| {
+        let fits = bytes < bytes_max;
+        bytes += match block {
+            Block::Paragraph(parts) => size(parts),
+            Block::List(items) => items.iter().map(|parts| size(parts)).sum(),
+        };
+        fits
+    });
+    let fitting = fitting.count();
+    let is_cut = fitting < read.blocks.len();
+    read.blocks.truncate(fitting);
+    html! {
+        (shown(&read))
+        @if is_cut { p { "…" } }
+    }
+}
+
+fn shown(prose: &Prose) -> Markup {
+    html! {
+        @for block in &prose.blocks {
+            @match block {
+                Block::Paragraph(parts) => p { (line(parts)) },
+                Block::List(items) => ul { @for parts in items { li { (line(parts)) } } },
+            }
+        }
+    }
+}
+
+fn line(parts: &[Part]) -> Markup {
+    html! {
+        @for part in parts {
+            @match part {
+                Part::Text(text) => (text),
+                Part::Link { text, address } => a href=(address) rel="external noopener" { (text) },
+                Part::Break => br;,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_an_agency_wrote_is_text_and_links() {
+        let text = "<p onclick=\"x()\">Se <a href=\"https://data.norrvik.example/a?b=1&amp;c\" \
+                    onfocus=\"x()\">här</a> &lt;b&gt;<script>alert(1)</script></p><ul><li>ett";
+        assert_eq!(
+            prose(text).into_string(),
+            "<p>Se <a href=\"https://data.norrvik.example/a?b=1&amp;c\" rel=\"external noopener\">\
+             här</a> &lt;b&gt;</p><ul><li>ett</li></ul>"
+        );
+    }
+
+    #[test]
+    fn the_beginning_has_whole_paragraphs() {
+        let shown = beginning("Ett.\n\nTvå.\n\nTre.", 5).into_string();
+        assert_eq!(shown, "<p>Ett.</p><p>Två.</p><p>…</p>");
+    }
+}

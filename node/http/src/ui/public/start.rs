@@ -1,0 +1,183 @@
+//! The home page: the site name, a search field, the themes and recent updates.
+//!
+//! Invariant: a visitor can verify every number on the page, and every date comes from an agency.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::vocabulary;
+use dela_core::query::{AgencyNews, Front, News};
+use dela_protocol::api::FacetValue;
+use maud::{Markup, html};
+
+use super::agency::in_words;
+use crate::ui::components::layout::Frame;
+use crate::ui::components::theme_icon;
+use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::{about, admin, start as say};
+use crate::url;
+
+/// How many agencies have a row among the news: what fits on a screen.
+const NEWS_SHOWN: usize = 6;
+
+/// Returns the start page.
+pub(crate) fn page(frame: &Frame, front: &Front, today: Day) -> Markup {
+    let name = frame.site_name();
+    let main = html! {
+        div.front {
+            div.wide {
+                h1 { (name) }
+                @if front.datasets == 0 {
+                    p.lede { (frame.words.empty) ". " (frame.words.empty_hint) }
+                } @else {
+                    p.lede { (how_much(frame, front)) }
+                    (form(frame))
+                    (shortcuts(frame, front))
+                }
+            }
+        }
+        div.wide {
+            (themes(frame, &front.themes))
+            (news(frame, &front.news, today))
+            (more(frame))
+        }
+    };
+    let said = Some(how_much(frame, front)).filter(|_| front.datasets > 0);
+    frame.telling(&said.unwrap_or_default(), "/").around(&name, &html! {}, &main)
+}
+
+/// Says how much there is, and from how many.
+fn how_much(frame: &Frame, front: &Front) -> String {
+    let text = |words| frame.text(words);
+    let name = text(if front.datasets == 1 { say::DATASET } else { say::DATASETS });
+    let datasets = frame.language.number(front.datasets);
+    let from = match front.agencies {
+        0 | 1 => String::new(),
+        many => {
+            let (from, agencies) = (text(say::FROM), text(say::AGENCIES));
+            format!(" {from} {} {agencies}", frame.language.number(many))
+        }
+    };
+    let lead = text(if front.datasets == 1 { say::THERE_IS } else { say::SEARCH_AMONG });
+    format!("{lead} {datasets} {name}{from}, {}.", text(say::AT_SOURCE))
+}
+
+fn form(frame: &Frame) -> Markup {
+    let words = frame.words;
+    html! {
+        form.search role="search" action="/search" method="get" {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            label.hidden for="q" { (words.search_label) }
+            input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(say::PLACEHOLDER));
+            button type="submit" { (words.search_button) }
+        }
+    }
+}
+
+/// Leads past the search: to what the agency itself has, and to everything.
+fn shortcuts(frame: &Frame, front: &Front) -> Markup {
+    let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
+    html! {
+        p.shortcuts {
+            a href=(frame.path("/search")) { (frame.text(say::EVERYTHING)) }
+            @if let Some(name) = own {
+                a href=(of_agency(frame, &front.agency.to_string())) {
+                    (frame.text(say::ONLY_OWN)) " " (name)
+                }
+            }
+        }
+    }
+}
+
+fn of_agency(frame: &Frame, id: &str) -> String {
+    let pairs = [("lang", frame.language.tag()), ("sort", "modified"), ("agency", id)];
+    url::with_query("/search", pairs)
+}
+
+fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
+    let label = |theme: &FacetValue| {
+        let known = vocabulary::theme(&theme.value);
+        known.map_or("", |known| known.label(frame.language.tag()))
+    };
+    // In the order of the alphabet: the same every day.
+    let mut themes: Vec<(&str, &FacetValue)> =
+        themes.iter().map(|theme| (label(theme), theme)).collect();
+    themes.sort_by_key(|(label, _)| *label);
+    html! {
+        @if !themes.is_empty() {
+            section {
+                h2 { (frame.text(say::THEMES)) }
+                ul.themes {
+                    @for (label, theme) in themes {
+                        @let pairs = [("lang", frame.language.tag()), ("theme", &*theme.value)];
+                        li {
+                            a href=(url::with_query("/search", pairs)) {
+                                (theme_icon::picture(&theme.value))
+                                span { (label) }
+                                span.number { (frame.language.number(theme.count)) }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn news(frame: &Frame, news: &News, today: Day) -> Markup {
+    html! {
+        @if !news.agencies.is_empty() {
+            section.news {
+                h2 { (frame.text(if news.is_fresh { say::NEWS } else { say::LATEST })) }
+                ul.plain {
+                    @for one in news.agencies.iter().take(NEWS_SHOWN) {
+                        li { (row(frame, one, news.is_cut, today)) }
+                    }
+                }
+                p.quiet {
+                    (frame.text(say::NEWS_NOTE)) " "
+                    a href=(url::with_query("/search", [("lang", frame.language.tag()), ("sort", "modified")])) {
+                        (frame.text(say::ALL_NEWS))
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn row(frame: &Frame, news: &AgencyNews, is_cut: bool, today: Day) -> Markup {
+    let (title, spoken) =
+        frame.language.choose_text(&news.title).unwrap_or((frame.words.untitled, None));
+    let others = news.datasets - 1;
+    html! {
+        time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
+        div {
+            strong { (news.name) } " " (frame.text(say::CHANGED)) " "
+            a href=(frame.path(&format!("/dataset/{}", news.latest))) { span lang=[spoken] { (title) } }
+            @if others > 0 {
+                " " (frame.text(say::AND_OTHERS)) " "
+                a href=(of_agency(frame, &news.agency.to_string())) {
+                    @if is_cut { (frame.text(say::AT_LEAST)) " " }
+                    (frame.language.number(others)) " " (frame.text(say::OTHER))
+                }
+            }
+        }
+    }
+}
+
+/// The quiet row at the end.
+fn more(frame: &Frame) -> Markup {
+    let links = [
+        ("/share", admin::NAME, say::SHARE_LONG),
+        ("/about#api", about::API, say::API_LONG),
+        ("/about", about::TITLE, say::ABOUT_LONG),
+        ("/accessibility", about::ACCESSIBILITY, say::ACCESSIBILITY_LONG),
+    ];
+    html! {
+        section aria-label=(frame.text(say::MORE)) {
+            ul.more {
+                @for (path, name, text) in links {
+                    li { a href=(frame.path(path)) { (frame.text(name)) } p { (frame.text(text)) } }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! Operating system services of a node: the clock, atomic file writes, the data folder, free disk
+//! space and sandboxed subprocesses.
+
+pub mod atomic_file;
+pub mod clock;
+pub mod data_folder;
+pub mod disk;
+pub mod state_file;
+pub mod subprocess;
+
+/// The version of this software, with the commit that it was built from.
+pub const VERSION: &str = env!("VERSION_AND_COMMIT");

@@ -1,0 +1,72 @@
+//! Checksummed JSON state files, kept outside the store and replaced atomically.
+//!
+//! The first line holds the format name and the BLAKE3 hash of the rest, which is JSON. These files
+//! must survive the loss of the store: otherwise a repair would orphan the records harvested from a
+//! source, and they would never be withdrawn. Only the owner can read the files, because URLs in
+//! them may be internal or contain an API key.
+//!
+//! Invariant: reads have a size limit. A damaged file is reported and left in place, never
+//! misinterpreted.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::atomic_file;
+
+/// The longest file: ids of half a million records in hexadecimal, all of them
+/// missing.
+const BYTES_MAX: u64 = 128 * 1024 * 1024;
+
+/// Why a file cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum SealError {
+    #[error(transparent)]
+    System(#[from] io::Error),
+    #[error("it is larger than {BYTES_MAX} bytes")]
+    TooLong,
+    #[error("its format is unknown to this version")]
+    OtherForm,
+    #[error("it is damaged: its checksum does not match")]
+    Damaged,
+    #[error("it cannot be parsed: {0}")]
+    Content(#[from] serde_json::Error),
+}
+
+/// Reads a file of a form: `dela source 1`.
+pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, SealError> {
+    let mut text = String::new();
+    File::open(path)?.take(BYTES_MAX + 1).read_to_string(&mut text)?;
+    if u64::try_from(text.len()).unwrap_or(u64::MAX) > BYTES_MAX {
+        return Err(SealError::TooLong);
+    }
+    let (first, rest) = text.split_once('\n').ok_or(SealError::OtherForm)?;
+    let hash = first.strip_prefix(form).and_then(|hash| hash.strip_prefix(' '));
+    if hash.ok_or(SealError::OtherForm)? != blake3::hash(rest.as_bytes()).to_hex().as_str() {
+        return Err(SealError::Damaged);
+    }
+    Ok(serde_json::from_str(rest)?)
+}
+
+/// Writes a file, whole or not at all, and durably.
+pub fn write(path: &Path, form: &str, content: &impl Serialize) -> io::Result<()> {
+    atomic_file::replace_private(path, &seal(form, content)?)
+}
+
+/// Returns what such a file holds.
+pub fn seal(form: &str, content: &impl Serialize) -> io::Result<Vec<u8>> {
+    let json = serde_json::to_string(content)?;
+    Ok(format!("{form} {}\n{json}", blake3::hash(json.as_bytes()).to_hex()).into_bytes())
+}
+
+/// Removes a file, durably.
+pub fn remove(path: &Path) -> io::Result<()> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    atomic_file::sync_folder(atomic_file::folder_of(path))
+}

@@ -1,0 +1,169 @@
+//! Outbound connections through an HTTP proxy (`CONNECT`, RFC 9110, section 9.3.6), for nodes that
+//! may not connect to peers directly.
+//!
+//! Invariant: the proxy resolves host names and learns which node is contacted, but cannot read the
+//! traffic.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Pending};
+use libp2p::core::transport::{DialOpts, ListenerId, TransportError, TransportEvent};
+use libp2p::multiaddr::Protocol;
+use libp2p::{Multiaddr, Transport};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
+
+/// The longest answer of a proxy: a status, and some headers about itself.
+const ANSWER_BYTES_MAX: usize = 16 * 1024;
+
+/// The transport.
+#[derive(Debug, Clone)]
+pub(crate) struct Tunnel {
+    /// Host and port of the proxy.
+    proxy: String,
+}
+
+impl Tunnel {
+    /// Goes through the proxy there.
+    pub(crate) fn through(proxy: &str) -> Self {
+        Self { proxy: proxy.to_owned() }
+    }
+}
+
+/// Returns host and port of an address, as they are asked for.
+fn place(address: &Multiaddr) -> Option<String> {
+    let mut parts = address.iter();
+    let host = match parts.next()? {
+        Protocol::Ip4(ip) => ip.to_string(),
+        Protocol::Ip6(ip) => format!("[{ip}]"),
+        Protocol::Dns(name) | Protocol::Dns4(name) | Protocol::Dns6(name) => name.into_owned(),
+        _ => return None,
+    };
+    let Protocol::Tcp(port) = parts.next()? else { return None };
+    Some(format!("{host}:{port}"))
+}
+
+async fn connect(proxy: String, place: String) -> io::Result<Compat<TcpStream>> {
+    let failed = |error: &dyn core::fmt::Display| {
+        io::Error::other(format!("the proxy {proxy} cannot connect to {place}: {error}"))
+    };
+    let mut stream = TcpStream::connect(&proxy).await.map_err(|error| failed(&error))?;
+    stream.set_nodelay(true)?;
+    let asked = format!("CONNECT {place} HTTP/1.1\r\nHost: {place}\r\n\r\n");
+    stream.write_all(asked.as_bytes()).await?;
+    // One by one: what follows is the other node's.
+    let mut answer = Vec::new();
+    while !answer.ends_with(b"\r\n\r\n") {
+        if answer.len() >= ANSWER_BYTES_MAX {
+            return Err(failed(&"its response header is too long"));
+        }
+        answer.push(stream.read_u8().await.map_err(|error| failed(&error))?);
+    }
+    let answer = String::from_utf8_lossy(&answer);
+    match answer.split(' ').nth(1).unwrap_or_default() {
+        status if status.len() == 3 && status.starts_with('2') => Ok(stream.compat()),
+        _ => Err(failed(&answer.lines().next().unwrap_or_default().escape_debug())),
+    }
+}
+
+impl Transport for Tunnel {
+    type Output = Compat<TcpStream>;
+    type Error = io::Error;
+    type ListenerUpgrade = Pending<io::Result<Self::Output>>;
+    type Dial = BoxFuture<'static, io::Result<Self::Output>>;
+
+    fn listen_on(
+        &mut self,
+        _: ListenerId,
+        address: Multiaddr,
+    ) -> Result<(), TransportError<io::Error>> {
+        Err(TransportError::MultiaddrNotSupported(address))
+    }
+
+    fn remove_listener(&mut self, _: ListenerId) -> bool {
+        false
+    }
+
+    fn dial(
+        &mut self,
+        address: Multiaddr,
+        _: DialOpts,
+    ) -> Result<Self::Dial, TransportError<io::Error>> {
+        let Some(place) = place(&address) else {
+            return Err(TransportError::MultiaddrNotSupported(address));
+        };
+        Ok(connect(self.proxy.clone(), place).boxed())
+    }
+
+    fn poll(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+    ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
+        Poll::Pending
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    /// Asks a proxy that gives this answer; returns what it was asked, and what comes of it.
+    async fn asked(answer: &'static str) -> (String, io::Result<String>) {
+        let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let place = proxy.local_addr().unwrap().to_string();
+        let answering = async {
+            let (mut stream, _) = proxy.accept().await.unwrap();
+            let mut asked = vec![0; 1_000];
+            let length = stream.read(&mut asked).await.unwrap();
+            stream.write_all(answer.as_bytes()).await.unwrap();
+            String::from_utf8(asked[..length].to_vec()).unwrap()
+        };
+        let connecting = async {
+            let stream = connect(place, "data.havsvik.example:443".to_owned()).await?;
+            let mut rest = String::new();
+            stream.into_inner().read_to_string(&mut rest).await?;
+            Ok(rest)
+        };
+        futures::join!(answering, connecting)
+    }
+
+    #[tokio::test]
+    async fn a_proxy_is_asked_for_the_node_and_nothing_of_what_follows_is_lost() {
+        let answer = "HTTP/1.1 200 Connection established\r\nVia: x\r\n\r\nfrom the node";
+        let (asked, came) = asked(answer).await;
+        let wanted = "CONNECT data.havsvik.example:443 HTTP/1.1\r\n\
+                      Host: data.havsvik.example:443\r\n\r\n";
+        assert_eq!((&*asked, &*came.unwrap()), (wanted, "from the node"));
+    }
+
+    #[tokio::test]
+    async fn a_proxy_that_refuses_is_quoted() {
+        for (answer, why) in [
+            ("HTTP/1.1 403 Forbidden\r\n\r\n", "403 Forbidden"),
+            ("SSH-2.0-OpenSSH\r\n\r\n", "SSH-2.0"),
+            ("HTTP/1.1 200", "end of file"),
+        ] {
+            let error = asked(answer).await.1.unwrap_err().to_string();
+            assert!(error.contains(why) && error.contains("data.havsvik.example"), "{error}");
+        }
+    }
+
+    #[test]
+    fn only_hosts_with_a_port_are_asked_for() {
+        for (address, wanted) in [
+            ("/dns4/data.havsvik.example/tcp/443", Some("data.havsvik.example:443")),
+            ("/ip4/192.0.2.1/tcp/80", Some("192.0.2.1:80")),
+            ("/ip6/2001:db8::1/tcp/443", Some("[2001:db8::1]:443")),
+            ("/ip4/192.0.2.1/udp/443", None),
+            ("/memory/1", None),
+        ] {
+            assert_eq!(place(&address.parse().unwrap()).as_deref(), wanted, "{address}");
+        }
+    }
+}

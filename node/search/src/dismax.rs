@@ -1,0 +1,401 @@
+//! A fast disjunction-max query, which scores a word by the best of its alternative matches.
+//!
+//! Invariant: hits and scores equal those of the engine's `DisjunctionMaxQuery`. That query makes
+//! three dynamic calls per alternative and entry, and a word has fourteen alternatives. This one
+//! reads each alternative's entries a block at a time, in index order.
+
+use std::sync::Arc;
+
+use tantivy::fieldnorm::FieldNormReader;
+use tantivy::postings::BlockSegmentPostings;
+use tantivy::query::{Bm25Weight, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight};
+use tantivy::schema::{Field, IndexRecordOption};
+use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
+
+/// A word that is found in two places counts a little more than in one.
+const TIE_BREAKER: Score = 0.1;
+
+/// So many entries that follow each other are scored together: 16 kB for each word.
+const WINDOW: DocId = 2_048;
+
+/// So many hits of a way are read at a time: as many as the engine packs together.
+const BLOCK: usize = 128;
+
+/// One way to find a word.
+#[derive(Debug)]
+pub(crate) enum Way {
+    /// As a term of a field that has frequencies: by BM25, times this.
+    Term(Term, Score),
+    /// As the beginning of terms, which all count this.
+    Beginning(Term, Score),
+    /// By a query that says what its hits count.
+    Scored(Box<dyn Query>),
+}
+
+impl Way {
+    pub(crate) fn term(field: Field, text: &str, boost: Score) -> Self {
+        Self::Term(Term::from_field_text(field, text), boost)
+    }
+
+    pub(crate) fn beginning(field: Field, text: &str, score: Score) -> Self {
+        Self::Beginning(Term::from_field_text(field, text), score)
+    }
+
+    fn weighed(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Weighed> {
+        Ok(match self {
+            Self::Term(term, boost) => {
+                let bm25 = match scoring {
+                    EnableScoring::Enabled { statistics_provider, .. } => {
+                        Bm25Weight::for_terms(statistics_provider, core::slice::from_ref(term))?
+                    }
+                    // Nobody looks at them, so any will do.
+                    EnableScoring::Disabled { .. } => Bm25Weight::for_one_term(1, 1, 1.0),
+                };
+                Weighed::Term(term.clone(), bm25, *boost)
+            }
+            Self::Beginning(term, score) => Weighed::Beginning(term.clone(), *score),
+            Self::Scored(query) => Weighed::Scored(query.weight(scoring)?),
+        })
+    }
+}
+
+/// Finds what any of some ways finds.
+#[derive(Debug, Clone)]
+pub(crate) struct Best {
+    ways: Arc<[Way]>,
+    bonus: Score,
+}
+
+impl Best {
+    pub(crate) fn of(ways: impl IntoIterator<Item = Way>) -> Self {
+        Self { ways: ways.into_iter().collect(), bonus: 0.0 }
+    }
+
+    /// Lets each hit count so much more.
+    pub(crate) fn plus(self, bonus: Score) -> Self {
+        Self { bonus, ..self }
+    }
+}
+
+impl Query for Best {
+    fn weight(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {
+        let ways = self.ways.iter().map(|way| way.weighed(scoring));
+        Ok(Box::new(BestWeight { ways: ways.collect::<tantivy::Result<_>>()?, bonus: self.bonus }))
+    }
+}
+
+/// A [`Way`] in one state of the index.
+enum Weighed {
+    Term(Term, Bm25Weight, Score),
+    Beginning(Term, Score),
+    Scored(Box<dyn Weight>),
+}
+
+impl Weighed {
+    fn open(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Option<Source>> {
+        Ok(Some(match self {
+            Self::Term(term, bm25, times) => {
+                let index = segment.inverted_index(term.field())?;
+                let postings = index.read_block_postings(term, IndexRecordOption::WithFreqs)?;
+                let Some(postings) = postings else { return Ok(None) };
+                let lengths = segment.get_fieldnorms_reader(term.field())?;
+                Source::Term(Box::new(postings), lengths, bm25.boost_by(boost * times))
+            }
+            Self::Beginning(term, score) => {
+                let Some(found) = begun(term, segment)? else { return Ok(None) };
+                Source::Beginning(found, boost * score)
+            }
+            Self::Scored(weight) => Source::Scored(weight.scorer(segment, boost)?),
+        }))
+    }
+}
+
+/// Returns the entries that have a term which begins so, if there is such a term.
+fn begun(term: &Term, segment: &SegmentReader) -> tantivy::Result<Option<Bits>> {
+    let (index, beginning) = (segment.inverted_index(term.field())?, term.serialized_value_bytes());
+    let mut terms = index.terms().range().ge(beginning).into_stream()?;
+    let mut found = None;
+    while let Some((_, info)) = terms.next().filter(|(term, _)| term.starts_with(beginning)) {
+        let found = found.get_or_insert_with(|| Bits::below(segment.max_doc()));
+        let mut postings =
+            index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
+        while !postings.docs().is_empty() {
+            postings.docs().iter().for_each(|doc| found.insert(*doc));
+            postings.advance();
+        }
+    }
+    Ok(found)
+}
+
+/// A set of small numbers.
+struct Bits(Vec<u64>);
+
+impl Bits {
+    fn below(end: u32) -> Self {
+        Self(vec![0; end.div_ceil(u64::BITS) as usize])
+    }
+
+    fn insert(&mut self, number: u32) {
+        if let Some(bits) = self.0.get_mut((number / u64::BITS) as usize) {
+            *bits |= 1 << (number % u64::BITS);
+        }
+    }
+
+    /// Returns those from `first` on.
+    fn onwards(&self, first: u32) -> impl Iterator<Item = u32> {
+        let mut at = first / u64::BITS;
+        let mut bits =
+            self.0.get(at as usize).map_or(0, |bits| bits & u64::MAX << (first % u64::BITS));
+        core::iter::from_fn(move || {
+            while bits == 0 {
+                at += 1;
+                bits = *self.0.get(at as usize)?;
+            }
+            let lowest = bits.trailing_zeros();
+            bits &= bits - 1;
+            Some(at * u64::BITS + lowest)
+        })
+    }
+}
+
+struct BestWeight {
+    ways: Vec<Weighed>,
+    bonus: Score,
+}
+
+impl Weight for BestWeight {
+    fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
+        let mut sources = Vec::new();
+        for way in &self.ways {
+            sources.extend(way.open(segment, boost)?.map(|source| (source, Block::new())));
+        }
+        let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
+            return Ok(Box::new(EmptyScorer));
+        };
+        let mut scorer = BestScorer {
+            sources,
+            size,
+            bonus: boost * self.bonus,
+            first: 0,
+            found: Bits::below(WINDOW),
+            scores: vec![(0.0, 0.0); WINDOW as usize],
+            doc: 0,
+        };
+        scorer.move_window(0);
+        Ok(Box::new(scorer))
+    }
+
+    fn explain(&self, segment: &SegmentReader, doc: DocId) -> tantivy::Result<Explanation> {
+        let mut scorer = self.scorer(segment, 1.0)?;
+        if scorer.seek(doc) != doc {
+            return Err(TantivyError::InvalidArgument(format!("entry {doc} is no hit")));
+        }
+        Ok(Explanation::new("the best way to find a word", scorer.score()))
+    }
+}
+
+/// A [`Way`] in one segment.
+enum Source {
+    Term(Box<BlockSegmentPostings>, FieldNormReader, Bm25Weight),
+    Beginning(Bits, Score),
+    Scored(Box<dyn Scorer>),
+}
+
+/// The hits that were last read of a source, in their order; the first may be in the window already.
+type Block = Vec<(DocId, Score)>;
+
+impl Source {
+    fn size(&self) -> u32 {
+        match self {
+            Self::Term(postings, ..) => postings.doc_freq(),
+            Self::Beginning(Bits(bits), _) => bits.iter().map(|bits| bits.count_ones()).sum(),
+            Self::Scored(scorer) => scorer.size_hint(),
+        }
+    }
+
+    /// Adds the next hits from `target` on, which is after all that it has given; none at its end.
+    fn read(&mut self, target: DocId, block: &mut Block) {
+        match self {
+            Self::Term(postings, lengths, bm25) => {
+                let passed = postings.seek(target);
+                let hits = postings.docs().iter().zip(postings.freqs()).skip(passed);
+                block.extend(
+                    hits.map(|(doc, times)| (*doc, bm25.score(lengths.fieldnorm_id(*doc), *times))),
+                );
+            }
+            Self::Beginning(found, score) => {
+                block.extend(found.onwards(target).take(BLOCK).map(|doc| (doc, *score)));
+            }
+            Self::Scored(scorer) => {
+                if scorer.doc() < target {
+                    scorer.seek(target);
+                }
+                while scorer.doc() != TERMINATED && block.len() < BLOCK {
+                    block.push((scorer.doc(), scorer.score()));
+                    scorer.advance();
+                }
+            }
+        }
+    }
+}
+
+struct BestScorer {
+    sources: Vec<(Source, Block)>,
+    size: u32,
+    bonus: Score,
+    /// Where the window begins.
+    first: DocId,
+    /// The hits, by their places in the window.
+    found: Bits,
+    /// The best score of each, and the sum of all.
+    scores: Vec<(Score, Score)>,
+    doc: DocId,
+}
+
+impl BestScorer {
+    /// Goes to the first hit from `target` on, and scores the window that begins with it.
+    fn move_window(&mut self, target: DocId) {
+        self.sources.retain_mut(|(source, block)| {
+            block.drain(..block.partition_point(|(doc, _)| *doc < target));
+            if block.is_empty() {
+                source.read(target, block);
+            }
+            !block.is_empty()
+        });
+        let next = self.sources.iter().filter_map(|(_, block)| block.first());
+        let first = next.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
+        (self.first, self.doc) = (first, first);
+        let (found, scores) = (&mut self.found, self.scores.as_mut_slice());
+        found.0.fill(0);
+        scores.fill((0.0, 0.0));
+        for (source, block) in &mut self.sources {
+            while let Some(&(last, _)) = block.last() {
+                for (doc, score) in &*block {
+                    let Some((best, sum)) = scores.get_mut((doc - first) as usize) else { break };
+                    (*best, *sum) = (if *score > *best { *score } else { *best }, *sum + score);
+                    found.insert(doc - first);
+                }
+                if last >= first + WINDOW {
+                    break;
+                }
+                block.clear();
+                source.read(last + 1, block);
+            }
+        }
+    }
+}
+
+impl DocSet for BestScorer {
+    fn advance(&mut self) -> DocId {
+        self.seek((self.doc + 1).min(TERMINATED))
+    }
+
+    fn seek(&mut self, target: DocId) -> DocId {
+        if target <= self.doc {
+            return self.doc;
+        }
+        let next = self.found.onwards(target - self.first).next();
+        match next {
+            Some(place) => self.doc = self.first + place,
+            None => self.move_window(target.max(self.first + WINDOW).min(TERMINATED)),
+        }
+        self.doc
+    }
+
+    fn doc(&self) -> DocId {
+        self.doc
+    }
+
+    fn size_hint(&self) -> u32 {
+        self.size
+    }
+}
+
+impl Scorer for BestScorer {
+    fn score(&mut self) -> Score {
+        let scores = self.scores.get((self.doc - self.first) as usize);
+        scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER + self.bonus)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tantivy::query::{BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, TermQuery};
+    use tantivy::schema::{Schema, TEXT};
+    use tantivy::{Index, doc};
+
+    use super::*;
+    use crate::query_parser::beginning_with;
+
+    /// Each is a word of the entries whose number it divides: in all, in whole blocks, in one block,
+    /// at the edges of windows and far apart.
+    const DIVISORS: [DocId; 8] = [1, 3, 17, 64, 701, WINDOW - 1, WINDOW, 2 * WINDOW + 1];
+
+    fn as_the_engine_has_it(way: &Way) -> Box<dyn Query> {
+        match way {
+            Way::Term(term, boost) => {
+                let term = TermQuery::new(term.clone(), IndexRecordOption::WithFreqs);
+                Box::new(BoostQuery::new(Box::new(term), *boost))
+            }
+            Way::Beginning(term, score) => Box::new(ConstScoreQuery::new(
+                beginning_with(term.field(), term.value().as_str().unwrap()),
+                *score,
+            )),
+            Way::Scored(query) => query.box_clone(),
+        }
+    }
+
+    #[test]
+    fn hits_and_scores_are_those_of_the_engine_however_far_is_skipped() {
+        let mut schema = Schema::builder();
+        let field = schema.add_text_field("text", TEXT);
+        let index = Index::create_in_ram(schema.build());
+        let mut writer = index.writer_with_num_threads(1, 15_000_000).unwrap();
+        for number in 1..=4 * WINDOW {
+            let words = DIVISORS.iter().filter(|divisor| number.is_multiple_of(**divisor));
+            let text: String =
+                words.map(|word| format!("{word} ").repeat(1 + number as usize % 5)).collect();
+            writer.add_document(doc!(field => text)).unwrap();
+        }
+        writer.commit().unwrap();
+        let searcher = index.reader().unwrap().searcher();
+        let scorer = |query: &dyn Query| {
+            let weight = query.weight(EnableScoring::enabled_from_searcher(&searcher)).unwrap();
+            weight.scorer(searcher.segment_reader(0), 0.5).unwrap()
+        };
+        let words = [&[0; 4], &DIVISORS[..], &[0; 4]].concat();
+        let words: Vec<String> = words.iter().map(DocId::to_string).collect();
+        for words in words.windows(4) {
+            let best = Best::of([
+                Way::term(field, &words[0], 4.0),
+                Way::beginning(field, &words[1][..1], 1.5),
+                Way::Scored(as_the_engine_has_it(&Way::term(field, &words[2], 2.0))),
+                Way::term(field, &words[3], 0.3),
+            ])
+            .plus(2.0);
+            let ways = best.ways.iter().map(as_the_engine_has_it).collect();
+            let mut theirs = scorer(&DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
+            let mut expected = Vec::new();
+            while theirs.doc() != TERMINATED {
+                expected.push((theirs.doc(), theirs.score() + 1.0));
+                theirs.advance();
+            }
+            for stride in DIVISORS.into_iter().chain([TERMINATED]) {
+                let (mut ours, mut target) = (scorer(&best), 0);
+                for (doc, score) in &expected {
+                    if *doc >= target {
+                        assert_eq!(ours.doc(), *doc, "{words:?} by {stride}");
+                        assert!((ours.score() - score).abs() < 1e-4, "{words:?} at {doc}");
+                        target = (doc + stride).min(TERMINATED);
+                        if stride == 1 {
+                            ours.advance()
+                        } else {
+                            ours.seek(target)
+                        };
+                    }
+                }
+                assert_eq!([ours.doc(), ours.advance()], [TERMINATED; 2]);
+            }
+        }
+    }
+}

@@ -1,0 +1,432 @@
+//! Facet counts: the number of hits per agency, theme, licence and so on.
+//!
+//! A facet's counts ignore the filter on that same facet, so users can see the result of choosing
+//! another value. All facets are counted in one pass over the text matches. A document that passes
+//! all filters counts in every facet, and one that fails exactly one filter counts in that filter's
+//! facet only.
+
+use core::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use dela_catalogue::language::Language;
+use dela_protocol::api::{Facet, FacetValue};
+use tantivy::collector::{Collector, SegmentCollector};
+use tantivy::columnar::{Column, StrColumn};
+use tantivy::index::SegmentId;
+use tantivy::query::{EnableScoring, Query};
+use tantivy::{DocId, Score, Searcher, SegmentOrdinal, SegmentReader};
+
+use crate::combinations::Combinations;
+use crate::{Filters, Term};
+
+/// How many values of a facet are returned: more than fit beside a list of
+/// hits, and what clients of CKAN get.
+pub(crate) const VALUES_MAX: usize = 50;
+
+/// So many hits are counted together, column by column, which the engine reads faster.
+const HITS_AT_ONCE: usize = 512;
+
+/// For how many sets of filters counts are remembered: all there is, and the first clicks from
+/// there. Each takes eight bytes for every value in every segment.
+const BROWSED_MAX: usize = 8;
+
+/// Which values there are of a term, numbered in their order, the same in all segments. The
+/// engine numbers them in each segment anew.
+#[derive(Debug)]
+pub(crate) struct Numbering {
+    /// Where each value stands first: the segment, and its number there.
+    values: Vec<(usize, u64)>,
+    /// For each segment, the numbers that those of the segment stand for.
+    of_segments: Vec<Vec<usize>>,
+    /// For each segment, what its documents say; to open these took a tenth of a query.
+    columns: Vec<Option<StrColumn>>,
+    /// The same, as it is counted.
+    combinations: Vec<Arc<Combinations>>,
+}
+
+impl Numbering {
+    fn of(term: Term, searcher: &Searcher, combined: &mut Combined) -> tantivy::Result<Self> {
+        let readers = searcher.segment_readers();
+        let columns = readers.iter().map(|segment| segment.fast_fields().str(term.name()));
+        let columns: Vec<Option<StrColumn>> = columns.collect::<tantivy::Result<_>>()?;
+        let mut streams = Vec::new();
+        for (segment, column) in columns.iter().enumerate() {
+            let Some(column) = column else { continue };
+            let mut stream = column.dictionary().stream()?;
+            if stream.advance() {
+                streams.push((segment, stream));
+            }
+        }
+        let (mut values, mut of_segments) = (Vec::new(), vec![Vec::new(); readers.len()]);
+        let mut least = Vec::new();
+        while let Some(key) = streams.iter().map(|(_, stream)| stream.key()).min() {
+            least.clear();
+            least.extend_from_slice(key);
+            let mut is_new = true;
+            streams.retain_mut(|(segment, stream)| {
+                if stream.key() != least {
+                    return true;
+                }
+                if core::mem::take(&mut is_new) {
+                    values.push((*segment, stream.term_ord()));
+                }
+                if let Some(numbers) = of_segments.get_mut(*segment) {
+                    numbers.push(values.len() - 1);
+                }
+                stream.advance()
+            });
+        }
+        drop(streams);
+        let combinations = readers.iter().zip(&columns).map(|(segment, column)| {
+            let Some(column) = column else { return Arc::default() };
+            let kept = combined.entry((segment.segment_id(), term));
+            Arc::clone(kept.or_insert_with(|| Arc::new(Combinations::of(column.ords()))))
+        });
+        Ok(Self { values, of_segments, combinations: combinations.collect(), columns })
+    }
+
+    fn column(&self, segment: usize) -> Option<&StrColumn> {
+        self.columns.get(segment)?.as_ref()
+    }
+
+    /// Returns the most frequent values with their counts, at most so many.
+    fn most_frequent(&self, counts: &[u64], most: usize) -> tantivy::Result<Vec<(String, u64)>> {
+        let counted = counts.iter().zip(&self.values).enumerate();
+        let counted = counted.filter(|(_, (count, _))| **count > 0);
+        // Values of one frequency stand in the order of their numbers, which is theirs.
+        let mut best: Vec<_> =
+            counted.map(|(number, (count, place))| (Reverse(*count), number, *place)).collect();
+        if best.len() > most {
+            best.select_nth_unstable(most);
+            best.truncate(most);
+        }
+        best.sort_unstable();
+        // The engine reads values fastest in their order.
+        let mut places: Vec<_> =
+            best.iter().enumerate().map(|(rank, (.., place))| (*place, rank)).collect();
+        places.sort_unstable();
+        let mut named: Vec<_> =
+            best.into_iter().map(|(Reverse(count), ..)| (String::new(), count)).collect();
+        for of_segment in places.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
+            let Some(((segment, _), _)) = of_segment.first() else { continue };
+            let Some(column) = self.column(*segment) else { continue };
+            let mut ranks = of_segment.iter().map(|(_, rank)| *rank);
+            let numbers: Vec<u64> = of_segment.iter().map(|((_, number), _)| *number).collect();
+            column.dictionary().sorted_ords_to_term_cb(&numbers, |value| {
+                if let Some((name, _)) = ranks.next().and_then(|rank| named.get_mut(rank)) {
+                    *name = String::from_utf8_lossy(value).into_owned();
+                }
+            })?;
+        }
+        Ok(named)
+    }
+}
+
+/// The numberings as they were last made, and of which state of the index. To compare the values
+/// of all segments anew for each query took a third of its time.
+#[derive(Debug, Default)]
+pub(crate) struct Kept(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    generation: u64,
+    numberings: BTreeMap<Term, Arc<Numbering>>,
+    combined: Combined,
+}
+
+/// What is read once of a segment, and kept as long as it is there.
+type Combined = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
+
+impl Kept {
+    fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
+        let generation = searcher.generation().generation_id();
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let State { generation: of, numberings, combined } = &mut *kept;
+        if *of != generation {
+            numberings.clear();
+            combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
+            *of = generation;
+        }
+        if let Some(numbering) = numberings.get(&term) {
+            return Ok(Arc::clone(numbering));
+        }
+        let numbering = Arc::new(Numbering::of(term, searcher, combined)?);
+        numberings.insert(term, Arc::clone(&numbering));
+        Ok(numbering)
+    }
+}
+
+/// Counts the values of all facets.
+pub(crate) struct Facets<'a> {
+    /// What is counted, each with the filter on it; empty where there is none.
+    terms: Vec<(&'a [String], Arc<Numbering>)>,
+}
+
+/// Counts by the numbers of values, for each term.
+pub(crate) type Counts = Vec<Vec<u64>>;
+
+impl<'a> Facets<'a> {
+    /// Counts in what `searcher` shows.
+    pub(crate) fn new(
+        terms: impl IntoIterator<Item = (Term, &'a [String])>,
+        kept: &Kept,
+        searcher: &Searcher,
+    ) -> tantivy::Result<Self> {
+        let terms = terms.into_iter();
+        let terms = terms.map(|(term, filter)| Ok((filter, kept.of(term, searcher)?)));
+        Ok(Self { terms: terms.collect::<tantivy::Result<_>>()? })
+    }
+
+    /// Returns the most frequent values of each term with their counts, at most so many.
+    pub(crate) fn most_frequent(
+        &self,
+        counts: &Counts,
+        most: usize,
+    ) -> tantivy::Result<Vec<Vec<(String, u64)>>> {
+        let each = self.terms.iter().zip(counts);
+        each.map(|((_, numbering), counts)| numbering.most_frequent(counts, most)).collect()
+    }
+}
+
+/// The counts of searches without words, the latest first, by segment and how much of it is
+/// removed. Their hits are as many as the index is large; a segment never changes otherwise, so
+/// only what came since is counted.
+#[derive(Debug, Default)]
+pub(crate) struct Browsed(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
+
+type BySegment = BTreeMap<(SegmentId, u32), Counts>;
+
+impl Browsed {
+    /// Counts [`Term::FACETS`] in what `query` finds, which follows from `filters` alone.
+    pub(crate) fn count(
+        &self,
+        filters: &Filters,
+        query: &dyn Query,
+        facets: &Facets,
+        searcher: &Searcher,
+    ) -> tantivy::Result<Counts> {
+        let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = all().iter().find(|(of, _)| of == filters).map(|(_, kept)| Arc::clone(kept));
+        let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
+        let (mut now, mut segments) = (BySegment::new(), Vec::new());
+        for (ordinal, segment) in (0..).zip(searcher.segment_readers()) {
+            let state = (segment.segment_id(), segment.num_deleted_docs());
+            let counts = match before.as_ref().and_then(|before| before.get(&state)) {
+                Some(counts) => counts.clone(),
+                None => facets.collect_segment(&*weight, ordinal, segment)?.1,
+            };
+            now.insert(state, counts.clone());
+            segments.push((ordinal, counts));
+        }
+        let counts = facets.merge_fruits(segments);
+        let mut all = all();
+        all.retain(|(of, _)| of != filters);
+        all.push_front((filters.clone(), Arc::new(now)));
+        all.truncate(BROWSED_MAX);
+        counts
+    }
+}
+
+impl Collector for Facets<'_> {
+    type Fruit = Counts;
+    type Child = FacetsOfSegment;
+
+    fn for_segment(
+        &self,
+        ordinal: SegmentOrdinal,
+        _: &SegmentReader,
+    ) -> tantivy::Result<FacetsOfSegment> {
+        let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
+        let mut columns = Vec::new();
+        for (filter, numbering) in &self.terms {
+            columns.push(Counted::of(numbering, segment, filter)?);
+        }
+        let is_narrowed = columns.iter().any(|column| column.allowed.is_some());
+        Ok(FacetsOfSegment { ordinal, columns, is_narrowed, hits: Vec::new() })
+    }
+
+    fn requires_scoring(&self) -> bool {
+        false
+    }
+
+    fn merge_fruits(&self, segments: Vec<OfSegment>) -> tantivy::Result<Counts> {
+        let numberings = || self.terms.iter().map(|(_, numbering)| numbering);
+        let mut all: Counts =
+            numberings().map(|numbering| vec![0; numbering.values.len()]).collect();
+        for (ordinal, counted) in segments {
+            let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
+            for ((sums, numbering), counts) in all.iter_mut().zip(numberings()).zip(counted) {
+                let numbers = numbering.of_segments.get(segment).into_iter().flatten();
+                for (number, count) in numbers.zip(counts) {
+                    if let Some(sum) = sums.get_mut(*number) {
+                        *sum += count;
+                    }
+                }
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Counts by the numbers that values have in a segment, for each term.
+type OfSegment = (SegmentOrdinal, Counts);
+
+/// One facet in one segment.
+struct Counted {
+    column: Option<Column<u64>>,
+    combinations: Arc<Combinations>,
+    /// `None` without a filter.
+    allowed: Option<Allowed>,
+    /// The hits whose combination has a number, by that.
+    by_combination: Vec<u64>,
+    /// The others, by their values.
+    by_value: Vec<u64>,
+}
+
+/// What a filter lets through, by the numbers of a segment.
+struct Allowed {
+    values: BTreeSet<u64>,
+    combinations: Vec<bool>,
+}
+
+impl Allowed {
+    fn of(
+        filter: &[String],
+        column: Option<&StrColumn>,
+        combinations: &Combinations,
+    ) -> tantivy::Result<Self> {
+        let mut values = BTreeSet::new();
+        if let Some(column) = column {
+            for value in filter {
+                values.extend(column.dictionary().term_ord(value.as_bytes())?);
+            }
+        }
+        let each = combinations.values().iter();
+        let combinations = each.map(|its| its.iter().any(|value| values.contains(value))).collect();
+        Ok(Self { values, combinations })
+    }
+}
+
+impl Counted {
+    fn of(numbering: &Numbering, segment: usize, filter: &[String]) -> tantivy::Result<Self> {
+        let column = numbering.column(segment);
+        let combinations = numbering.combinations.get(segment).cloned().unwrap_or_default();
+        let allowed = (!filter.is_empty()).then(|| Allowed::of(filter, column, &combinations));
+        Ok(Self {
+            column: column.map(|column| column.ords().clone()),
+            allowed: allowed.transpose()?,
+            by_combination: vec![0; combinations.values().len()],
+            by_value: vec![0; column.map_or(0, |column| column.num_terms())],
+            combinations,
+        })
+    }
+
+    fn lets_through(&self, hit: DocId) -> bool {
+        let Some(allowed) = &self.allowed else { return true };
+        match self.combinations.number(hit) {
+            Some(number) => allowed.combinations.get(number) == Some(&true),
+            None => self.column.as_ref().is_some_and(|column| {
+                column.values_for_doc(hit).any(|value| allowed.values.contains(&value))
+            }),
+        }
+    }
+
+    fn count(&mut self, hits: &[DocId]) {
+        if self.by_combination.is_empty() {
+            return self.count_by_value(hits);
+        }
+        let mut others = Vec::new();
+        for hit in hits {
+            let number = self.combinations.number(*hit);
+            match number.and_then(|number| self.by_combination.get_mut(number)) {
+                Some(count) => *count += 1,
+                None => others.push(*hit),
+            }
+        }
+        self.count_by_value(&others);
+    }
+
+    fn count_by_value(&mut self, hits: &[DocId]) {
+        let Some(column) = &self.column else { return };
+        let [mut having, mut rows] = [(); 2].map(|()| Vec::with_capacity(hits.len()));
+        column.row_ids_for_docs(hits, &mut having, &mut rows);
+        let mut values = vec![0; rows.len()];
+        column.values.get_vals(&rows, &mut values);
+        add(&mut self.by_value, &values, 1);
+    }
+
+    /// Returns all hits by their values.
+    fn into_counts(mut self) -> Vec<u64> {
+        let counted = self.combinations.values().iter().zip(self.by_combination);
+        for (values, hits) in counted.filter(|(_, hits)| *hits > 0) {
+            add(&mut self.by_value, values, hits);
+        }
+        self.by_value
+    }
+}
+
+/// Counts so many hits for each of these values.
+fn add(counts: &mut [u64], values: &[u64], hits: u64) {
+    for value in values {
+        if let Some(count) = usize::try_from(*value).ok().and_then(|at| counts.get_mut(at)) {
+            *count += hits;
+        }
+    }
+}
+
+/// All facets in one segment.
+pub(crate) struct FacetsOfSegment {
+    ordinal: SegmentOrdinal,
+    columns: Vec<Counted>,
+    is_narrowed: bool,
+    /// Those that are not counted yet.
+    hits: Vec<DocId>,
+}
+
+impl FacetsOfSegment {
+    fn count(&mut self) {
+        if self.is_narrowed {
+            let mut stopped = vec![Vec::new(); self.columns.len()];
+            self.hits.retain(|hit| {
+                let each = self.columns.iter().zip(&mut stopped);
+                let mut stopping = each.filter(|(column, _)| !column.lets_through(*hit));
+                let Some((_, by_it)) = stopping.next() else { return true };
+                by_it.extend(stopping.next().is_none().then_some(*hit));
+                false
+            });
+            self.columns.iter_mut().zip(stopped).for_each(|(column, hits)| column.count(&hits));
+        }
+        self.columns.iter_mut().for_each(|column| column.count(&self.hits));
+        self.hits.clear();
+    }
+}
+
+impl SegmentCollector for FacetsOfSegment {
+    type Fruit = OfSegment;
+
+    fn collect(&mut self, doc: DocId, _: Score) {
+        self.hits.push(doc);
+        if self.hits.len() >= HITS_AT_ONCE {
+            self.count();
+        }
+    }
+
+    fn harvest(mut self) -> Self::Fruit {
+        self.count();
+        (self.ordinal, self.columns.into_iter().map(Counted::into_counts).collect())
+    }
+}
+
+/// Returns the facets as the API has them, of what was counted of [`Term::FACETS`].
+pub(crate) fn facets(counted: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
+    let values = |term: Term, counts: Vec<(String, u64)>| {
+        let values = counts.into_iter().map(|(value, count)| FacetValue {
+            label: term.label(&value, Language::English),
+            value,
+            count,
+        });
+        Facet { name: term.name().to_owned(), values: values.collect() }
+    };
+    Term::FACETS.into_iter().zip(counted).map(|(term, counts)| values(term, counts)).collect()
+}

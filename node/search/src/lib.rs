@@ -1,0 +1,566 @@
+//! Full-text search over the catalogues. This is the only module that uses tantivy.
+//!
+//! Invariant: the search index is derived from the store and can be rebuilt from it. An index that
+//! is damaged or has another version is therefore emptied instead of repaired, and the indexer
+//! starts again from change 0.
+
+use std::fs;
+use std::panic::{self, AssertUnwindSafe};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dela_protocol::api::{DatasetKind, Facet, Sort};
+use dela_protocol::dcat::Resource;
+use dela_protocol::edition::TableOutline;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::note::Note;
+use dela_protocol::time::Timestamp;
+use tantivy::collector::Count;
+use tantivy::directory::error::OpenReadError;
+use tantivy::query::{AllQuery, BooleanQuery, Occur, Query as Clause};
+use tantivy::{Index, IndexReader, ReloadPolicy, TantivyError};
+
+mod aggregation;
+mod analysis;
+pub mod baseline;
+mod breakdown;
+mod combinations;
+mod condition;
+mod dismax;
+mod facets;
+#[cfg(feature = "fuzz")]
+pub mod fuzz;
+mod highlight;
+pub mod indexer;
+mod listing;
+mod pagination;
+mod query_expansion;
+mod query_parser;
+mod schema;
+mod selection;
+mod sort_keys;
+mod spelling;
+mod synonyms;
+mod term;
+mod token_cache;
+mod writer;
+
+pub use aggregation::{Tallies, Tally};
+pub use breakdown::{Division, Values};
+pub use condition::Condition;
+use dela_catalogue::quality::Marks;
+use facets::Facets;
+pub use highlight::Marking;
+pub use listing::{Listing, Part};
+use pagination::{Found, Page, Place};
+use query_expansion::{ENOUGH, Question};
+use schema::Fields;
+pub use schema::{kind_name, publishers_of};
+pub use selection::{Key, Order, Selected, Selection};
+pub use term::{Filters, Term, kind_words, note_words};
+pub use writer::Writer;
+
+/// The most hits on one page: what clients of CKAN ask for.
+pub const LIMIT_MAX: usize = 1_000;
+
+/// The most values in one filter, and the longest value.
+const FILTER_VALUES_MAX: usize = 200;
+const FILTER_BYTES_MAX: usize = 1_024;
+
+/// The search index.
+#[derive(Clone)]
+pub struct Search {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    dir: PathBuf,
+    index: Index,
+    reader: IndexReader,
+    fields: Fields,
+    /// What there is, added up.
+    tallies: aggregation::Kept,
+    /// How it divides.
+    divisions: breakdown::Kept,
+    /// Which values there are to count.
+    numberings: facets::Kept,
+    /// How they were counted without words.
+    browsed: facets::Browsed,
+}
+
+/// Why a search was refused or failed.
+#[derive(Debug, thiserror::Error)]
+pub enum SearchError {
+    /// A longer text than anybody asks for.
+    #[error("the query is {bytes} bytes long, but the limit is {}", query_parser::QUERY_BYTES_MAX)]
+    TooLong {
+        /// Its length.
+        bytes: usize,
+    },
+    /// More words than anybody asks for.
+    #[error("the query has more than {} words", query_parser::WORDS_MAX)]
+    TooManyWords,
+    /// A filter with more or longer values than there can be.
+    #[error(
+        "a filter on {facet} exceeds the limit of {FILTER_VALUES_MAX} values of \
+         {FILTER_BYTES_MAX} bytes each"
+    )]
+    FilterTooLarge {
+        /// The facet.
+        facet: &'static str,
+    },
+    /// A cursor of another query, or none at all.
+    #[error("the cursor does not belong to this query: request the first page without a cursor")]
+    BadCursor,
+    /// Another writer has the index.
+    #[error("the search index in {} is being written to by another process", dir.display())]
+    InUse {
+        /// The folder.
+        dir: PathBuf,
+    },
+    /// The index is not as it was written.
+    #[error(
+        "the search index in {} is damaged ({what}): restart delad to rebuild it",
+        dir.display()
+    )]
+    Damaged {
+        /// The folder.
+        dir: PathBuf,
+        /// What was found.
+        what: String,
+    },
+    /// The operating system refused.
+    #[error("{}: {source}", path.display())]
+    Io {
+        /// Of which file or folder.
+        path: PathBuf,
+        /// What it said.
+        source: std::io::Error,
+    },
+    /// The search engine failed.
+    #[error("the search engine failed: {0}")]
+    Engine(String),
+}
+
+/// A dataset, as it is indexed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Document {
+    /// Its id.
+    pub id: EntityId,
+    /// Who publishes it.
+    pub agency: AgencyId,
+    /// What it is.
+    pub kind: DatasetKind,
+    /// What DCAT says about it.
+    pub resource: Resource,
+    /// The agency's name.
+    pub agency_name: String,
+    /// When it was last changed, as it says itself, else when it was signed.
+    pub modified: String,
+    /// What it meets of what is asked of a good description.
+    pub marks: Marks,
+    /// When its record was signed: another moment whenever anything changed.
+    pub signed_at: Timestamp,
+    /// The tables in its files, which are found by their titles and columns.
+    pub tables: Vec<TableOutline>,
+    /// What it says, where it is a note.
+    pub note: Option<Note>,
+}
+
+/// What is searched for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Query {
+    /// What somebody typed; any text will do.
+    pub words: String,
+    /// Which of the words must be there.
+    pub matching: Matching,
+    /// What it is narrowed to.
+    pub filters: Filters,
+    /// In which order.
+    pub sort: Sort,
+    /// How many hits on the page, at most [`LIMIT_MAX`].
+    pub limit: usize,
+    /// Where the page begins: `next` of the page before it.
+    pub after: Option<String>,
+    /// Whether to count how the hits divide.
+    pub facets: bool,
+}
+
+/// Which words of a search a hit must have.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Matching {
+    /// All of them, as programs expect.
+    #[default]
+    All,
+    /// As many as leave enough hits, also by other names: as people ask.
+    Most,
+}
+
+/// What was found.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Hits {
+    /// How many hits there are in all.
+    pub total: u64,
+    /// How many of them have all words; they come first.
+    pub with_all_words: u64,
+    /// The hits of this page.
+    pub ids: Vec<EntityId>,
+    /// How the hits divide. The counts of a facet ignore the filter on it.
+    /// Agencies are labelled by their ids: their names are not known here.
+    pub facets: Vec<Facet>,
+    /// What to pass as `after` for the next page, if there is one.
+    pub next: Option<String>,
+    /// What was searched for instead, where the words as typed find nothing.
+    pub corrected: Option<String>,
+}
+
+impl core::fmt::Debug for Search {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Search").field("dir", &self.inner.dir).finish_non_exhaustive()
+    }
+}
+
+impl Search {
+    /// Opens the index in `dir`, or makes one there. An index that is damaged or
+    /// of another version is replaced by an empty one.
+    pub fn open(dir: &Path) -> Result<Self, SearchError> {
+        if fs::read_to_string(dir.join(VERSION_FILE)).ok() == Some(version()) {
+            match open_existing(dir) {
+                Ok(search) => return Ok(search),
+                Err(SearchError::Damaged { what, .. }) => {
+                    tracing::warn!(what, "the search index is damaged; rebuilding it");
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        make(dir)
+    }
+
+    /// Returns the writer, of which there can be one.
+    pub fn writer(&self) -> Result<Writer, SearchError> {
+        Writer::new(self.clone())
+    }
+
+    /// Returns how many documents there are.
+    pub fn len(&self) -> u64 {
+        self.inner.reader.searcher().num_docs()
+    }
+
+    /// Returns whether there are no documents.
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// Finds what is searched for. Words that find nothing anywhere are taken for
+    /// misspelt, and what is nearest to them is searched for instead.
+    pub fn query(&self, query: &Query) -> Result<Hits, SearchError> {
+        query.check_filters()?;
+        match query.matching {
+            Matching::All => self.strictly(query),
+            Matching::Most => self.leniently(query),
+        }
+    }
+
+    /// Finds what has all words.
+    fn strictly(&self, query: &Query) -> Result<Hits, SearchError> {
+        let inner = &self.inner;
+        let hits = self.page_of(query, query_parser::query(&query.words, &inner.fields)?, 0)?;
+        if hits.total > 0 {
+            return Ok(hits);
+        }
+        let meant = spelling::corrected(&query.words, &inner.reader.searcher(), &inner.fields);
+        let Some(meant) = inner.check_damage(meant)? else { return Ok(hits) };
+        let found = self.page_of(query, query_parser::query(&meant, &inner.fields)?, 0)?;
+        Ok(Hits { corrected: Some(meant).filter(|_| found.total > 0), ..found })
+    }
+
+    /// Finds what has all words, and where that is little, what has most of them.
+    fn leniently(&self, query: &Query) -> Result<Hits, SearchError> {
+        let inner = &self.inner;
+        let searcher = inner.reader.searcher();
+        let question = Question::read(&query.words, &searcher, &inner.fields)?;
+        let Some(question) = question else { return self.page_of(query, None, 0) };
+        let page = |required: usize| {
+            self.page_of(query, Some(Box::new(question.with(required))), required)
+        };
+        let all = question.len();
+        if let Some(before) = query.after.as_deref() {
+            // As on the page before, whatever has come since.
+            let found = page(Place::required(before)?.clamp(1, all))?;
+            let with_all = filtered(&question.with(all), &query.filters, &inner.fields);
+            let with_all = inner.check_damage(searcher.search(&with_all, &Count))?;
+            let with_all_words = u64::try_from(with_all).unwrap_or(u64::MAX);
+            let corrected = question.corrected.filter(|_| found.total > 0);
+            return Ok(Hits { with_all_words, corrected, ..found });
+        }
+        // Most questions find enough at once, and are asked but once.
+        let mut found = page(all)?;
+        let with_all_words = found.total;
+        // In another order than by what fits best, what fits less would stand between.
+        let enough = if query.sort == Sort::Relevance { ENOUGH } else { 1 };
+        // The most words that leave enough are searched for by halves; one word always does.
+        let mut open = 1..if with_all_words < enough { all } else { 1 };
+        while !open.is_empty() {
+            let required = open.start.midpoint(open.end);
+            let tried = page(required)?;
+            if tried.total >= enough || required == 1 {
+                (found, open.start) = (tried, required + 1);
+            } else {
+                open.end = required;
+            }
+        }
+        let corrected = question.corrected.filter(|_| found.total > 0);
+        Ok(Hits { with_all_words, corrected, ..found })
+    }
+
+    /// Returns how many entries fulfil all filters.
+    pub fn count(&self, filters: &Filters) -> Result<u64, SearchError> {
+        let inner = &self.inner;
+        let clauses = filters.terms().map(|(term, values)| {
+            (Occur::Must, query_parser::one_of(inner.fields.filtered_by(term), values))
+        });
+        let found = BooleanQuery::new(clauses.collect());
+        let count = inner.check_damage(inner.reader.searcher().search(&found, &Count))?;
+        Ok(u64::try_from(count).unwrap_or(u64::MAX))
+    }
+
+    /// Returns a page of what `found` finds; of everything where there are no words.
+    /// Cursors are those of the words as typed, with how many of them are required.
+    fn page_of(
+        &self,
+        query: &Query,
+        found: Option<Box<dyn Clause>>,
+        required: usize,
+    ) -> Result<Hits, SearchError> {
+        let inner = &self.inner;
+        let sort = match query.sort {
+            // Nothing can be more relevant than anything else.
+            Sort::Relevance if found.is_none() => Sort::Modified,
+            sort => sort,
+        };
+        let fingerprint = query.fingerprint();
+        let after = query.after.as_deref().map(|cursor| Place::read(cursor, fingerprint));
+        let limit = query.limit.min(LIMIT_MAX);
+        let page = Page { sort, after: after.transpose()?, limit: limit + 1 };
+        let has_words = found.is_some();
+        let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
+        let hits = filtered(&*found, &query.filters, &inner.fields);
+
+        let searcher = inner.reader.searcher();
+        if !query.facets {
+            let hits = inner.check_damage(searcher.search(&hits, &page))?;
+            return Ok(hits_of(hits, limit, (fingerprint, required), Vec::new()));
+        }
+        // Facets know only keys, so the query applies the filters that name a published spelling.
+        let spelled = inner.check_damage(spelled(&query.filters, &searcher, &inner.fields))?;
+        let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
+        let terms = Term::FACETS.map(|term| (term, by_key.of(term)));
+        let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
+        let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
+        let both = (page, facets);
+        let (hits, counts) = if is_narrowed || !has_words {
+            // The facets apply their own filters, each but one.
+            let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
+            let others = others.fold(query.filters.clone(), Filters::without);
+            let counted = filtered(&*found, &others, &inner.fields);
+            let hits = inner.check_damage(searcher.search(&hits, &both.0))?;
+            let counts = if has_words || !spelled.is_empty() {
+                searcher.search(&counted, &both.1)
+            } else {
+                inner.browsed.count(&query.filters, &counted, &both.1, &searcher)
+            };
+            (hits, inner.check_damage(counts)?)
+        } else {
+            inner.check_damage(searcher.search(&hits, &both))?
+        };
+        let counted = both.1.most_frequent(&counts, facets::VALUES_MAX);
+        let facets = facets::facets(inner.check_damage(counted)?);
+        Ok(hits_of(hits, limit, (fingerprint, required), facets))
+    }
+}
+
+/// Returns the page, which was asked for with one hit too many to see whether
+/// there is another.
+fn hits_of(
+    found: Found,
+    limit: usize,
+    (fingerprint, required): (u64, usize),
+    facets: Vec<Facet>,
+) -> Hits {
+    let Found { total, mut places } = found;
+    let more = places.len() > limit;
+    places.truncate(limit);
+    let next = places.last().filter(|_| more).map(|place| place.cursor(fingerprint, required));
+    let ids = places.iter().map(Place::entity).collect();
+    Hits { total, with_all_words: total, ids, facets, next, corrected: None }
+}
+
+/// Returns the terms whose filter names a published spelling that is in the index.
+fn spelled(
+    filters: &Filters,
+    searcher: &tantivy::Searcher,
+    fields: &Fields,
+) -> tantivy::Result<Vec<Term>> {
+    let mut terms = Vec::new();
+    for (term, value) in filters.pairs() {
+        if let Some(field) = fields.spelling(term)
+            && searcher.doc_freq(&tantivy::Term::from_field_text(field, value))? > 0
+        {
+            terms.push(term);
+        }
+    }
+    Ok(terms)
+}
+
+/// Returns the query with its filters.
+fn filtered(found: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQuery {
+    let mut clauses = vec![(Occur::Must, found.box_clone())];
+    for (term, values) in filters.terms() {
+        clauses.push((Occur::Must, query_parser::one_of(fields.filtered_by(term), values)));
+    }
+    BooleanQuery::new(clauses)
+}
+
+impl Query {
+    /// Refuses filters that are larger than there can be.
+    fn check_filters(&self) -> Result<(), SearchError> {
+        for (term, values) in self.filters.terms() {
+            if values.len() > FILTER_VALUES_MAX
+                || values.iter().any(|value| value.len() > FILTER_BYTES_MAX)
+            {
+                return Err(SearchError::FilterTooLarge { facet: term.name() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a number that tells the hits of one query from those of another,
+    /// so that a cursor is not taken for a place in other hits.
+    fn fingerprint(&self) -> u64 {
+        let mut hasher = blake3::Hasher::new();
+        let mut part = |text: &str| {
+            hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
+            hasher.update(text.as_bytes());
+        };
+        part(&self.words);
+        part(match self.matching {
+            Matching::All => "all",
+            Matching::Most => "most",
+        });
+        part(match self.sort {
+            Sort::Relevance => "relevance",
+            Sort::Modified => "modified",
+            Sort::Title => "title",
+        });
+        for (term, value) in self.filters.pairs() {
+            part(term.name());
+            part(value);
+        }
+        let hash = hasher.finalize();
+        hash.as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
+    }
+}
+
+/// Says which version of the schema an index has. It is written last when one is
+/// made, and removed when damage is met.
+const VERSION_FILE: &str = "version";
+
+fn version() -> String {
+    format!("{}\n", schema::VERSION)
+}
+
+fn open_existing(dir: &Path) -> Result<Search, SearchError> {
+    let open = || {
+        let index = Index::open_in_dir(dir)?;
+        let broken = index.validate_checksum()?;
+        Ok((index, broken))
+    };
+    let opened: Result<_, TantivyError> = panic::catch_unwind(AssertUnwindSafe(open))
+        .unwrap_or_else(|_| Err(TantivyError::InternalError("it panicked".to_owned())));
+    let damaged = |what: String| SearchError::Damaged { dir: dir.to_owned(), what };
+    let (index, broken) = opened.map_err(|error| damaged(error.to_string()))?;
+    if let Some(file) = broken.iter().next() {
+        return Err(damaged(format!("{} has a wrong checksum", file.display())));
+    }
+    let (schema, fields) = schema::schema();
+    if index.schema() != schema {
+        return Err(damaged("its schema does not match its version".to_owned()));
+    }
+    Search::of(dir, index, fields)
+}
+
+/// Makes an empty index in place of whatever is there.
+fn make(dir: &Path) -> Result<Search, SearchError> {
+    let io = |source| SearchError::Io { path: dir.to_owned(), source };
+    if dir.exists() {
+        // Only what is an index beyond doubt is removed: it can be made again.
+        let names = fs::read_dir(dir).and_then(|entries| {
+            entries.map(|entry| entry.map(|entry| entry.file_name())).collect::<Result<Vec<_>, _>>()
+        });
+        let names = names.map_err(io)?;
+        let ours = names.iter().any(|name| name == "meta.json" || name == VERSION_FILE);
+        if ours || names.is_empty() {
+            fs::remove_dir_all(dir).map_err(io)?;
+        } else {
+            let aside = (1..1_000)
+                .map(|number| dir.with_extension(format!("aside-{number}")))
+                .find(|path| !path.exists());
+            let aside = aside.unwrap_or_else(|| dir.with_extension("aside"));
+            fs::rename(dir, &aside).map_err(io)?;
+            tracing::warn!(
+                aside = %aside.display(),
+                "moved aside files that are not a search index"
+            );
+        }
+    }
+    fs::create_dir_all(dir).map_err(io)?;
+    let (schema, fields) = schema::schema();
+    let index = Index::create_in_dir(dir, schema);
+    let index = index.map_err(|error| SearchError::Engine(error.to_string()))?;
+    let search = Search::of(dir, index, fields)?;
+    fs::write(dir.join(VERSION_FILE), version()).map_err(io)?;
+    Ok(search)
+}
+
+impl Search {
+    fn of(dir: &Path, mut index: Index, fields: Fields) -> Result<Self, SearchError> {
+        index.set_tokenizers(token_cache::tokenizers());
+        // The writer reloads: it knows when there is something new.
+        let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into();
+        let reader = reader.map_err(|error| SearchError::Engine(error.to_string()))?;
+        let inner = Inner {
+            dir: dir.to_owned(),
+            index,
+            reader,
+            fields,
+            tallies: aggregation::Kept::default(),
+            divisions: breakdown::Kept::default(),
+            numberings: facets::Kept::default(),
+            browsed: facets::Browsed::default(),
+        };
+        Ok(Self { inner: Arc::new(inner) })
+    }
+}
+
+impl Inner {
+    /// Translates an error; after damage, the next start makes the index again.
+    fn check_damage<T>(&self, result: Result<T, TantivyError>) -> Result<T, SearchError> {
+        result.map_err(|error| match error {
+            TantivyError::LockFailure(..) => SearchError::InUse { dir: self.dir.clone() },
+            TantivyError::IoError(source) => SearchError::Io {
+                path: self.dir.clone(),
+                source: std::io::Error::new(source.kind(), source.to_string()),
+            },
+            TantivyError::DataCorruption(_)
+            | TantivyError::OpenReadError(
+                OpenReadError::FileDoesNotExist(_) | OpenReadError::IncompatibleIndex(_),
+            ) => {
+                if let Err(error) = fs::remove_file(self.dir.join(VERSION_FILE)) {
+                    tracing::error!(%error, "cannot mark the search index as damaged");
+                }
+                SearchError::Damaged { dir: self.dir.clone(), what: error.to_string() }
+            }
+            other => SearchError::Engine(other.to_string()),
+        })
+    }
+}

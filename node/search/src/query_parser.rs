@@ -1,0 +1,265 @@
+//! Builds a search query from the text that a user typed.
+//!
+//! Invariant: any text is a valid query. There is no query syntax: quotes, colons and brackets
+//! separate words like other punctuation.
+//!
+//! Every word must match, in any order, in one of these ways:
+//!
+//! - as a Swedish or English stem;
+//! - as the prefix of an unstemmed word, so that `väg` finds `vägnät`;
+//! - as the suffix of a long word in a title or keyword, so that `kvalitet` finds `luftkvalitet`.
+//!
+//! A word typed without diacritics (`forskola`) also matches the word with them. The reverse does
+//! not match, or at least ranks lower. Stop words only affect ranking. A dataset's exact id, IRI or
+//! identifier also finds it.
+
+use core::ops::Bound;
+
+use dela_protocol::id::EntityId;
+use tantivy::Term;
+use tantivy::query::{
+    BooleanQuery, BoostQuery, ConstScoreQuery, EmptyQuery, Occur, PhraseQuery, Query, RangeQuery,
+    TermQuery,
+};
+use tantivy::schema::{Field, IndexRecordOption};
+
+use crate::analysis::Analysis;
+use crate::dismax::{Best, Way};
+use crate::schema::{Fields, exact_key};
+use crate::{SearchError, analysis};
+
+/// The longest text: as long as an address, and longer than any question.
+pub(crate) const QUERY_BYTES_MAX: usize = 8 * 1024;
+
+/// The most words: each costs a dozen lookups.
+pub(crate) const WORDS_MAX: usize = 32;
+
+/// Beginnings shorter than this are not completed: they begin half of all
+/// words.
+pub(crate) const PREFIX_CHARS_MIN: usize = 2;
+
+/// A stem this long stands for the word in the search for beginnings:
+/// `vägar` finds `vägnät`.
+pub(crate) const STEM_CHARS_MIN: usize = 3;
+
+/// The shortest stem that is looked for at the ends of words: shorter ones are
+/// endings of their own (`-het`, `-ning` is stemmed away).
+pub(crate) const ENDING_CHARS_MIN: usize = 4;
+
+const EXACT_BOOST: f32 = 50.0;
+pub(crate) const TITLE_BOOST: f32 = 4.0;
+pub(crate) const KEYWORD_BOOST: f32 = 2.0;
+const NAME_BOOST: f32 = 2.0;
+/// What a word loses that is only found without its dots.
+const FOLDED_BOOST: f32 = 0.3;
+const TITLE_PREFIX: f32 = 1.5;
+const NAME_PREFIX: f32 = 1.0;
+const BODY_PREFIX: f32 = 0.3;
+const ENDING: f32 = 0.8;
+
+type Clause = Box<dyn Query>;
+
+/// Returns the query for what was typed; `None` if that has no words.
+pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, SearchError> {
+    if words.len() > QUERY_BYTES_MAX {
+        return Err(SearchError::TooLong { bytes: words.len() });
+    }
+    let typed = analysis::composed(words);
+    let mut builder = Builder::new(fields);
+    let mut required: Vec<Clause> = Vec::new();
+    let mut optional: Vec<Clause> = Vec::new();
+    let mut count = 0;
+    for chunk in typed.split_whitespace() {
+        let parts = builder.analysis.words(chunk);
+        count += parts.len().max(1);
+        if count > WORDS_MAX {
+            return Err(SearchError::TooManyWords);
+        }
+        let stop = matches!(&parts[..], [word] if builder.is_stop_word(word));
+        match builder.chunk(chunk, &parts) {
+            Some(clause) if stop => optional.push(clause),
+            Some(clause) => required.push(clause),
+            None => {}
+        }
+    }
+    // Nothing but stop words: then they are what is asked for.
+    if required.is_empty() {
+        required = core::mem::take(&mut optional);
+    }
+    if required.is_empty() {
+        return Ok(None);
+    }
+    let required = required.into_iter().map(|clause| (Occur::Must, clause));
+    let optional = optional.into_iter().map(|clause| (Occur::Should, clause));
+    Ok(Some(Box::new(BooleanQuery::new(required.chain(optional).collect()))))
+}
+
+/// Returns the query for words that must all occur in the title.
+pub(crate) fn title(text: &str, fields: &Fields) -> Result<Clause, SearchError> {
+    let mut builder = Builder::new(fields);
+    let words = builder.bounded(text)?;
+    let words = words.iter().map(|word| builder.title_word(word)).collect();
+    Ok(Box::new(BooleanQuery::intersection(words)))
+}
+
+/// Returns the query for words that follow each other, as they are written.
+pub(crate) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clause, SearchError> {
+    let words = Builder::new(fields).bounded(text)?;
+    Ok(best(places(in_title, fields).filter_map(|(field, boost)| {
+        let terms = words.iter().map(|word| Term::from_field_text(field, word)).collect();
+        Some(match words.as_slice() {
+            [] => return None,
+            [word] => Way::term(field, word, boost),
+            _ => Way::Scored(Box::new(BoostQuery::new(Box::new(PhraseQuery::new(terms)), boost))),
+        })
+    })))
+}
+
+/// Returns the query for words that begin so, however short that is.
+pub(crate) fn beginning(
+    text: &str,
+    in_title: bool,
+    fields: &Fields,
+) -> Result<Clause, SearchError> {
+    let mut words = Builder::new(fields).bounded(text)?;
+    let Some(last) = words.pop() else { return Ok(Box::new(EmptyQuery)) };
+    // `luft-kval*` is two words, of which the last goes on.
+    let mut all: Vec<Clause> = Vec::new();
+    for word in &words {
+        all.push(phrase(word, in_title, fields)?);
+    }
+    let ways = places(in_title, fields).map(|(field, boost)| Way::beginning(field, &last, boost));
+    all.push(best(ways));
+    Ok(Box::new(BooleanQuery::intersection(all)))
+}
+
+/// Returns where words stand as they are written, and what they count there.
+fn places(in_title: bool, fields: &Fields) -> impl Iterator<Item = (Field, f32)> {
+    let title = (fields.title_words, TITLE_BOOST);
+    let others = [(fields.name_words, NAME_BOOST), (fields.body_words, 1.0)];
+    core::iter::once(title).chain(others.into_iter().filter(move |_| !in_title))
+}
+
+pub(crate) struct Builder<'a> {
+    fields: &'a Fields,
+    analysis: Analysis,
+}
+
+impl<'a> Builder<'a> {
+    pub(crate) fn new(fields: &'a Fields) -> Self {
+        Self { fields, analysis: Analysis::new() }
+    }
+
+    /// Takes a text apart, unless it is longer than anybody's question.
+    fn bounded(&mut self, text: &str) -> Result<Vec<String>, SearchError> {
+        if text.len() > QUERY_BYTES_MAX {
+            return Err(SearchError::TooLong { bytes: text.len() });
+        }
+        let words = self.analysis.words(&analysis::composed(text));
+        if words.len() > WORDS_MAX { Err(SearchError::TooManyWords) } else { Ok(words) }
+    }
+
+    /// Returns the query for one word of the title: as a stem, or as it is
+    /// written.
+    fn title_word(&mut self, word: &str) -> Clause {
+        let Fields { title, title_words, .. } = *self.fields;
+        let mut ways = vec![Way::term(title_words, word, 1.0)];
+        ways.extend(self.analysis.swedish(word).map(|stem| Way::term(title.swedish, &stem, 1.0)));
+        ways.extend(self.analysis.english(word).map(|stem| Way::term(title.english, &stem, 1.0)));
+        let folded = self.analysis.folded(word);
+        if !folded.is_empty() {
+            ways.push(Way::term(title_words, &folded, FOLDED_BOOST));
+        }
+        best(ways)
+    }
+
+    fn is_stop_word(&mut self, word: &str) -> bool {
+        self.analysis.swedish(word).is_none() || self.analysis.english(word).is_none()
+    }
+
+    /// Returns the query for what stood between two spaces.
+    fn chunk(&mut self, chunk: &str, parts: &[String]) -> Option<Clause> {
+        if parts.is_empty() {
+            return None;
+        }
+        let mut ways = if let [only] = parts {
+            self.ways(only)
+        } else {
+            let words = parts.iter().map(|word| best(self.ways(word))).collect();
+            vec![Way::Scored(Box::new(BooleanQuery::intersection(words)))]
+        };
+        let mut names = vec![Term::from_field_bytes(self.fields.exact, &exact_key(chunk))];
+        let id = chunk.parse::<EntityId>();
+        names.extend(id.map(|id| Term::from_field_bytes(self.fields.id, id.as_bytes())));
+        let exact = Box::new(BooleanQuery::new_multiterms_query(names));
+        ways.push(Way::Scored(Box::new(ConstScoreQuery::new(exact, EXACT_BOOST))));
+        Some(best(ways))
+    }
+
+    /// Returns the ways to find one word, by where it stands and how.
+    pub(crate) fn ways(&mut self, word: &str) -> Vec<Way> {
+        let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
+        let mut ways = Vec::new();
+        let swedish = self.analysis.swedish(word);
+        if let Some(stem) = &swedish {
+            ways.push(Way::term(title.swedish, stem, TITLE_BOOST));
+            ways.push(Way::term(keyword.swedish, stem, KEYWORD_BOOST));
+            ways.push(Way::term(body.swedish, stem, 1.0));
+        }
+        if let Some(stem) = self.analysis.english(word) {
+            ways.push(Way::term(title.english, &stem, TITLE_BOOST));
+            ways.push(Way::term(keyword.english, &stem, KEYWORD_BOOST));
+            ways.push(Way::term(body.english, &stem, 1.0));
+        }
+        ways.push(Way::term(name_words, word, NAME_BOOST));
+        let folded = self.analysis.folded(word);
+        if !folded.is_empty() {
+            ways.push(Way::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
+            ways.push(Way::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
+            ways.push(Way::term(body_words, &folded, FOLDED_BOOST));
+        }
+        let beginning = match &swedish {
+            Some(stem) if word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN => stem,
+            Some(_) | None => word,
+        };
+        if beginning.chars().count() >= PREFIX_CHARS_MIN {
+            ways.push(Way::beginning(title_words, beginning, TITLE_PREFIX));
+            ways.push(Way::beginning(name_words, beginning, NAME_PREFIX));
+            ways.push(Way::beginning(body_words, beginning, BODY_PREFIX));
+        } else {
+            ways.push(Way::term(title_words, word, 1.0));
+            ways.push(Way::term(body_words, word, 1.0));
+        }
+        if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
+            ways.push(Way::beginning(self.fields.endings, &analysis::reversed(&stem), ENDING));
+        }
+        ways
+    }
+}
+
+fn best(ways: impl IntoIterator<Item = Way>) -> Clause {
+    Box::new(Best::of(ways))
+}
+
+/// Returns the query for terms that begin so.
+pub(crate) fn beginning_with(field: Field, beginning: &str) -> Clause {
+    // No character comes after the last of Unicode, and terms sort as their
+    // characters do.
+    let end = format!("{beginning}{}", char::MAX);
+    let range = RangeQuery::new(
+        Bound::Included(Term::from_field_text(field, beginning)),
+        Bound::Included(Term::from_field_text(field, &end)),
+    );
+    // Whoever filters by it does not mean to change the order.
+    Box::new(ConstScoreQuery::new(Box::new(range), 0.0))
+}
+
+/// Returns the query for documents with one of these values.
+pub(crate) fn one_of(fields: impl Iterator<Item = Field>, values: &[String]) -> Clause {
+    let terms = fields
+        .flat_map(|field| values.iter().map(move |value| Term::from_field_text(field, value)));
+    let values =
+        terms.map(|term| -> Clause { Box::new(TermQuery::new(term, IndexRecordOption::Basic)) });
+    // Whoever filters does not mean to change the order.
+    Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::union(values.collect())), 0.0))
+}

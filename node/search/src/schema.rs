@@ -1,0 +1,513 @@
+//! The search index schema, and the mapping from a dataset to its fields.
+//!
+//! Text is indexed by weight (title, keywords, other text) and by language: as Swedish stems, as
+//! English stems, and unstemmed for prefix matches. Text without a language tag is indexed in both
+//! languages. The index stores only the values needed to sort, count and identify hits.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_catalogue::vocabulary::{self, ckan};
+use dela_protocol::api::DatasetKind;
+use dela_protocol::dcat::{Resource, Text};
+use dela_protocol::id::EntityId;
+use tantivy::TantivyDocument;
+use tantivy::schema::{
+    BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
+};
+
+use crate::term::YES;
+use crate::token_cache::{Forms, Lexicon};
+use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
+
+/// Grows with every change of what is indexed or how: an index of another
+/// version is built anew.
+pub(crate) const VERSION: u32 = 9;
+
+/// How many words of addresses are kept of one entry: those of a hundred files.
+const ADDRESS_WORDS_MAX: usize = 1_000;
+
+/// Text of one weight.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Weighted {
+    pub(crate) swedish: Field,
+    pub(crate) english: Field,
+}
+
+impl Weighted {
+    /// Returns the fields for the Swedish and for the English stems of a text, unless it says that
+    /// it is in the other language.
+    fn of(self, text: &Text) -> [Option<Field>; 2] {
+        let language = text.language.as_deref().and_then(|tag| tag.split('-').next());
+        let is_not = |other| !language.is_some_and(|language| language.eq_ignore_ascii_case(other));
+        [is_not("en").then_some(self.swedish), is_not("sv").then_some(self.english)]
+    }
+}
+
+/// All fields.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Fields {
+    pub(crate) id: Field,
+    pub(crate) id_high: Field,
+    pub(crate) id_low: Field,
+    /// Whatever names the dataset exactly beside its id, as [`exact_key`]: IRI, identifiers.
+    pub(crate) exact: Field,
+    pub(crate) title: Weighted,
+    pub(crate) keyword: Weighted,
+    pub(crate) body: Weighted,
+    pub(crate) title_words: Field,
+    pub(crate) name_words: Field,
+    pub(crate) body_words: Field,
+    /// Stems of long words of titles and keywords, from their ends: Swedish
+    /// puts the word that matters last.
+    pub(crate) endings: Field,
+    pub(crate) modified: Field,
+    pub(crate) title_key: Field,
+    pub(crate) marks: Field,
+    pub(crate) form_marks: Field,
+    pub(crate) points: Field,
+    /// When the record was signed, in milliseconds.
+    pub(crate) signed: Field,
+    terms: Terms,
+    /// Licences and formats as published. Filters match them; facets do not count them.
+    licence_spelling: Field,
+    licence_id_spelling: Field,
+    format_spelling: Field,
+}
+
+/// The fields of the terms.
+#[derive(Debug, Clone, Copy)]
+struct Terms {
+    agency: Field,
+    publisher: Field,
+    theme: Field,
+    format: Field,
+    licence: Field,
+    access_rights: Field,
+    frequency: Field,
+    high_value: Field,
+    api: Field,
+    language: Field,
+    quality: Field,
+    kind: Field,
+    package: Field,
+    tag: Field,
+    licence_id: Field,
+    refers: Field,
+    conforms_to: Field,
+    address: Field,
+    note: Field,
+    about: Field,
+}
+
+impl Fields {
+    /// Returns the field with the published spellings of a term's values, if it has one.
+    pub(crate) const fn spelling(&self, term: Term) -> Option<Field> {
+        match term {
+            Term::Licence => Some(self.licence_spelling),
+            Term::LicenceId => Some(self.licence_id_spelling),
+            Term::Format => Some(self.format_spelling),
+            _ => None,
+        }
+    }
+
+    /// Returns the fields in which a filter on a term looks for its values.
+    pub(crate) fn filtered_by(&self, term: Term) -> impl Iterator<Item = Field> + use<> {
+        core::iter::once(self.term(term)).chain(self.spelling(term))
+    }
+
+    /// Returns the field of a term.
+    pub(crate) const fn term(&self, term: Term) -> Field {
+        match term {
+            Term::Agency => self.terms.agency,
+            Term::Publisher => self.terms.publisher,
+            Term::Theme => self.terms.theme,
+            Term::Format => self.terms.format,
+            Term::Licence => self.terms.licence,
+            Term::AccessRights => self.terms.access_rights,
+            Term::Frequency => self.terms.frequency,
+            Term::HighValue => self.terms.high_value,
+            Term::Api => self.terms.api,
+            Term::Language => self.terms.language,
+            Term::Quality => self.terms.quality,
+            Term::Kind => self.terms.kind,
+            Term::Package => self.terms.package,
+            Term::Tag => self.terms.tag,
+            Term::LicenceId => self.terms.licence_id,
+            Term::Refers => self.terms.refers,
+            Term::ConformsTo => self.terms.conforms_to,
+            Term::Address => self.terms.address,
+            Term::Note => self.terms.note,
+            Term::About => self.terms.about,
+        }
+    }
+}
+
+/// Returns the schema and its fields.
+pub(crate) fn schema() -> (Schema, Fields) {
+    let mut builder = Schema::builder();
+    let indexed = |analyzer: &str, option| {
+        let indexing =
+            TextFieldIndexing::default().set_tokenizer(analyzer).set_index_option(option);
+        TextOptions::default().set_indexing_options(indexing)
+    };
+    let text = |analyzer: &str| indexed(analyzer, IndexRecordOption::WithFreqs);
+    // Positions cost a tenth, so only words as they are written have them: those
+    // are what phrases are made of.
+    let words = || indexed(analysis::WORDS, IndexRecordOption::WithFreqsAndPositions);
+    let whole = |tokenizer: &str| {
+        TextOptions::default().set_indexing_options(
+            TextFieldIndexing::default()
+                .set_tokenizer(tokenizer)
+                .set_fieldnorms(false)
+                .set_index_option(IndexRecordOption::Basic),
+        )
+    };
+    let mut weighted = |name: &str| Weighted {
+        swedish: builder.add_text_field(&format!("{name}_sv"), text(analysis::SWEDISH)),
+        english: builder.add_text_field(&format!("{name}_en"), text(analysis::ENGLISH)),
+    };
+    let (title, keyword, body) = (weighted("title"), weighted("keyword"), weighted("body"));
+    let fields = Fields {
+        id: builder.add_bytes_field("id", BytesOptions::default().set_indexed()),
+        id_high: builder.add_u64_field("id_high", FAST),
+        id_low: builder.add_u64_field("id_low", FAST),
+        exact: builder.add_bytes_field("exact", BytesOptions::default().set_indexed()),
+        title,
+        keyword,
+        body,
+        title_words: builder.add_text_field("title_words", words()),
+        name_words: builder.add_text_field("name_words", words()),
+        body_words: builder.add_text_field("body_words", words()),
+        endings: builder.add_text_field("endings", whole("whitespace")),
+        modified: builder.add_u64_field("modified", FAST),
+        title_key: builder.add_text_field("title_key", TextOptions::default().set_fast("raw")),
+        marks: builder.add_u64_field("marks", FAST),
+        form_marks: builder.add_u64_field("form_marks", FAST),
+        points: builder.add_u64_field("points", FAST),
+        signed: builder.add_u64_field("signed", FAST),
+        licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
+        licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
+        format_spelling: builder.add_text_field("format_spelling", whole("raw")),
+        terms: Terms::new(|term| {
+            let options = match term {
+                // Nothing is counted or ordered by these, and they have most of the values.
+                Term::Address => whole("whitespace"),
+                Term::Refers | Term::About => whole("raw"),
+                _ => whole("raw").set_fast("raw"),
+            };
+            builder.add_text_field(term.name(), options)
+        }),
+    };
+    (builder.build(), fields)
+}
+
+impl Terms {
+    fn new(mut field: impl FnMut(Term) -> Field) -> Self {
+        Self {
+            agency: field(Term::Agency),
+            publisher: field(Term::Publisher),
+            theme: field(Term::Theme),
+            format: field(Term::Format),
+            licence: field(Term::Licence),
+            access_rights: field(Term::AccessRights),
+            frequency: field(Term::Frequency),
+            high_value: field(Term::HighValue),
+            api: field(Term::Api),
+            language: field(Term::Language),
+            quality: field(Term::Quality),
+            kind: field(Term::Kind),
+            package: field(Term::Package),
+            tag: field(Term::Tag),
+            licence_id: field(Term::LicenceId),
+            refers: field(Term::Refers),
+            conforms_to: field(Term::ConformsTo),
+            address: field(Term::Address),
+            note: field(Term::Note),
+            about: field(Term::About),
+        }
+    }
+}
+
+/// Returns the two halves of an id, which order hits that are otherwise equal.
+pub(crate) fn halves(id: &EntityId) -> (u64, u64) {
+    let id = u128::from_be_bytes(*id.as_bytes());
+    #[expect(clippy::cast_possible_truncation, reason = "the lower half is meant")]
+    let low = id as u64;
+    ((id >> 64) as u64, low)
+}
+
+/// Returns what stands in the index for a name that is only ever looked for whole. Each byte of a
+/// term that no other entry has costs more than a whole word that many have. Who makes two names
+/// collide could as well have given an entry the other name.
+pub(crate) fn exact_key(name: &str) -> [u8; 7] {
+    let hash = blake3::hash(name.trim().to_lowercase().as_bytes());
+    hash.as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+/// Returns what a kind is called in queries, and in the API.
+pub const fn kind_name(kind: DatasetKind) -> &'static str {
+    match kind {
+        DatasetKind::Dataset => "dataset",
+        DatasetKind::DataService => "data_service",
+        DatasetKind::DatasetSeries => "dataset_series",
+        DatasetKind::Catalogue => "catalogue",
+        DatasetKind::Note => "note",
+    }
+}
+
+/// Returns the kind that is called so in queries.
+pub(crate) fn kind_named(name: &str) -> Option<DatasetKind> {
+    let kinds = [
+        DatasetKind::Dataset,
+        DatasetKind::DataService,
+        DatasetKind::DatasetSeries,
+        DatasetKind::Catalogue,
+        DatasetKind::Note,
+    ];
+    kinds.into_iter().find(|kind| kind_name(*kind) == name)
+}
+
+/// Fills the fields of one document.
+pub(crate) struct Filler {
+    fields: Fields,
+    lexicon: Lexicon,
+    /// Whether texts are left as they are, for the analyzers of the engine.
+    is_verbatim: bool,
+    /// The terms of all texts, by field: the engine has some work with each value, however short.
+    gathered: BTreeMap<Field, String>,
+}
+
+/// As much as most documents take, which else would be moved three times while they grow.
+const DOCUMENT_BYTES: usize = 4 * 1024;
+
+impl Filler {
+    /// Returns a filler of these fields.
+    pub(crate) fn new(fields: Fields) -> Self {
+        Self { fields, lexicon: Lexicon::new(), is_verbatim: false, gathered: BTreeMap::new() }
+    }
+
+    /// Returns a filler for an engine that takes texts apart by itself.
+    pub(crate) fn verbatim(fields: Fields) -> Self {
+        Self { is_verbatim: true, ..Self::new(fields) }
+    }
+
+    /// Returns what is indexed of a dataset.
+    pub(crate) fn fill(&mut self, document: &Document) -> TantivyDocument {
+        let Fields { title, keyword, body, title_words, name_words, body_words, .. } = self.fields;
+        let resource = &document.resource;
+        let mut filled = TantivyDocument::with_capacity(DOCUMENT_BYTES);
+        self.identify(&mut filled, document);
+        let mut endings = String::new();
+        for (texts, words, stems) in
+            [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
+        {
+            for said in texts {
+                endings
+                    .push_str(&self.text(&mut filled, &said.text, words, stems.of(said)).endings);
+            }
+        }
+        let forms = resource.distribution.iter();
+        let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
+        for said in resource.description.iter().chain(of_forms) {
+            self.text(&mut filled, &said.text, body_words, body.of(said));
+        }
+        for table in &document.tables {
+            let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
+            for said in columns.chain([&table.title]).filter(|said| !said.is_empty()) {
+                self.text(&mut filled, said, body_words, [body.swedish, body.english].map(Some));
+            }
+        }
+        for place in resource.spatial.iter().filter(|place| !place.contains("://")) {
+            self.text(&mut filled, place, body_words, [None; 2]);
+        }
+        let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
+        let names: BTreeSet<&str> = publishers
+            .map(|name| name.text.as_str())
+            .chain(core::iter::once(document.agency_name.as_str()))
+            .collect();
+        for name in names {
+            self.text(&mut filled, name, name_words, [None; 2]);
+        }
+        filled.add_text(self.fields.endings, endings);
+        for (field, terms) in self.gathered.iter_mut().filter(|(_, terms)| !terms.is_empty()) {
+            filled.add_text(*field, &terms);
+            terms.clear();
+        }
+        self.count(&mut filled, document);
+        self.add_spellings(&mut filled, resource);
+        self.package(&mut filled, document);
+        filled
+    }
+
+    /// Adds what names the dataset and what orders it.
+    fn identify(&self, filled: &mut TantivyDocument, document: &Document) {
+        let Fields { id, id_high, id_low, exact, modified, title_key, .. } = self.fields;
+        let (high, low) = halves(&document.id);
+        filled.add_bytes(id, document.id.as_bytes());
+        filled.add_u64(id_high, high);
+        filled.add_u64(id_low, low);
+        filled.add_bytes(exact, &exact_key(&document.resource.iri));
+        for identifier in &document.resource.identifier {
+            filled.add_bytes(exact, &exact_key(identifier));
+        }
+        filled.add_u64(modified, seconds(&document.modified));
+        let title = document.resource.title_in(&["sv", "en"]).unwrap_or_default();
+        filled.add_text(title_key, analysis::sort_key(title));
+    }
+
+    /// Adds what hits are filtered and counted by.
+    fn count(&self, filled: &mut TantivyDocument, document: &Document) {
+        let resource = &document.resource;
+        let mut add = |term: Term, value: &str| filled.add_text(self.fields.term(term), value);
+        add(Term::Agency, &document.agency.to_string());
+        for code in vocabulary::themes_of(resource) {
+            add(Term::Theme, code);
+        }
+        for known in vocabulary::licences_of(resource) {
+            add(Term::Licence, &known.key);
+        }
+        for known in vocabulary::formats_of(resource) {
+            add(Term::Format, &known.key);
+        }
+        for (term, concepts) in [
+            (Term::AccessRights, vocabulary::access_rights_of(resource)),
+            (Term::Frequency, vocabulary::frequencies_of(resource)),
+            (Term::HighValue, vocabulary::high_value_categories_of(resource)),
+            (Term::Language, vocabulary::languages_of(resource)),
+        ] {
+            for code in concepts {
+                add(term, code);
+            }
+        }
+        if document.kind == DatasetKind::DataService || vocabulary::has_api(resource) {
+            add(Term::Api, YES);
+        }
+        if document.kind == DatasetKind::Dataset {
+            add(Term::Quality, document.marks.score().rating().name());
+        }
+        add(Term::Kind, kind_name(document.kind));
+        for iri in resource.in_series.iter().chain(&resource.serves_dataset) {
+            add(Term::Refers, iri);
+        }
+        for name in publishers_of(resource) {
+            add(Term::Publisher, name);
+        }
+        for iri in &resource.conforms_to {
+            add(Term::ConformsTo, iri);
+        }
+        add(Term::Address, &address_words(resource).join(" ").to_lowercase());
+        if let Some(note) = &document.note {
+            add(Term::Note, note.kind.name());
+            for iri in note.about.iter().chain(&note.dataset) {
+                add(Term::About, iri);
+            }
+        }
+        let Fields { marks, form_marks, points, .. } = self.fields;
+        filled.add_u64(marks, document.marks.dataset);
+        filled.add_u64(points, document.marks.score().points.into());
+        for met in &document.marks.distributions {
+            filled.add_u64(form_marks, *met);
+        }
+    }
+
+    /// Adds licences and formats as they were published.
+    fn add_spellings(&self, filled: &mut TantivyDocument, resource: &Resource) {
+        let forms = || resource.distribution.iter();
+        let licences = || resource.license.iter().chain(forms().flat_map(|form| &form.license));
+        let formats = forms().flat_map(|form| form.format.iter().chain(&form.media_type));
+        let mut add = |field, published: BTreeSet<&String>, spell: fn(&str) -> BTreeSet<String>| {
+            let spellings = published.into_iter().flat_map(|raw| spell(raw));
+            for spelling in spellings.filter(|spelling| spelling.len() <= FILTER_BYTES_MAX) {
+                filled.add_text(field, spelling);
+            }
+        };
+        // A CKAN package has one licence: the first.
+        let first = licences().filter(|raw| !raw.trim().is_empty()).take(1);
+        add(self.fields.licence_id_spelling, first.collect(), vocabulary::licence_spellings);
+        add(self.fields.licence_spelling, licences().collect(), vocabulary::licence_spellings);
+        add(self.fields.format_spelling, formats.collect(), vocabulary::format_spellings);
+    }
+
+    /// Adds what CKAN's clients search and sort by.
+    fn package(&self, filled: &mut TantivyDocument, document: &Document) {
+        let fields = &self.fields;
+        filled.add_u64(fields.signed, document.signed_at.as_millis());
+        let name = ckan::package_name(&document.id, &document.resource);
+        filled.add_text(fields.term(Term::Package), name);
+        for name in ckan::tags_of(&document.resource) {
+            filled.add_text(fields.term(Term::Tag), name);
+        }
+        let licence = ckan::licence_of(&document.resource);
+        filled.add_text(fields.term(Term::LicenceId), licence.id);
+    }
+
+    /// Adds a text as its words, also without their dots and accents, and as Swedish and English
+    /// stems where there are fields for those.
+    fn text(
+        &mut self,
+        filled: &mut TantivyDocument,
+        text: &str,
+        words: Field,
+        [swedish, english]: [Option<Field>; 2],
+    ) -> &Forms {
+        let text = analysis::composed(text);
+        let forms = self.lexicon.forms(&text);
+        for (field, terms, verbatim) in [
+            (swedish, &forms.swedish, &*text),
+            (english, &forms.english, &*text),
+            (Some(words), &forms.words, &*text),
+            (Some(words), &forms.folded, &*forms.folded),
+        ] {
+            match field.filter(|_| !terms.is_empty()) {
+                Some(field) if self.is_verbatim => filled.add_text(field, verbatim),
+                // With one space more, no phrase reaches from one text into the next.
+                Some(field) => self.gathered.entry(field).or_default().extend([terms, " "]),
+                None => {}
+            }
+        }
+        forms
+    }
+}
+
+/// Returns the names of who publishes an entry, one for each, the Swedish first.
+pub fn publishers_of(resource: &Resource) -> Vec<&str> {
+    let names = resource.publisher.iter();
+    let names = names.filter_map(|publisher| Text::in_languages(&publisher.name, &["sv", "en"]));
+    names.map(str::trim).filter(|name| !name.is_empty() && name.len() <= FILTER_BYTES_MAX).collect()
+}
+
+/// Returns the words in the addresses of an entry's files and services, each once.
+fn address_words(resource: &Resource) -> Vec<&str> {
+    let forms = resource.distribution.iter();
+    let forms = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
+    let all = forms.chain(&resource.endpoint_url).chain(&resource.landing_page);
+    let words = all.flat_map(|address| address.split(|c: char| !c.is_alphanumeric()));
+    let words = words.filter(|word| word.len() >= 2 && word.len() <= FILTER_BYTES_MAX);
+    let mut words: Vec<&str> = words.take(ADDRESS_WORDS_MAX).collect();
+    words.sort_unstable_by_key(|word| (word.len(), *word));
+    words.dedup();
+    words
+}
+
+/// Returns a moment as agencies write it, as seconds since 1970; what lies
+/// before or cannot be read is 0.
+fn seconds(modified: &str) -> u64 {
+    vocabulary::moment(modified).map_or(0, |moment| moment.as_millis() / 1_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn moments_are_read_as_agencies_write_them() {
+        let day = seconds("2024-05-06");
+        assert_eq!(day, seconds("2024-05-06T00:00:00Z"));
+        assert_eq!(day, seconds("2024-05-06T02:00:00+02:00"));
+        assert_eq!(seconds("2024-05-06T10:00:00"), day + 36_000);
+        assert!(seconds("2024") < seconds("2024-02"));
+        assert!(seconds("2024-02") < day);
+        assert_eq!(seconds("förra veckan"), 0);
+        assert_eq!(seconds(""), 0);
+    }
+}

@@ -1,0 +1,184 @@
+//! Offline subcommands, which need no running node: `init`, `card`, `found`, `join`, `compact` and
+//! `man`.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use dela_core::config::Config;
+use dela_core::federation::council;
+use dela_core::identity::{Identity, IdentityError};
+use dela_core::membership;
+use dela_core::membership::{Belonging, BelongingError, Invitation, moving};
+use dela_os::clock::now;
+use dela_os::data_folder;
+use dela_protocol::api::NewFederation;
+use dela_protocol::federation::card::CardError;
+use dela_protocol::id::FederationId;
+use dela_protocol::record::Position;
+use dela_store::{SledStore, StoreError};
+
+use super::FoundArgs;
+use crate::node;
+use crate::node::{council_keys, high_water, open_identity};
+
+/// Why a card or a federation was not made.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PaperError {
+    /// The agency's keys.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    /// The data folder.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// What was to be founded.
+    #[error(transparent)]
+    Belonging(#[from] BelongingError),
+    /// A node runs on the folder.
+    #[error(
+        "a node is running on this data folder: stop it, or use `dela federation join` or `dela \
+         federation found`"
+    )]
+    Running,
+    /// The card.
+    #[error(transparent)]
+    Card(#[from] CardError),
+    /// A card that is not its file's.
+    #[error("{path}: {source}")]
+    CardFile {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong with it.
+        source: BelongingError,
+    },
+    /// A file that cannot be read.
+    #[error("{path}: {source}")]
+    File {
+        /// The file.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
+    /// An agency without a name, which nobody would found anything with.
+    #[error("the agency has no name: set it with --agency, or with `agency` in delad.toml")]
+    NoName,
+}
+
+/// Makes the agency, and returns what to tell of it.
+pub(super) fn init(config: &Config) -> Result<String, PaperError> {
+    let _held = hold(config)?;
+    let identity = identity(config)?;
+    let agency = identity.agency.id();
+    Ok(if identity.is_new {
+        node::made(&agency, &config.data)
+    } else {
+        format!("{} already contains agency {agency}\n", config.data.display())
+    })
+}
+
+/// Writes the manual pages of a command and its verbs, and says where.
+pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, PaperError> {
+    clap_mangen::generate_to(command, folder)
+        .map_err(|source| PaperError::File { path: folder.to_owned(), source })?;
+    Ok(format!("wrote the man pages to {}\n", folder.display()))
+}
+
+/// Returns the agency's card for founding a federation, as text.
+pub(super) fn card(config: &Config) -> Result<String, PaperError> {
+    let card = keys(config)?.card(FederationId::ANY, now())?;
+    Ok(format!("{}\n", membership::card_to_text(&card)))
+}
+
+/// Founds a federation, and returns what to tell the other founders.
+pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, PaperError> {
+    moving::demand_unset(config.federation.as_deref(), None)?;
+    let _held = hold(config)?;
+    let keys = keys(config)?;
+    let cards = args.cards.iter().map(|path| read_card(path)).collect::<Result<Vec<_>, _>>()?;
+    let home = keys.found(
+        &NewFederation {
+            name: args.name.clone(),
+            purpose: args.purpose.clone(),
+            admit: args.admit,
+            revoke: args.revoke,
+            amend: args.amend,
+            members_only: args.members_only,
+            cards,
+        },
+        now(),
+    )?;
+    moving::ask(&config.data, config.federation.as_deref(), &home)?;
+    let federation = home.federation;
+    let founders = args.cards.len() + 1;
+    let sign = if founders > 1 { told_to_sign(&federation, founders) } else { String::new() };
+    Ok(format!("{federation}\n{sign}"))
+}
+
+/// Makes a node begin in the federation it is invited to, or move there at its
+/// next start, and returns what to tell.
+pub(super) fn join(config: &Config, invitation: &str) -> Result<String, PaperError> {
+    let invitation = Invitation::parse(invitation)?;
+    let _held = hold(config)?;
+    moving::ask(&config.data, config.federation.as_deref(), &invitation.home)?;
+    let Invitation { name, home } = invitation;
+    let name = if name.is_empty() { home.federation.to_string() } else { name };
+    Ok(format!(
+        "start the node to move it to {name} and apply for membership\nthen run `dela federation` \
+         to see the status of the application\n"
+    ))
+}
+
+/// Writes the store anew, and tells what that gave back.
+pub(super) fn compact(config: &Config) -> Result<String, PaperError> {
+    const MEGABYTE: u64 = 1_000_000;
+    let compacted = dela_store::compact(&config.data.join(data_folder::STORE)).map_err(of_store)?;
+    let [before, now] = [compacted.before, compacted.now].map(|bytes| bytes.div_ceil(MEGABYTE));
+    if now == before {
+        return Ok(format!("the store uses {now} MB; there is no space to free\n"));
+    }
+    Ok(format!("compacted the store from {before} MB to {now} MB\n"))
+}
+
+fn of_store(error: StoreError) -> PaperError {
+    match error {
+        StoreError::InUse { .. } => PaperError::Running,
+        other => other.into(),
+    }
+}
+
+/// Takes the data folder; while a node runs on it, that node is to be told.
+fn hold(config: &Config) -> Result<dela_store::Hold, PaperError> {
+    fs::create_dir_all(&config.data)
+        .map_err(|source| PaperError::File { path: config.data.clone(), source })?;
+    dela_store::hold(&config.data.join(data_folder::STORE)).map_err(of_store)
+}
+
+fn told_to_sign(federation: &Belonging, founders: usize) -> String {
+    format!(
+        "\nThe federation is founded once all {founders} founders have signed its charter. This \
+         node has signed.\nStart it, and ask the other founders to start their nodes with\n\n    \
+         delad --federation {federation} --peer ADDRESS-OF-THIS-NODE\n\nThey can then read the \
+         charter with `dela federation` and sign it with `dela federation vote charter`.\n"
+    )
+}
+
+fn keys(config: &Config) -> Result<council::Keys, PaperError> {
+    if config.agency.is_none() {
+        return Err(PaperError::NoName);
+    }
+    Ok(council_keys(config, &identity(config)?))
+}
+
+fn identity(config: &Config) -> Result<Identity, PaperError> {
+    let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
+    let has_published = mark.published > Position::START;
+    Ok(open_identity(config, has_published)?)
+}
+
+/// Returns the text of a card, which is read once to say in which file one is not.
+fn read_card(path: &Path) -> Result<String, PaperError> {
+    let text = fs::read_to_string(path)
+        .map_err(|source| PaperError::File { path: path.to_owned(), source })?;
+    membership::card_from_text(&text)
+        .map_err(|source| PaperError::CardFile { path: path.to_owned(), source })?;
+    Ok(text)
+}

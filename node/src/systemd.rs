@@ -1,0 +1,136 @@
+//! Integration with systemd: readiness, status and watchdog notifications (`sd_notify(3)`).
+//!
+//! Notifications are lines of text sent to the socket in `NOTIFY_SOCKET`. Nothing is sent if that
+//! variable is not set.
+//!
+//! Invariant: a watchdog ping proves that the driver loop is responsive, not just that the process
+//! exists, so systemd restarts a node that hangs.
+
+use core::convert::Infallible;
+use core::time::Duration;
+use std::ffi::{OsStr, OsString};
+use std::net::SocketAddr;
+use std::{env, io};
+
+use dela_core::control::command::Command;
+use dela_core::control::status::Live;
+use tokio::sync::{oneshot, watch};
+
+use crate::node::Node;
+
+/// How often the manager is told how the node is, where it does not want to hear of it
+/// more often.
+const TELL_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Whoever has started this process, and wants to hear of it.
+#[derive(Debug, Default)]
+pub(crate) struct Supervisor {
+    socket: Option<OsString>,
+    /// After how long a silence it takes the process for dead.
+    patience: Option<Duration>,
+}
+
+impl Supervisor {
+    /// Returns the one that the environment names, as `sd_notify(3)` and
+    /// `sd_watchdog_enabled(3)` have it.
+    pub(crate) fn of_environment() -> Self {
+        let number = |name| env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
+        let own = u64::from(std::process::id());
+        let is_ours = number("WATCHDOG_PID").is_none_or(|id| id == own);
+        let patience = number("WATCHDOG_USEC").filter(|_| is_ours).map(Duration::from_micros);
+        Self { socket: env::var_os("NOTIFY_SOCKET"), patience }
+    }
+
+    /// Says that the process is alive, and what it does.
+    pub(crate) fn say(&self, what: &str) {
+        self.tell(&format!("WATCHDOG=1\nSTATUS={what}"));
+    }
+
+    /// Says that the node serves.
+    pub(crate) fn ready(&self, node: &Node) {
+        self.tell(&format!("READY=1\nSTATUS={}", in_words(node.http(), &node.live())));
+    }
+
+    /// Says that the process is about to end.
+    pub(crate) fn stopping(&self) {
+        self.tell("STOPPING=1");
+    }
+
+    /// Says how the node is from time to time, as long as its loop turns. Does not end:
+    /// why a loop has ended, the node itself tells.
+    pub(crate) fn follow<'a>(&'a self, node: &Node) -> impl Future<Output = Infallible> + use<'a> {
+        let every = self.patience.map_or(TELL_INTERVAL, |patience| patience / 3);
+        let (commands, http, live) = (node.commands(), node.http(), node.live());
+        async move {
+            while self.socket.is_some() {
+                tokio::time::sleep(every.min(TELL_INTERVAL)).await;
+                let (reply, turned) = oneshot::channel();
+                if commands.send(Command::Turn { reply }).await.is_err() || turned.await.is_err() {
+                    break;
+                }
+                self.say(&in_words(http, &live));
+            }
+            core::future::pending().await
+        }
+    }
+
+    fn tell(&self, lines: &str) {
+        if let Some(socket) = &self.socket
+            && let Err(error) = send(socket, lines.as_bytes())
+        {
+            tracing::warn!(%error, "cannot notify the service manager");
+        }
+    }
+}
+
+/// Says in one line how a node is.
+fn in_words(http: SocketAddr, live: &watch::Receiver<Live>) -> String {
+    match live.borrow().troubles.first() {
+        Some(trouble) => format!("serving http://{http}; {}", trouble.message),
+        None => format!("serving http://{http}"),
+    }
+}
+
+/// Sends lines to a socket: a path, or with an `@` a name of the kernel's.
+#[cfg(target_os = "linux")]
+fn send(socket: &OsStr, lines: &[u8]) -> io::Result<()> {
+    use std::os::linux::net::SocketAddrExt as _;
+    use std::os::unix::ffi::OsStrExt as _;
+    use std::os::unix::net::{self, UnixDatagram};
+    let address = match socket.as_bytes().strip_prefix(b"@") {
+        Some(name) => net::SocketAddr::from_abstract_name(name)?,
+        None => net::SocketAddr::from_pathname(socket)?,
+    };
+    UnixDatagram::unbound()?.send_to_addr(lines, &address).map(drop)
+}
+
+/// Elsewhere no manager listens in this way.
+#[cfg(not(target_os = "linux"))]
+fn send(_: &OsStr, _: &[u8]) -> io::Result<()> {
+    Ok(())
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::os::linux::net::SocketAddrExt as _;
+    use std::os::unix::net::{SocketAddr, UnixDatagram};
+
+    use super::*;
+
+    #[test]
+    fn a_manager_is_told_where_it_listens() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("notify");
+        let name = format!("dela-test-{}", std::process::id());
+        let abstract_address = SocketAddr::from_abstract_name(&name).unwrap();
+        for (socket, listening) in [
+            (path.clone().into_os_string(), UnixDatagram::bind(&path).unwrap()),
+            (format!("@{name}").into(), UnixDatagram::bind_addr(&abstract_address).unwrap()),
+        ] {
+            Supervisor { socket: Some(socket), patience: None }.say("works");
+            let mut said = [0; 64];
+            let length = listening.recv(&mut said).unwrap();
+            assert_eq!(&said[..length], b"WATCHDOG=1\nSTATUS=works");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Checks a store in a subprocess before the node opens it.
+//!
+//! Some kinds of corruption make the engine panic, sometimes on a background thread after the store
+//! has been opened, and in release builds a panic aborts the process. A separate process therefore
+//! opens, reads and closes the store first.
+//!
+//! Invariant: only a crash of the subprocess counts as a failure. The node runs into ordinary
+//! errors itself when it opens the store, and handles them there.
+
+use std::ffi::OsString;
+use std::io::{Read as _, Write as _};
+use std::path::Path;
+use std::process::{ExitCode, Stdio};
+
+use dela_os::subprocess::{Program, Role};
+use dela_protocol::id::FederationId;
+
+use crate::folder::Folder;
+use crate::{Options, StoreError, attempt};
+
+/// How much is kept of what it says last.
+const SAID_BYTES_MAX: u64 = 4 * 1024;
+
+/// The word that asks for everything to be read.
+const DEEP: &str = "deep";
+
+/// Has the store in `dir` opened, and read through if `deep`, by a process of its
+/// own; fails where that process dies.
+pub(crate) fn ask(
+    program: Program,
+    dir: &Path,
+    federation: &FederationId,
+    deep: bool,
+) -> Result<(), StoreError> {
+    let started = program.command(Role::Examiner).and_then(|mut command| {
+        command.arg(dir).arg(federation.to_string()).args(deep.then_some(DEEP));
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
+    });
+    let mut examiner = started.map_err(|error| StoreError::io(dir, error))?;
+    let mut said = String::new();
+    if let Some(mut stderr) = examiner.stderr.take() {
+        drop((&mut stderr).take(SAID_BYTES_MAX).read_to_string(&mut said));
+        drop(std::io::copy(&mut stderr, &mut std::io::sink()));
+    }
+    let status = examiner.wait().map_err(|error| StoreError::io(dir, error))?;
+    if status.success() {
+        return Ok(());
+    }
+    tracing::warn!(%status, said = said.trim(), "the process that checks the store crashed");
+    Err(StoreError::damaged(dir, "opening it crashes the process"))
+}
+
+/// Does what an examiner is started for: opens the store, and closes it again.
+pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
+    let dir = arguments.next();
+    let federation = arguments.next().and_then(|id| id.to_str()?.parse().ok());
+    let (Some(dir), Some(federation)) = (dir, federation) else {
+        drop(writeln!(std::io::stderr(), "expected a store path and a federation id"));
+        return ExitCode::FAILURE;
+    };
+    let deep = arguments.next().is_some_and(|word| word == DEEP);
+    // An error is told to the operator by the node, which meets it too.
+    drop(Folder::lent(dir.into()).and_then(|folder| {
+        let (tables, ..) = attempt(&folder, &federation, Options::default(), deep)?;
+        tables.db.flush().map_err(|error| StoreError::engine(folder.dir(), error))
+    }));
+    ExitCode::SUCCESS
+}

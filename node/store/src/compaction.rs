@@ -1,0 +1,328 @@
+//! Store compaction: rewrites the store to reclaim the disk space that the engine never releases,
+//! and recompresses the records as tightly as possible.
+//!
+//! Invariant: the store's folder always holds a complete store, either the old or the new one.
+//! Files left over from a crash are deleted when the store is next opened.
+
+use std::ffi::OsString;
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{self, ExitCode, Stdio};
+use std::time::Instant;
+use std::{fs, thread};
+
+use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder};
+use dela_os::disk::space;
+use dela_os::subprocess::{Program, Role};
+
+use crate::bundle::{Bundle, Bundler};
+use crate::compression::Packer;
+use crate::error::StoreError;
+use crate::folder::{Condition, Folder};
+use crate::tables::TableError;
+use crate::{FLUSH_EVERY_MS, LET_GO_POLL, LET_GO_WITHIN, open_engine, tables};
+
+/// How many bundles are written at a time: thirty pages of the engine, one or two megabytes.
+const BUNDLES_AT_ONCE: usize = 256;
+
+/// How much of the engine's cache a copy needs: each entry is read and written once.
+const CACHE_BYTES: u64 = 32 * 1024 * 1024;
+
+/// A smaller store has nothing to give back that an operator would miss.
+const GROWN_BYTES_MIN: u64 = 64 * 1024 * 1024;
+
+/// Room that is left for all others on the disk while a store is there twice.
+const SPARE_BYTES: u64 = 512 * 1024 * 1024;
+
+/// Says how many bytes the store took when it was written anew.
+const COMPACTED: &str = "compacted";
+
+/// Says that the store has grown.
+const GROWN: &str = "grown";
+
+/// How many bytes a store took, and takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Compacted {
+    /// Before.
+    pub before: u64,
+    /// Now.
+    pub now: u64,
+}
+
+/// Writes the store in `dir` anew and puts it in the place of the old one.
+///
+/// # Errors
+///
+/// When a node uses it, when it is damaged, or when there is no room for both. The old store stays
+/// as it was then.
+pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
+    let folder = Folder::take(dir)?;
+    if !folder.holds_store() {
+        return Ok(Compacted { before: 0, now: 0 });
+    }
+    if folder.begin()? == Condition::Damaged {
+        return Err(StoreError::damaged(dir, "an earlier read failed"));
+    }
+    clear(dir)?;
+    // Where an operator has put a link to another disk, the store stays on that.
+    let dir = &fs::canonicalize(dir).map_err(at(dir))?;
+    let new = beside(dir);
+    fs::create_dir(&new).map_err(at(&new))?;
+    let copied = copy(dir, &new);
+    folder.end()?;
+    if let Err(error) = copied {
+        drop(fs::remove_dir_all(&new));
+        return Err(error.of(dir));
+    }
+    let (before, now) = (size(dir).map_err(at(dir))?, size(&new).map_err(at(&new))?);
+    let kept = if now < before { &new } else { dir };
+    // Whoever looks next need not try again before it has grown.
+    fs::write(kept.join(COMPACTED), format!("{}\n", now.min(before))).map_err(at(kept))?;
+    let exchanged = if now < before { take_place(dir, &new).map_err(at(dir)) } else { Ok(()) };
+    // Now the old one, or the new one that is not to take its place.
+    fs::remove_dir_all(&new).map_err(at(&new))?;
+    exchanged?;
+    Ok(Compacted { before, now: now.min(before) })
+}
+
+/// Removes what a compaction has left that was broken off. For who has the folder.
+pub(crate) fn clear(dir: &Path) -> Result<(), StoreError> {
+    let left = beside(&fs::canonicalize(dir).map_err(at(dir))?);
+    if left.exists() { fs::remove_dir_all(&left).map_err(at(&left)) } else { Ok(()) }
+}
+
+fn at(path: &Path) -> impl Fn(io::Error) -> StoreError {
+    let path = path.to_owned();
+    move |error| StoreError::io(&path, error)
+}
+
+/// Puts the new folder in the place of the old one, with what is ours of that.
+fn take_place(dir: &Path, new: &Path) -> io::Result<()> {
+    for name in Folder::KEPT {
+        match fs::copy(dir.join(name), new.join(name)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
+    }
+    // The engine leaves its largest values to the system, and the old ones are gone soon.
+    sync_all(new)?;
+    exchange(dir, new)
+}
+
+/// Notes for the next start whether a store takes much more room than what it holds needs: the
+/// bytes of all its records, as they were signed.
+pub(crate) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
+    let last = fs::read_to_string(dir.join(COMPACTED)).ok();
+    let last = last.and_then(|text| text.trim().parse().ok());
+    if is_grown(size(dir)?, held, last) { fs::write(dir.join(GROWN), "") } else { Ok(()) }
+}
+
+/// Returns whether a store has much to give back. Where nothing was replaced yet, it takes less
+/// than half of what it holds has as it was signed.
+const fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
+    let last = match last {
+        Some(last) => last,
+        None => 0,
+    };
+    bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last / 4 * 3
+}
+
+/// Writes the store in `dir` anew where it was found to have grown, and there is room for both.
+/// That takes some seconds for a hundred thousand records, so it is for the start of a process;
+/// and since the engine may end whoever meets damage, a process of its own does it. Where that
+/// fails, the store is as it was, and it is tried again when that has grown further.
+pub fn compact_grown(program: Program, dir: &Path) {
+    let mark = dir.join(GROWN);
+    if !mark.exists() {
+        return;
+    }
+    let Ok((before, free)) = size(dir).and_then(|bytes| Ok((bytes, space(dir)?.0))) else { return };
+    if free < before.saturating_add(SPARE_BYTES) || fs::remove_file(&mark).is_err() {
+        return;
+    }
+    tracing::info!(bytes = before, "the store has grown; compacting it before the node starts");
+    let begun = Instant::now();
+    let written = program.command(Role::Compactor).and_then(|mut command| {
+        let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
+        // It ends when this is closed, also by the end of this process.
+        let _held = child.stdin.take();
+        child.wait()
+    });
+    match (written, size(dir)) {
+        (Ok(status), Ok(bytes)) if status.success() => {
+            tracing::info!(bytes, before, took = ?begun.elapsed(), "compacted the store");
+        }
+        (written, _) => {
+            tracing::warn!(?written, "cannot compact the store; it is unchanged");
+            if let Err(error) = fs::write(dir.join(COMPACTED), format!("{before}\n")) {
+                tracing::debug!(%error, "compaction will be retried at the next start");
+            }
+        }
+    }
+}
+
+/// Does what a process is started for by [`compact_grown`].
+pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
+    thread::spawn(|| {
+        // Whoever starts the node next must not find its store taken by this process.
+        drop(io::stdin().read(&mut [0]));
+        #[expect(clippy::exit, reason = "nothing is to be tidied up: the next run does that")]
+        process::exit(1);
+    });
+    let compacted = arguments.next().map(|dir| compact(Path::new(&dir)));
+    match compacted {
+        Some(Ok(_)) => ExitCode::SUCCESS,
+        Some(Err(error)) => {
+            drop(writeln!(io::stderr(), "{error}"));
+            ExitCode::FAILURE
+        }
+        None => ExitCode::FAILURE,
+    }
+}
+
+fn beside(dir: &Path) -> PathBuf {
+    let mut path = dir.as_os_str().to_owned();
+    path.push(DRAFT);
+    path.into()
+}
+
+/// Copies all trees, and lets go of both stores.
+fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
+    let open = |path: &Path| {
+        let engine = sled::Config::new().path(path).cache_capacity(CACHE_BYTES);
+        open_engine(&engine.flush_every_ms(Some(FLUSH_EVERY_MS)))
+    };
+    let (old, new) = (open(from)?, open(to)?);
+    for name in old.tree_names() {
+        let (read, written) = (old.open_tree(&name)?, new.open_tree(&name)?);
+        let is_whole = if name == tables::RECORDS.as_bytes() {
+            rebundle(&read, &written)?;
+            count_records(&written)? == count_records(&read)?
+        } else {
+            for entry in &read {
+                let (key, value) = entry?;
+                written.insert(key, value)?;
+            }
+            written.len() == read.len()
+        };
+        if !is_whole {
+            return Err(tables::damaged("a table was not copied completely"));
+        }
+    }
+    new.flush()?;
+    drop((old, new));
+    // The engine's own threads write until they end, and by the name of the folder: the two may
+    // not change places before.
+    let begun = Instant::now();
+    while !(has_let_go(from) && has_let_go(to)) {
+        if begun.elapsed() > LET_GO_WITHIN {
+            let held = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
+            return Err(sled::Error::Io(held).into());
+        }
+        thread::sleep(LET_GO_POLL);
+    }
+    Ok(())
+}
+
+/// Copies records into bundles that are full, whatever they lay in.
+fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
+    let mut packer = Packer::anew().map_err(sled::Error::Io)?;
+    let mut bundler = Bundler::new(&mut packer);
+    let (mut made, mut agency) = (Vec::new(), 0);
+    let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
+    for entry in read {
+        let (key, value) = entry?;
+        let before = core::mem::replace(&mut agency, tables::key_number(&key)?);
+        if agency != before {
+            made.extend(bundler.close().map(keyed(before)));
+        }
+        for record in Bundle::read(&key, &value)?.records() {
+            made.extend(bundler.add(record.label, record.bytes()?).map(keyed(agency)));
+        }
+        if made.len() >= BUNDLES_AT_ONCE {
+            write_once(written, core::mem::take(&mut made))?;
+        }
+    }
+    made.extend(bundler.close().map(keyed(agency)));
+    write_once(written, made)
+}
+
+/// Writes the keys first, with nothing under them. The engine writes a page anew, with all its
+/// values, when it is divided: those that are put into pages that are there are written once.
+fn write_once(table: &sled::Tree, entries: Vec<([u8; 16], Vec<u8>)>) -> Result<(), TableError> {
+    for (key, _) in &entries {
+        table.insert(key, &[])?;
+    }
+    for (key, value) in entries {
+        table.insert(key, value)?;
+    }
+    Ok(())
+}
+
+fn count_records(table: &sled::Tree) -> Result<usize, TableError> {
+    let counts = table.iter().map(|entry| {
+        let (key, value) = entry?;
+        Ok(Bundle::read(&key, &value)?.records().count())
+    });
+    counts.sum()
+}
+
+fn has_let_go(dir: &Path) -> bool {
+    fs::File::open(dir.join("db")).is_ok_and(|file| file.try_lock().is_ok())
+}
+
+/// Has two folders change places at one moment. Where the system cannot, nothing is changed:
+/// between two steps there would be no store.
+fn exchange(one: &Path, other: &Path) -> io::Result<()> {
+    #[cfg(any(target_os = "linux", target_vendor = "apple"))]
+    {
+        use rustix::fs::{CWD, RenameFlags, renameat_with};
+        renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)?;
+        sync_folder(folder_of(one))
+    }
+    #[cfg(not(any(target_os = "linux", target_vendor = "apple")))]
+    {
+        let _ = (one, other);
+        Err(io::ErrorKind::Unsupported.into())
+    }
+}
+
+fn size(dir: &Path) -> io::Result<u64> {
+    let mut bytes = 0;
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        let metadata = entry.metadata()?;
+        bytes += if metadata.is_dir() { size(&entry.path())? } else { metadata.len() };
+    }
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_store_has_grown_that_takes_what_it_holds_would_unpacked() {
+        const MB: u64 = 1024 * 1024;
+        for (bytes, held, last, expected) in [
+            (60 * MB, MB, None, false),
+            (100 * MB, 101 * MB, None, false),
+            (100 * MB, 100 * MB, None, true),
+            (100 * MB, 50 * MB, Some(90 * MB), false),
+            (140 * MB, 50 * MB, Some(90 * MB), true),
+        ] {
+            assert_eq!(is_grown(bytes, held, last), expected, "{bytes}, {held} after {last:?}");
+        }
+    }
+
+    #[test]
+    fn what_has_grown_is_noted_for_the_next_start() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = fs::File::create(dir.path().join("db")).unwrap();
+        file.set_len(GROWN_BYTES_MIN).unwrap();
+        note_growth(dir.path(), GROWN_BYTES_MIN * 2).unwrap();
+        assert!(!dir.path().join(GROWN).exists());
+        note_growth(dir.path(), GROWN_BYTES_MIN / 2).unwrap();
+        assert!(dir.path().join(GROWN).exists());
+    }
+}

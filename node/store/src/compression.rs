@@ -1,0 +1,146 @@
+//! Dictionary compression (zstd) for bundles of records.
+//!
+//! A bundle is short and may hold a single record, so it compresses poorly by itself. A dictionary
+//! of text that descriptions share (vocabularies, Swedish) compensates. See
+//! docs/decisions/0002-sled-behind-a-port.md.
+//!
+//! Invariant: each stored value identifies its codec, and a codec never changes. A better
+//! dictionary is added as a new codec; `examples/train_dictionary.rs` trains one.
+
+use std::cell::RefCell;
+use std::io;
+use std::sync::LazyLock;
+
+use dela_protocol::limits::RECORD_BYTES_MAX;
+use dela_protocol::record::Record;
+use zstd::bulk::{Compressor, Decompressor};
+use zstd::dict::{DecoderDictionary, EncoderDictionary};
+
+/// As it came: what does not get smaller.
+const PLAIN: u8 = 0;
+/// Zstandard with the first dictionary.
+const ZSTD_1: u8 = 1;
+
+/// The first dictionary; `the_dictionary_never_changes` pins it.
+const DICTIONARY_1: &[u8] = include_bytes!("record.zdict");
+
+/// For records as they come: a node that catches up has a hundred thousand to take in. Level 3
+/// takes half as long again, for a store of real ones that is 5 % smaller.
+const LEVEL_AT_ONCE: i32 = 1;
+
+/// For records that are written anew, which nobody waits for.
+const LEVEL_ANEW: i32 = 6;
+
+static AT_ONCE_1: LazyLock<EncoderDictionary<'static>> =
+    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_AT_ONCE));
+static ANEW_1: LazyLock<EncoderDictionary<'static>> =
+    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_ANEW));
+static DECODER_1: LazyLock<DecoderDictionary<'static>> =
+    LazyLock::new(|| DecoderDictionary::copy(DICTIONARY_1));
+
+/// Compresses records; keeps its working memory between them.
+pub(crate) struct Packer(Compressor<'static>);
+
+impl Packer {
+    /// Returns a packer for records as they come.
+    pub(crate) fn at_once() -> io::Result<Self> {
+        Self::with(&AT_ONCE_1)
+    }
+
+    /// Returns a packer for records that are written anew.
+    pub(crate) fn anew() -> io::Result<Self> {
+        Self::with(&ANEW_1)
+    }
+
+    fn with(dictionary: &'static EncoderDictionary<'static>) -> io::Result<Self> {
+        let mut compressor = Compressor::with_prepared_dictionary(dictionary)?;
+        // Our own codec byte says which dictionary it is.
+        compressor.include_dictid(false)?;
+        Ok(Self(compressor))
+    }
+
+    /// Returns the codec and the bytes to store.
+    pub(crate) fn pack(&mut self, record: &[u8]) -> (u8, Vec<u8>) {
+        match self.0.compress(record) {
+            Ok(packed) if packed.len() < record.len() => (ZSTD_1, packed),
+            Ok(_) | Err(_) => (PLAIN, record.to_vec()),
+        }
+    }
+}
+
+/// Returns how many bytes records take when each is packed by itself, as small as it gets: what
+/// `dela-testnet bench` holds the size of a store against.
+pub fn packed_bytes(records: &[Record]) -> io::Result<usize> {
+    let mut packer = Packer::anew()?;
+    Ok(records.iter().map(|record| packer.pack(record.bytes()).1.len()).sum())
+}
+
+/// Returns what was stored as `bytes` with this codec; never more
+/// than a record may be long, whatever the bytes claim.
+pub(crate) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
+    thread_local! {
+        static UNPACKER: RefCell<Option<Decompressor<'static>>> = const { RefCell::new(None) };
+    }
+    match codec {
+        PLAIN => Ok(bytes.to_vec()),
+        ZSTD_1 => UNPACKER.with_borrow_mut(|slot| {
+            let unpacker = match slot {
+                Some(unpacker) => unpacker,
+                None => slot.insert(Decompressor::with_prepared_dictionary(&DECODER_1)?),
+            };
+            let claimed = zstd::zstd_safe::get_frame_content_size(bytes).ok().flatten();
+            let claimed = claimed.and_then(|length| usize::try_from(length).ok());
+            unpacker.decompress(bytes, claimed.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
+        }),
+        _ => Err(io::Error::other(format!("a record uses the unknown codec {codec}"))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_dictionary_never_changes() {
+        assert_eq!(
+            blake3::hash(DICTIONARY_1).to_hex().as_str(),
+            "49326f2bcbf84a3bddd671dc3293c1fa2e7567ab67258ed42131d588d5683670",
+            "stores written with this dictionary could no longer be read: add another instead"
+        );
+        assert!(DICTIONARY_1.len() <= 64 * 1024);
+    }
+
+    #[test]
+    fn records_come_back_and_what_does_not_shrink_is_kept_plain() {
+        let mut packer = Packer::at_once().unwrap();
+        let text = "Luftkvalitet i Norrvik. http://www.w3.org/ns/dcat#Dataset".repeat(9);
+        let noise: Vec<u8> = blake3::Hasher::new().finalize_xof().fill_to(300);
+        for (record, codec) in [(text.into_bytes(), ZSTD_1), (noise, PLAIN), (Vec::new(), PLAIN)] {
+            let (found, stored) = packer.pack(&record);
+            assert_eq!(found, codec);
+            assert_eq!(unpack(found, &stored).unwrap(), record);
+        }
+    }
+
+    #[test]
+    fn a_value_that_claims_to_be_huge_is_refused() {
+        let bomb = vec![0; RECORD_BYTES_MAX + 1];
+        let (codec, packed) = Packer::at_once().unwrap().pack(&bomb);
+        assert!(packed.len() < 1_000);
+        assert!(unpack(codec, &packed).is_err());
+        assert!(unpack(9, b"?").is_err());
+        assert!(unpack(ZSTD_1, b"not zstd").is_err());
+    }
+
+    trait FillTo {
+        fn fill_to(self, length: usize) -> Vec<u8>;
+    }
+
+    impl FillTo for blake3::OutputReader {
+        fn fill_to(mut self, length: usize) -> Vec<u8> {
+            let mut bytes = vec![0; length];
+            self.fill(&mut bytes);
+            bytes
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! An in-memory index from each entity to the position of its newest record.
+//!
+//! Entity ids are hashes, and small random keys are the engine's worst case: it reads and writes a
+//! page for each. Lookups therefore use memory, at about 65 bytes per entity, and the ids are
+//! stored on disk in arrival order, in rows of [`ROW`] positions.
+//!
+//! Invariant: the in-memory index matches the stored rows whenever a reader can see it.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::id::EntityId;
+use dela_protocol::record::Position;
+
+use crate::tables;
+use crate::tables::{TableError, Writes};
+
+/// So many positions are a kilobyte, which is written anew when one of them changes.
+const ROW: u64 = 64;
+
+/// The table that format 1 had for this, by entity.
+const FORMER: &str = "entities";
+
+/// The place in its row, and the entity.
+type Cell = [u8; 1 + EntityId::BYTES];
+
+/// An entity and the number of its agency, in the same order as numbers, which compare faster than
+/// bytes.
+type Key = (u64, u64, u32);
+
+/// Positions by entity and number of its agency.
+#[derive(Debug, Default)]
+pub(crate) struct Newest(BTreeMap<Key, Position>);
+
+/// Entities of one agency whose newest record changes; `None` where there is none any more.
+pub(crate) type Moves = BTreeMap<EntityId, Option<Position>>;
+
+impl Newest {
+    /// Reads all rows.
+    pub(crate) fn read(rows: &sled::Tree) -> Result<Self, TableError> {
+        let mut all = Vec::new();
+        for entry in rows {
+            let (key, value) = entry?;
+            let (number, first) = (tables::key_number(&key)?, tables::key_position(&key)?);
+            for [place, entity @ ..] in cells(&value)? {
+                let seq = first.seq.saturating_add(u64::from(*place));
+                all.push((
+                    key_of(&EntityId::from_bytes(*entity), number),
+                    Position { seq, ..first },
+                ));
+            }
+        }
+        all.sort_unstable();
+        Ok(Self(all.into_iter().collect()))
+    }
+
+    /// Returns where the newest record of an agency about an entity stands.
+    pub(crate) fn position(&self, number: u32, entity: &EntityId) -> Option<Position> {
+        self.0.get(&key_of(entity, number)).copied()
+    }
+
+    /// Returns entities from this one on, each with the number of an agency and a position.
+    pub(crate) fn onwards(
+        &self,
+        first: EntityId,
+    ) -> impl Iterator<Item = (EntityId, u32, Position)> {
+        self.0.range(key_of(&first, 0)..).map(|((high, low, number), position)| {
+            let entity = u128::from(*high) << 64 | u128::from(*low);
+            (EntityId::from_bytes(entity.to_be_bytes()), *number, *position)
+        })
+    }
+
+    /// Returns the rows that are to be written for moves.
+    pub(crate) fn rows_after(
+        &self,
+        number: u32,
+        moves: &Moves,
+        rows: &sled::Tree,
+    ) -> Result<Writes, TableError> {
+        let mut changed: BTreeMap<[u8; 16], BTreeSet<Cell>> = BTreeMap::new();
+        for (entity, to) in moves {
+            for (position, is_there) in [(self.position(number, entity), false), (*to, true)] {
+                let Some(position) = position else { continue };
+                let (key, cell) = cell(number, position, entity);
+                let row = match changed.entry(key) {
+                    Entry::Occupied(row) => row.into_mut(),
+                    Entry::Vacant(row) => {
+                        let held = rows.get(key)?.unwrap_or_default();
+                        row.insert(cells(&held)?.iter().copied().collect())
+                    }
+                };
+                if is_there {
+                    row.insert(cell);
+                } else {
+                    row.remove(&cell);
+                }
+            }
+        }
+        let value =
+            |row: BTreeSet<Cell>| (!row.is_empty()).then(|| row.into_iter().flatten().collect());
+        Ok(changed.into_iter().map(|(key, row)| (key, value(row))).collect())
+    }
+
+    /// Takes in moves whose rows were written.
+    pub(crate) fn apply(&mut self, number: u32, moves: &Moves) {
+        for (entity, to) in moves {
+            match to {
+                Some(to) => self.0.insert(key_of(entity, number), *to),
+                None => self.0.remove(&key_of(entity, number)),
+            };
+        }
+    }
+}
+
+/// Makes rows of the table of format 1, if that is there. It goes once they are on the disk, so
+/// what is broken off is done again.
+pub(crate) fn take_over(db: &sled::Db, rows: &sled::Tree) -> Result<(), TableError> {
+    if !db.tree_names().iter().any(|name| name == FORMER.as_bytes()) {
+        return Ok(());
+    }
+    let mut made: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
+    for entry in &db.open_tree(FORMER)? {
+        let (key, value) = entry?;
+        let (entity, number) = tables::key_entity(&key)?;
+        let (key, cell) = cell(number, tables::read_position(&value)?, &entity);
+        made.entry(key).or_default().extend(cell);
+    }
+    for (key, row) in made {
+        rows.insert(key, row)?;
+    }
+    db.flush()?;
+    db.drop_tree(FORMER)?;
+    db.flush()?;
+    Ok(())
+}
+
+fn key_of(entity: &EntityId, number: u32) -> Key {
+    let half = |bytes: Option<&[u8; 8]>| bytes.copied().map_or(0, u64::from_be_bytes);
+    (half(entity.as_bytes().first_chunk()), half(entity.as_bytes().last_chunk()), number)
+}
+
+/// Returns the key of the row of a position, and what stands there for an entity.
+fn cell(number: u32, position: Position, entity: &EntityId) -> ([u8; 16], Cell) {
+    let place = (position.seq % ROW) as u8;
+    let mut cell = [place; size_of::<Cell>()];
+    cell[1..].copy_from_slice(entity.as_bytes());
+    let first = Position { seq: position.seq - u64::from(place), ..position };
+    (tables::record_key(number, first), cell)
+}
+
+fn cells(row: &[u8]) -> Result<&[Cell], TableError> {
+    match row.as_chunks() {
+        (cells, []) => Ok(cells),
+        _ => Err(tables::damaged("a row of entities is invalid")),
+    }
+}

@@ -1,0 +1,301 @@
+//! Read access to the store from other threads.
+//!
+//! Invariants: each lookup sees a commit either completely or not at all, including a lookup of an
+//! entity followed by its record. A reader never sees a record whose own signature has not been
+//! verified.
+
+use std::sync::Arc;
+
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::{Position, Record, RecordKind};
+use dela_protocol::store::Standing;
+use dela_protocol::time::Timestamp;
+
+use crate::bundle::Packed;
+use crate::error::StoreError;
+use crate::tables::{TableError, Verified};
+use crate::versions::Version;
+use crate::{Shared, tables, versions};
+
+/// Reads from the store, from any thread.
+#[derive(Debug, Clone)]
+pub struct Reader {
+    shared: Arc<Shared>,
+}
+
+/// Something in the index changed: a record about an entity came, or the last
+/// one went.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Change {
+    /// Its number in this store's log; the first is 1.
+    pub number: u64,
+    /// When, by this node's clock.
+    pub at: Timestamp,
+    /// Whose catalogue.
+    pub agency: AgencyId,
+    /// What.
+    pub entity: EntityId,
+}
+
+impl Reader {
+    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self { shared }
+    }
+
+    /// Returns the number that names this store's log of changes. It differs
+    /// after the store was lost, so that who followed the old log notices.
+    pub fn origin(&self) -> u64 {
+        self.shared.origin
+    }
+
+    /// Returns the state of every agency's catalogue.
+    pub fn catalogues(&self) -> Vec<Arc<Catalogue>> {
+        self.shared.directory().catalogues.clone()
+    }
+
+    /// Returns the state of every agency's catalogue, and the number of the last
+    /// change that is taken in there.
+    pub fn catalogues_through(&self) -> (Vec<Arc<Catalogue>>, u64) {
+        let directory = self.shared.directory();
+        (directory.catalogues.clone(), directory.last_change)
+    }
+
+    /// Returns the state of one agency's catalogue.
+    pub fn catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
+        self.shared.directory().of(agency).cloned()
+    }
+
+    /// Returns the newest record about an entity, also where it is a
+    /// withdrawal.
+    pub fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
+        self.shared.check_damage(self.find_newest(entity, |_| true))
+    }
+
+    fn find_newest(
+        &self,
+        entity: &EntityId,
+        is_wanted: impl Fn(u32) -> bool,
+    ) -> Result<Option<Record>, TableError> {
+        let mut later = None;
+        for found in self.shared.tables.records_about(entity, is_wanted) {
+            let (number, record, standing) = found?;
+            if !self.shared.is_shown(number, record.position(), standing) {
+                continue;
+            }
+            // What is shown was verified, and so found to be about the entity
+            // it names; only in a record of a later kind no IRI proves that.
+            match record.kind() {
+                RecordKind::Later(_) => later = later.or(Some(record)),
+                _ => return Ok(Some(record)),
+            }
+        }
+        Ok(later)
+    }
+
+    /// Returns the newest record that an agency has about an entity of its own.
+    pub fn newest_of(
+        &self,
+        agency: &AgencyId,
+        entity: &EntityId,
+    ) -> Result<Option<Record>, StoreError> {
+        let Some(number) = self.shared.number(agency) else { return Ok(None) };
+        self.shared.check_damage(self.find_newest(entity, |found| found == number))
+    }
+
+    /// Returns whose an entity is, without reading what was said of it.
+    pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
+        let first = self.shared.tables.newest().onwards(*entity).next();
+        let (_, number, _) = first.filter(|(found, ..)| found == entity)?;
+        self.shared.agency(number)
+    }
+
+    /// Returns what this node saw of an entity before its newest record, the
+    /// newest first; none of what a node that came later could not see.
+    pub fn versions(&self, newest: &Record) -> Result<Vec<Version>, StoreError> {
+        self.shared.check_damage(self.find_versions(newest))
+    }
+
+    fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
+        let Some(number) = self.shared.number(&newest.agency()) else { return Ok(Vec::new()) };
+        let key = tables::entity_key(&newest.entity(), number);
+        let value = self.shared.tables.versions.get(key)?;
+        let mut found =
+            value.map(|value| versions::decode(&value)).transpose()?.unwrap_or_default();
+        found.retain(|version| version.position < newest.position());
+        found.reverse();
+        Ok(found)
+    }
+
+    /// Returns all records held of an agency, by position. After an error there
+    /// is nothing more.
+    pub fn records(&self, agency: &AgencyId) -> impl Iterator<Item = Result<Record, StoreError>> {
+        let shared = &*self.shared;
+        let all = shared.number(agency).into_iter().flat_map(move |number| {
+            shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
+                let is_shown =
+                    |one: &Packed| shared.is_shown(number, one.label.position, one.label.standing);
+                match bundle {
+                    Ok(bundle) => {
+                        bundle.records().filter(is_shown).map(|one| one.unpack()).collect()
+                    }
+                    Err(error) => vec![Err(error)],
+                }
+            })
+        });
+        all.scan(false, |has_failed, record| {
+            (!core::mem::replace(has_failed, record.is_err())).then(|| shared.check_damage(record))
+        })
+    }
+
+    /// Returns every entity of which something is held, also a withdrawal, each
+    /// once.
+    pub fn entities(&self) -> impl Iterator<Item = EntityId> {
+        self.entities_after(None)
+    }
+
+    /// Returns the same by id, from the one that follows `after`.
+    pub fn entities_after(&self, after: Option<EntityId>) -> impl Iterator<Item = EntityId> {
+        let first = after.unwrap_or(EntityId::from_bytes([0; EntityId::BYTES]));
+        self.entities_from(first).filter(move |entity| Some(*entity) != after)
+    }
+
+    /// Each is looked up anew, so that who reads slowly keeps no commit waiting.
+    fn entities_from(&self, first: EntityId) -> impl Iterator<Item = EntityId> {
+        let mut before = None;
+        core::iter::from_fn(move || {
+            let newest = self.shared.tables.newest();
+            let mut onwards = newest.onwards(before.unwrap_or(first));
+            before = Some(onwards.find(|(entity, ..)| Some(*entity) != before)?.0);
+            before
+        })
+    }
+
+    /// Returns the entities whose id begins with these hexadecimal digits, at
+    /// most `limit` of them, each once.
+    pub fn beginning_with(&self, digits: &str, limit: usize) -> Vec<EntityId> {
+        let Ok(first) = format!("{digits:0<0$}", 2 * EntityId::BYTES).parse() else {
+            return Vec::new();
+        };
+        let onwards = self.entities_from(first);
+        onwards.take_while(|entity| entity.to_string().starts_with(digits)).take(limit).collect()
+    }
+
+    /// Returns changes after the one of that number, in order, at most `limit`.
+    pub fn changes_after(&self, number: u64, limit: usize) -> Result<Vec<Change>, StoreError> {
+        self.shared.check_damage(self.find_changes(number, limit))
+    }
+
+    fn find_changes(&self, number: u64, limit: usize) -> Result<Vec<Change>, TableError> {
+        let log = &self.shared.tables.changes;
+        let next = number.saturating_add(1).to_be_bytes();
+        // The commit that holds the next change may begin before it.
+        let begin = match log.range(..=next).next_back() {
+            Some(entry) => entry?.0,
+            None => sled::IVec::from(&next),
+        };
+        let last = self.shared.directory().last_change;
+        let mut changes = Vec::new();
+        for entry in log.range(begin..) {
+            let (key, value) = entry?;
+            let commit = tables::commit(&key, &value)?;
+            let agency = self.shared.agency(commit.agency);
+            let agency =
+                agency.ok_or_else(|| tables::damaged("a change refers to an unknown agency"))?;
+            for (number_of, entity) in (commit.first..).zip(commit.entities) {
+                if changes.len() >= limit || number_of > last {
+                    return Ok(changes);
+                }
+                if number_of > number {
+                    changes.push(Change { number: number_of, at: commit.at, agency, entity });
+                }
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Returns the number of the last change that can be followed; 0 before the
+    /// first.
+    pub fn last_change(&self) -> Result<u64, StoreError> {
+        Ok(self.shared.directory().last_change)
+    }
+
+    /// Returns the number of the oldest change still in the log; of the next
+    /// one to come, while the log is empty. Who has followed only to before the
+    /// one before it has missed some, and must read everything.
+    pub fn first_change(&self) -> Result<u64, StoreError> {
+        let first = self.shared.tables.changes.first().map_err(TableError::from);
+        let first = first
+            .and_then(|entry| entry.map(|(key, value)| tables::commit(&key, &value)).transpose());
+        Ok(self.shared.check_damage(first)?.map_or(1, |commit| commit.first))
+    }
+
+    /// Returns when the newest change was; `None` before the first.
+    pub fn changed_at(&self) -> Result<Option<Timestamp>, StoreError> {
+        let last = self.shared.tables.last_commit();
+        Ok(self.shared.check_damage(last)?.map(|commit| commit.at))
+    }
+
+    /// Returns the number of the first change at `moment` or later that is still
+    /// in the log; of the next one to come, if there is none.
+    pub fn first_change_since(&self, moment: Timestamp) -> Result<u64, StoreError> {
+        self.shared.check_damage(self.find_first_since(moment))
+    }
+
+    /// Searches by halves: numbers and times of the log grow together.
+    fn find_first_since(&self, moment: Timestamp) -> Result<u64, TableError> {
+        let log = &self.shared.tables.changes;
+        let Some((key, value)) = log.first()? else { return Ok(1) };
+        let mut low = tables::commit(&key, &value)?.first;
+        let mut high = self.shared.tables.last_commit()?.map_or(low, |commit| commit.last() + 1);
+        while low < high {
+            let middle = low.midpoint(high).to_be_bytes();
+            // What is dropped meanwhile lies before the rest of the log.
+            let Some(entry) = log.range(..=middle).next_back() else {
+                low = u64::from_be_bytes(middle) + 1;
+                continue;
+            };
+            let (key, value) = entry?;
+            let commit = tables::commit(&key, &value)?;
+            if commit.at < moment {
+                low = commit.last() + 1;
+            } else {
+                high = commit.first.max(low);
+            }
+        }
+        Ok(low)
+    }
+
+    /// Reads the whole store and returns how much there is, or the first thing
+    /// that is not as it was written.
+    pub fn verify(&self) -> Result<Verified, StoreError> {
+        self.shared.verify()
+    }
+
+    /// Returns the record at a position.
+    pub fn record(
+        &self,
+        agency: &AgencyId,
+        position: Position,
+    ) -> Result<Option<Record>, StoreError> {
+        let Some(number) = self.shared.number(agency) else { return Ok(None) };
+        let found = self.shared.check_damage(self.shared.tables.record(number, position))?;
+        let shown = found.filter(|(_, at)| self.shared.is_shown(number, position, *at));
+        Ok(shown.map(|(record, _)| record))
+    }
+}
+
+impl Shared {
+    /// Returns whether a record that is kept with this standing may be shown.
+    fn is_shown(&self, number: u32, position: Position, standing: Standing) -> bool {
+        match standing {
+            Standing::Verified => true,
+            Standing::Quarantined => false,
+            Standing::Unverified => {
+                let directory = self.directory();
+                let catalogue = directory.catalogue(number);
+                catalogue.is_some_and(|catalogue| position <= catalogue.checked)
+            }
+        }
+    }
+}

@@ -1,0 +1,520 @@
+//! The store's schema: its tables and the encoding of their keys and values.
+//!
+//! | table        | key                                  | value                                   |
+//! | ------------ | ------------------------------------ | --------------------------------------- |
+//! | `meta`       | name                                 | `origin`: 8 random bytes                |
+//! | `agencies`   | agency id, 32                        | agency number, 4                        |
+//! | `catalogues` | agency number, 4                     | [`Catalogue::encode`]                   |
+//! | `records`    | agency number, 4; epoch, 4; seq, 8   | [records up to there](super::bundle)    |
+//! | `newest`     | agency number, 4; epoch, 4; seq, 8   | [entities from there](super::newest)    |
+//! | `versions`   | entity id, 16; agency number, 4      | [earlier records](super::versions)      |
+//! | `changes`    | number of the first change, 8        | time, 8; agency number, 4; entity ids   |
+//!
+//! All numbers are big-endian, so keys sort numerically. Agencies are numbered in order of arrival.
+//! This shortens a record's key from 44 to 16 bytes, and one agency's records arrive in key order,
+//! which the engine writes three times faster than random order.
+//!
+//! An entity's key includes the agency because the entity id in a record of an unknown, newer kind
+//! cannot be validated: an agency that reuses another's id must not hide the other's record.
+//! Changes are stored per commit, because even the smallest entry costs the engine 150 bytes.
+//!
+//! Invariant: all tables are updated together, in one transaction.
+
+use core::ops::Bound;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::id::{AgencyId, EntityId, FederationId};
+use dela_protocol::record::{Position, Record};
+use dela_protocol::set_digest::SetDigest;
+use dela_protocol::store::Standing;
+use dela_protocol::time::Timestamp;
+
+use crate::bundle::Bundle;
+use crate::latest;
+use crate::latest::Newest;
+use crate::recent_cache::Recent;
+
+/// The name of the table of records.
+pub(crate) const RECORDS: &str = "records";
+
+/// Values by the key of a position; `None` where one goes.
+pub(crate) type Writes = BTreeMap<[u8; 16], Option<Vec<u8>>>;
+
+/// The trees of the engine, and what is kept of them in memory.
+#[derive(Debug)]
+pub(crate) struct Tables {
+    pub(crate) db: sled::Db,
+    pub(crate) meta: sled::Tree,
+    pub(crate) agencies: sled::Tree,
+    pub(crate) catalogues: sled::Tree,
+    pub(crate) records: sled::Tree,
+    pub(crate) rows: sled::Tree,
+    pub(crate) versions: sled::Tree,
+    pub(crate) changes: sled::Tree,
+    /// A commit has it to itself, so who holds it finds the records that it names. It is taken
+    /// after the [`Directory`], never before.
+    newest: RwLock<Newest>,
+    recent: Mutex<Recent>,
+}
+
+/// Why a table could not be read: the engine, or bytes that we did not write.
+#[derive(Debug)]
+pub(crate) enum TableError {
+    /// The engine failed.
+    Engine(sled::Error),
+    /// The tables do not agree, or hold what we would not write.
+    Damaged(String),
+}
+
+impl From<sled::Error> for TableError {
+    fn from(error: sled::Error) -> Self {
+        Self::Engine(error)
+    }
+}
+
+/// How much a store was found to hold.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Verified {
+    /// Agencies.
+    pub agencies: u64,
+    /// Records, withdrawals included.
+    pub records: u64,
+}
+
+/// Which agency has which number. Numbers are never given twice, and agencies
+/// are not forgotten, so a copy in memory stays true: 100 bytes for each.
+#[derive(Debug, Default)]
+pub(crate) struct Directory {
+    pub(crate) numbers: BTreeMap<AgencyId, u32>,
+    pub(crate) ids: Vec<AgencyId>,
+    /// The state of their catalogues, by number: reading one out of its table
+    /// costs a signature.
+    pub(crate) catalogues: Vec<Arc<Catalogue>>,
+    /// The number of the last change that may be followed: those after it may
+    /// be in their table already, but not yet what they are to be read with.
+    pub(crate) last_change: u64,
+}
+
+impl Directory {
+    /// Returns the number of an agency.
+    pub(crate) fn number(&self, agency: &AgencyId) -> Option<u32> {
+        self.numbers.get(agency).copied()
+    }
+
+    /// Returns the agency of a number.
+    pub(crate) fn id(&self, number: u32) -> Option<AgencyId> {
+        self.ids.get(usize::try_from(number).ok()?).copied()
+    }
+
+    /// Returns the number the next new agency gets.
+    pub(crate) fn next(&self) -> u32 {
+        u32::try_from(self.ids.len()).unwrap_or(u32::MAX)
+    }
+
+    /// Adds an agency under the next number.
+    pub(crate) fn add(&mut self, agency: AgencyId) {
+        self.numbers.insert(agency, self.next());
+        self.ids.push(agency);
+    }
+
+    /// Returns the state of the catalogue of that number.
+    pub(crate) fn catalogue(&self, number: u32) -> Option<&Arc<Catalogue>> {
+        self.catalogues.get(usize::try_from(number).ok()?)
+    }
+
+    /// Returns the state of an agency's catalogue.
+    pub(crate) fn of(&self, agency: &AgencyId) -> Option<&Arc<Catalogue>> {
+        self.number(agency).and_then(|number| self.catalogue(number))
+    }
+
+    /// Takes the new state of the catalogue of that number, and lets the changes
+    /// that led to it be followed.
+    pub(crate) fn set_catalogue(&mut self, number: u32, catalogue: Catalogue, last_change: u64) {
+        self.last_change = last_change;
+        let Ok(index) = usize::try_from(number) else { return };
+        match self.catalogues.get_mut(index) {
+            Some(held) => *held = Arc::new(catalogue),
+            None => self.catalogues.push(Arc::new(catalogue)),
+        }
+    }
+}
+
+impl Tables {
+    /// Opens all trees.
+    pub(crate) fn open(db: sled::Db) -> Result<Self, TableError> {
+        let rows = db.open_tree("newest")?;
+        latest::take_over(&db, &rows)?;
+        Ok(Self {
+            newest: RwLock::new(Newest::read(&rows)?),
+            recent: Mutex::default(),
+            meta: db.open_tree("meta")?,
+            agencies: db.open_tree("agencies")?,
+            catalogues: db.open_tree("catalogues")?,
+            records: db.open_tree(RECORDS)?,
+            rows,
+            versions: db.open_tree("versions")?,
+            changes: db.open_tree("changes")?,
+            db,
+        })
+    }
+
+    pub(crate) fn newest(&self) -> RwLockReadGuard<'_, Newest> {
+        self.newest.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn newest_mut(&self) -> RwLockWriteGuard<'_, Newest> {
+        self.newest.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn recent(&self) -> MutexGuard<'_, Recent> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reads which agency has which number.
+    pub(crate) fn directory(&self) -> Result<Directory, TableError> {
+        let mut pairs = Vec::new();
+        for entry in &self.agencies {
+            let (key, value) = entry?;
+            let id = array(&key).map(AgencyId::from_bytes);
+            let number = array(&value).map(u32::from_be_bytes);
+            pairs.push((number.zip(id)).ok_or_else(|| damaged("an agency's number is invalid"))?);
+        }
+        pairs.sort_unstable();
+        let mut directory = Directory::default();
+        for (number, id) in pairs {
+            if number != directory.next() {
+                return Err(damaged("the agency numbers have gaps"));
+            }
+            directory.add(id);
+        }
+        directory.last_change = self.last_commit()?.map_or(0, |commit| commit.last());
+        Ok(directory)
+    }
+
+    /// Reads what is known of the catalogue of that number.
+    pub(crate) fn catalogue(
+        &self,
+        number: u32,
+        federation: &FederationId,
+    ) -> Result<Option<Catalogue>, TableError> {
+        let Some(bytes) = self.catalogues.get(number.to_be_bytes())? else { return Ok(None) };
+        Catalogue::decode(&bytes, federation)
+            .map(Some)
+            .map_err(|error| TableError::Damaged(format!("a catalogue cannot be read: {error}")))
+    }
+
+    /// Reads all small tables once, so that damage shows at the start; with
+    /// `deep`, all records too, and whether they are those the catalogues count.
+    pub(crate) fn check(
+        &self,
+        directory: &mut Directory,
+        federation: &FederationId,
+        deep: bool,
+    ) -> Result<Verified, TableError> {
+        let mut verified = Verified::default();
+        for (number, id) in (0..).zip(directory.ids.clone()) {
+            let catalogue = self.catalogue(number, federation)?;
+            let catalogue = catalogue.ok_or_else(|| damaged("an agency has no catalogue"))?;
+            if catalogue.id() != id {
+                return Err(damaged("a catalogue is stored under another agency's number"));
+            }
+            verified.agencies += 1;
+            let last_change = directory.last_change;
+            directory.set_catalogue(number, catalogue.clone(), last_change);
+            if deep {
+                verified.records += self.check_catalogue(number, catalogue, federation)?;
+            }
+        }
+        if self.catalogues.len() != directory.ids.len() {
+            return Err(damaged("a catalogue has no agency"));
+        }
+        if deep {
+            self.check_entities()?;
+        }
+        self.last_commit()?;
+        Ok(verified)
+    }
+
+    /// Checks that the newest record of every entity is there.
+    fn check_entities(&self) -> Result<(), TableError> {
+        let newest = self.newest();
+        let all = newest.onwards(EntityId::from_bytes([0; EntityId::BYTES]));
+        let mut places: Vec<_> = all.map(|(_, number, position)| (number, position)).collect();
+        // In this order each page of the engine is read once.
+        places.sort_unstable();
+        for (number, position) in places {
+            let bundle = self.bundle(number, Bound::Included(position))?;
+            if !bundle.iter().flat_map(Bundle::records).any(|one| one.label.position == position) {
+                return Err(missing());
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the records of a catalogue, which may change meanwhile.
+    fn check_catalogue(
+        &self,
+        number: u32,
+        mut catalogue: Catalogue,
+        federation: &FederationId,
+    ) -> Result<u64, TableError> {
+        loop {
+            let checked = self.check_records(number, &catalogue);
+            let Err(TableError::Damaged(_)) = &checked else { return checked };
+            let now = self.catalogue(number, federation)?;
+            match now {
+                Some(now) if now != catalogue => catalogue = now,
+                Some(_) | None => return checked,
+            }
+        }
+    }
+
+    fn check_records(&self, number: u32, catalogue: &Catalogue) -> Result<u64, TableError> {
+        let mut set = SetDigest::empty();
+        let mut count = 0;
+        for bundle in self.bundles_after(number, Position::START) {
+            for packed in bundle?.records() {
+                let record = packed.unpack()?;
+                if record.position() != packed.label.position || record.agency() != catalogue.id() {
+                    return Err(damaged("a record is stored at the wrong position"));
+                }
+                set.add(&record.id());
+                count += 1;
+            }
+        }
+        if set != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
+            return Err(damaged("the records do not match their catalogue"));
+        }
+        Ok(count)
+    }
+
+    /// Reads the first bundle of an agency that ends at a position or after it.
+    pub(crate) fn bundle(
+        &self,
+        number: u32,
+        from: Bound<Position>,
+    ) -> Result<Option<Bundle>, TableError> {
+        let end = record_key(number, Position { epoch: u32::MAX, seq: u64::MAX });
+        let begin = from.map(|position| record_key(number, position));
+        if begin == Bound::Excluded(end) {
+            return Ok(None);
+        }
+        let first = self.records.range((begin, Bound::Included(end))).next().transpose()?;
+        first.map(|(key, value)| Bundle::read(&key, &value)).transpose()
+    }
+
+    /// Reads the records of an agency after a position; after an error there is nothing more.
+    ///
+    /// Each bundle is looked up anew: a commit moves records that it does not change to other
+    /// keys, and a scan of the engine that is under way would pass them by.
+    pub(crate) fn bundles_after(
+        &self,
+        number: u32,
+        after: Position,
+    ) -> impl Iterator<Item = Result<Bundle, TableError>> {
+        let mut next = Some(after);
+        core::iter::from_fn(move || {
+            let after = next.take()?;
+            let bundle = self.bundle(number, Bound::Excluded(after)).transpose()?;
+            next = bundle.as_ref().ok().map(|bundle| bundle.last);
+            Some(bundle.map(|bundle| bundle.after(after)))
+        })
+    }
+
+    /// Reads the record at a position, and what is known of its signature.
+    pub(crate) fn record(
+        &self,
+        number: u32,
+        position: Position,
+    ) -> Result<Option<(Record, Standing)>, TableError> {
+        if let Some(found) = self.recent().take(number, position) {
+            return Ok(Some(found));
+        }
+        let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
+        let packed = bundle.records().find(|one| one.label.position == position);
+        packed.map(|packed| Ok((packed.unpack()?, packed.label.standing))).transpose()
+    }
+
+    /// Reads the newest records about an entity, of the agencies whose numbers are wanted.
+    pub(crate) fn records_about(
+        &self,
+        entity: &EntityId,
+        is_wanted: impl Fn(u32) -> bool,
+    ) -> impl Iterator<Item = Result<(u32, Record, Standing), TableError>> {
+        let mut before = None;
+        core::iter::from_fn(move || {
+            let newest = self.newest();
+            let mut places = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
+            let (_, number, position) =
+                places.find(|(_, number, _)| Some(*number) > before && is_wanted(*number))?;
+            before = Some(number);
+            let found = self.record(number, position).and_then(|found| found.ok_or_else(missing));
+            Some(found.map(|(record, standing)| (number, record, standing)))
+        })
+    }
+
+    /// Returns the newest commit in the log of changes.
+    pub(crate) fn last_commit(&self) -> Result<Option<Commit>, TableError> {
+        self.changes.last()?.map(|(key, value)| commit(&key, &value)).transpose()
+    }
+}
+
+/// What one commit changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Commit {
+    /// The number of its first change.
+    pub(crate) first: u64,
+    /// When it was made.
+    pub(crate) at: Timestamp,
+    /// The number of the agency.
+    pub(crate) agency: u32,
+    /// What changed; never empty.
+    pub(crate) entities: Vec<EntityId>,
+}
+
+impl Commit {
+    /// Returns the number of its last change.
+    pub(crate) fn last(&self) -> u64 {
+        self.first.saturating_add(u64::try_from(self.entities.len()).unwrap_or(0)) - 1
+    }
+
+    /// Returns the value under which it is kept.
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut value = self.at.as_millis().to_be_bytes().to_vec();
+        value.extend(self.agency.to_be_bytes());
+        for entity in &self.entities {
+            value.extend(entity.as_bytes());
+        }
+        value
+    }
+
+    fn decode(key: &[u8], value: &[u8]) -> Option<Self> {
+        let (at, rest) = value.split_first_chunk::<8>()?;
+        let (agency, rest) = rest.split_first_chunk::<4>()?;
+        let (entities, []) = rest.as_chunks::<{ EntityId::BYTES }>() else { return None };
+        let first = array(key).map(u64::from_be_bytes).filter(|first| *first > 0)?;
+        (!entities.is_empty()).then(|| Self {
+            first,
+            at: Timestamp::from_millis(u64::from_be_bytes(*at)),
+            agency: u32::from_be_bytes(*agency),
+            entities: entities.iter().copied().map(EntityId::from_bytes).collect(),
+        })
+    }
+}
+
+/// Reads a commit in the log of changes.
+pub(crate) fn commit(key: &[u8], value: &[u8]) -> Result<Commit, TableError> {
+    Commit::decode(key, value).ok_or_else(|| damaged("the change log is invalid"))
+}
+
+/// Returns the key of a record.
+pub(crate) fn record_key(number: u32, position: Position) -> [u8; 16] {
+    let mut key = [0; 16];
+    key[..4].copy_from_slice(&number.to_be_bytes());
+    key[4..].copy_from_slice(&position_value(position));
+    key
+}
+
+/// Reads the number of the agency out of the key of a record.
+pub(crate) fn key_number(key: &[u8]) -> Result<u32, TableError> {
+    key.first_chunk()
+        .copied()
+        .map(u32::from_be_bytes)
+        .ok_or_else(|| damaged("a record's key is invalid"))
+}
+
+/// Reads the position out of the key of a record.
+pub(crate) fn key_position(key: &[u8]) -> Result<Position, TableError> {
+    key.get(4..).map_or_else(|| Err(damaged("a record's key is invalid")), read_position)
+}
+
+/// Returns the key of an entity.
+pub(crate) fn entity_key(entity: &EntityId, number: u32) -> [u8; 20] {
+    let mut key = [0; 20];
+    key[..16].copy_from_slice(entity.as_bytes());
+    key[16..].copy_from_slice(&number.to_be_bytes());
+    key
+}
+
+/// Reads the key of an entity.
+pub(crate) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
+    let (entity, number) =
+        key.split_at_checked(16).ok_or_else(|| damaged("an entity's key is invalid"))?;
+    array(entity)
+        .map(EntityId::from_bytes)
+        .zip(array(number).map(u32::from_be_bytes))
+        .ok_or_else(|| damaged("an entity's key is invalid"))
+}
+
+/// Returns the bytes of a position.
+pub(crate) fn position_value(position: Position) -> [u8; 12] {
+    let mut value = [0; 12];
+    value[..4].copy_from_slice(&position.epoch.to_be_bytes());
+    value[4..].copy_from_slice(&position.seq.to_be_bytes());
+    value
+}
+
+/// Reads the bytes of a position.
+pub(crate) fn read_position(value: &[u8]) -> Result<Position, TableError> {
+    let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position is invalid"))?;
+    match (array(epoch), array(seq)) {
+        (Some(epoch), Some(seq)) => {
+            Ok(Position { epoch: u32::from_be_bytes(epoch), seq: u64::from_be_bytes(seq) })
+        }
+        _ => Err(damaged("a position is invalid")),
+    }
+}
+
+fn missing() -> TableError {
+    damaged("an entity's record is missing")
+}
+
+/// Says that a table holds what we would not write.
+pub(crate) fn damaged(what: &str) -> TableError {
+    TableError::Damaged(what.to_owned())
+}
+
+fn array<const N: usize>(bytes: &[u8]) -> Option<[u8; N]> {
+    bytes.try_into().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_sort_as_numbers_do() {
+        let at = |epoch, seq| Position { epoch, seq };
+        let places = [
+            (0, at(0, 1)),
+            (0, at(0, 256)),
+            (0, at(1, 0)),
+            (1, at(0, 0)),
+            (256, at(0, 1)),
+            (256, at(256, 1)),
+        ];
+        let keys: Vec<_> = places.iter().map(|(number, at)| record_key(*number, *at)).collect();
+        assert!(keys.is_sorted());
+        for ((_, position), key) in places.iter().zip(&keys) {
+            assert_eq!(key_position(key).unwrap(), *position);
+        }
+    }
+
+    #[test]
+    fn a_commit_comes_back_and_what_is_no_commit_is_refused() {
+        let commit = Commit {
+            first: 7,
+            at: Timestamp::from_millis(5),
+            agency: 3,
+            entities: vec![EntityId::from_bytes([1; 16]), EntityId::from_bytes([2; 16])],
+        };
+        let (key, value) = (commit.first.to_be_bytes(), commit.encode());
+        assert_eq!(commit.last(), 8);
+        assert_eq!(Commit::decode(&key, &value), Some(commit));
+        assert_eq!(Commit::decode(&key, &value[..value.len() - 1]), None);
+        assert_eq!(Commit::decode(&key, &value[..12]), None);
+        assert_eq!(Commit::decode(&key[1..], &value), None);
+    }
+}
