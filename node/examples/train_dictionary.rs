@@ -21,7 +21,8 @@ const SAMPLES: u64 = 6_000;
 const DICTIONARY_BYTES: usize = 64 * 1024;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let path = std::env::args_os().nth(1).map(PathBuf::from).ok_or("usage: train_dictionary FILE")?;
+    let path =
+        std::env::args_os().nth(1).map(PathBuf::from).ok_or("usage: train_dictionary FILE")?;
     let samples: Vec<Vec<u8>> = (0..SAMPLES)
         .map(|number| {
             // Signed, because the envelope is part of what is compressed.

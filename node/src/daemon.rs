@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use clap::{CommandFactory as _, Parser, Subcommand};
 use clap_complete::Shell;
 use dela_core::config::{Config, Flags, LogFormat};
-use dela_core::driver::Ending;
+use dela_core::driver::ExitReason;
 use dela_core::identity::Identity;
 use dela_core::ops::health::DataFolder;
 use dela_core::{config, telemetry};
@@ -409,9 +409,11 @@ async fn run_and_move(
         }
         tracing::info!(begins_anew, "stopping");
         match node.stop().await {
-            Ok(Ending::SetBack) => tracing::warn!("the clock was set back; restarting the node"),
-            Ok(Ending::Stopped) if begins_anew => {}
-            Ok(Ending::Stopped) => return Ok(()),
+            Ok(ExitReason::SetBack) => {
+                tracing::warn!("the clock was set back; restarting the node")
+            }
+            Ok(ExitReason::Stopped) if begins_anew => {}
+            Ok(ExitReason::Stopped) => return Ok(()),
             Err(error) if error.is_full_disk() => tracing::error!("{error}; restarting the node"),
             Err(error) => return Err(error),
         }

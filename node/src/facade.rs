@@ -6,8 +6,8 @@
 /// Items of [`dela_core::membership`].
 pub mod belonging {
     pub use dela_core::membership::{
-        Belonging, BelongingError, Founding, Home, INVITED_TO_MAX, Invitation, REVIEWED_AFTER,
-        card_from_text, card_to_text,
+        CurrentFederation as Home, Founding, INVITED_TO_MAX, Invitation, Membership as Belonging,
+        MembershipError as BelongingError, REVIEWED_AFTER, card_from_text, card_to_text,
     };
 
     /// Items of [`dela_core::membership::moving`].
@@ -38,32 +38,38 @@ pub mod config {
 
 /// Items of [`dela_core::files::cache`].
 pub mod copies {
-    pub use dela_core::files::cache::{Copies, Named, NotFetched};
+    pub use dela_core::files::cache::{
+        CacheError as NotFetched, DatasetRef as Named, FileCache as Copies,
+    };
 }
 
 /// Items of [`dela_core::federation::council`].
 pub mod council {
-    pub use dela_core::federation::council::{CardTexts, Council, CouncilError, Keys, Place};
+    pub use dela_core::federation::council::{
+        CardTexts, Council, CouncilError, Keys, SwitchSettings as Place,
+    };
 }
 
 /// Items of [`dela_core::usage`].
 pub mod counting {
-    pub use dela_core::usage::{Counting, Way};
+    pub use dela_core::usage::{UsageCounter as Counting, UsageKind as Way};
 }
 
 /// Items of [`dela_os::disk`].
 pub mod disk {
-    pub use dela_os::disk::{Disk, Room};
+    pub use dela_os::disk::{Disk, DiskSpace as Room};
 }
 
 /// Items of [`dela_core::federation::domain`].
 pub mod domain {
-    pub use dela_core::federation::domain::{Dns, DomainError, Domains, Names, proof};
+    pub use dela_core::federation::domain::{
+        Dns, DomainError, Domains, TxtResolver as Names, proof,
+    };
 }
 
 /// Items of [`dela_core::driver`].
 pub mod driver {
-    pub use dela_core::driver::{Driver, DriverParts, Ending};
+    pub use dela_core::driver::{Driver, DriverParts, ExitReason as Ending};
     #[doc(hidden)]
     pub use dela_os::clock::now;
 }
@@ -104,7 +110,7 @@ pub mod hidden {
 pub mod history {
     #[doc(hidden)]
     pub use dela_core::query::daily::follow;
-    pub use dela_core::query::history::{Churn, Counted, History, Today};
+    pub use dela_core::query::history::{Churn, History, LogPosition as Counted, Today};
     #[doc(hidden)]
     pub use dela_os::data_folder::HISTORY as FILE_NAME;
 }
@@ -122,21 +128,22 @@ pub mod identity {
 /// Items of [`dela_core::publish::inbox`].
 pub mod inbox {
     pub use dela_core::publish::inbox::{
-        Inbox, LINE_CHARS_MAX, Letter, LetterId, NotTaken, Outcome, Received, TEXT_CHARS_MAX,
+        Inbox, InboxError as NotTaken, LINE_CHARS_MAX, LetterId, Outcome, Received,
+        Submission as Letter, TEXT_CHARS_MAX,
     };
 }
 
 /// Items of [`dela_core::query`].
 pub mod index {
     #[doc(hidden)]
-    pub use dela_core::control::status::Live;
+    pub use dela_core::control::status::DriverStatus as Live;
     #[doc(hidden)]
-    pub use dela_core::query::history::{Churn, Counted, Today};
+    pub use dela_core::query::history::{Churn, LogPosition as Counted, Today};
     pub use dela_core::query::{
         Activity, Agency, AgencyNews, AgencyRequest, DatasetName, Described, Done, Entries, Entry,
-        Events, Front, Index, IndexError, IndexParts, ListRequest, Listed, Listing, News,
-        NotesRequest, Overview, Profile, Reach, SearchRequest, SearchSource, ShownReader,
-        SignedEntry, State, Used, Visited,
+        Events, Index, IndexError, IndexParts, ListRequest, Listed, Listing, News, NotesRequest,
+        Overview, Profile, Reach, SearchRequest, SearchSource, SignedEntry, StartPage as Front,
+        State, UsageTotals as Used, VisibleReader as ShownReader, Visited,
     };
 
     /// Items of [`dela_core::query::daily`].
@@ -152,13 +159,15 @@ pub mod key_file {
 
 /// Items of [`dela_core::links`].
 pub mod links {
-    pub use dela_core::harvest::link_checker::{LinkReach, LinkReader};
+    pub use dela_core::harvest::link_checker::{
+        LinkAccess as LinkReach, LinkChecker as LinkReader,
+    };
     pub use dela_core::links::{BYTES_MAX, Links, needs_somebody};
 }
 
 /// Items of [`dela_core::control::status`].
 pub mod live {
-    pub use dela_core::control::status::{Arrival, Live};
+    pub use dela_core::control::status::{Arrival, DriverStatus as Live};
 }
 
 /// Items of [`dela_p2p`].
@@ -173,7 +182,7 @@ pub mod network {
 pub mod opening {
     #[doc(hidden)]
     pub use dela_core::control::status::Arrival;
-    pub use dela_core::driver::startup_publish::Opening;
+    pub use dela_core::driver::startup_publish::StartupPublication as Opening;
 }
 
 /// Items of [`dela_core::policy`].
@@ -184,14 +193,13 @@ pub mod policy {
 /// Items of [`dela_core::publish`].
 pub mod publish {
     #[doc(hidden)]
+    #[expect(deprecated, reason = "these are the old paths")]
+    pub use crate::deprecated::publish::{check, check_read};
+    #[doc(hidden)]
     pub use dela_core::control::command::{Command, CommandRefused, PublishRefused, Published};
     pub use dela_core::publish::{
         ImportRequest, NewEdition, PublishError, Publisher, ReadFile, Shares, Withdrawals,
     };
-
-    #[doc(hidden)]
-    #[expect(deprecated, reason = "these are the old paths")]
-    pub use crate::deprecated::publish::{check, check_read};
 
     /// Items of [`dela_core::publish::postponed`].
     pub mod postponed {
@@ -204,20 +212,20 @@ pub mod publish {
 
 /// Items of [`dela_core::sandbox`].
 pub mod reader {
-    pub use dela_core::sandbox::{Contents, ReadError, Readers, Web};
+    pub use dela_core::sandbox::{Contents, ReadError, Sandbox as Readers, Web};
 }
 
 /// Items of [`dela_search`].
 pub mod search {
     pub use dela_search::{
-        Condition, Division, Document, Filters, Hits, Key, LIMIT_MAX, Listing, Marking, Matching,
-        Order, Part, Query, Search, SearchError, Selected, Selection, Tallies, Tally, Term, Values,
-        Writer, kind_name, kind_words, note_words, publishers_of,
+        Condition, Division, Document, Filters, Highlighter as Marking, Hits, Key, LIMIT_MAX,
+        Listing, Matching, Order, Part, Query, Search, SearchError, Selected, Selection, Tallies,
+        Tally, Term, Values, Writer, kind_name, kind_words, note_words, publishers_of,
     };
 
     /// Items of [`dela_search::baseline`].
     pub mod bare {
-        pub use dela_search::baseline::{Bare, Prepared};
+        pub use dela_search::baseline::{Baseline as Bare, Prepared};
     }
 
     /// Items of [`dela_search::indexer`].
@@ -239,7 +247,8 @@ pub mod site {
 /// Items of [`dela_core::harvest::source`].
 pub mod source {
     pub use dela_core::harvest::source::{
-        Keeper, Reach, SOURCES_MAX, SourceFault, Sources, needs_somebody,
+        SOURCES_MAX, Scheduler as Keeper, SourceAccess as Reach, SourceFault, Sources,
+        needs_somebody,
     };
 }
 
@@ -261,18 +270,18 @@ pub mod telemetry {
 /// Items of [`dela_core::identity::tokens`].
 pub mod tokens {
     pub use dela_core::identity::tokens::{
-        Holder, NAME_CHARS_MAX, OPERATOR, TOKENS_MAX, TokenFault, Tokens,
+        NAME_CHARS_MAX, OPERATOR, TOKENS_MAX, TokenFault, TokenHolder as Holder, Tokens,
     };
 }
 
 /// Items of [`dela_core::identity::audit_log`].
 pub mod trace {
-    pub use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, Trace};
+    pub use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, AuditLog as Trace};
 }
 
 /// Items of [`dela_core::ops::alerts`].
 pub mod trouble {
-    pub use dela_core::ops::alerts::{Findings, Troubles, is_out_of_step, refusal};
+    pub use dela_core::ops::alerts::{Alerts as Troubles, Findings, is_out_of_step, refusal};
 }
 
 /// Items of [`dela_core::files::uploads`].
@@ -283,6 +292,6 @@ pub mod uploads {
 /// Items of [`dela_core::ops::webhook`].
 pub mod webhook {
     pub use dela_core::ops::webhook::{
-        Notice, Teller, Webhook, WebhookError, WebhookSettings, follow,
+        Dispatcher as Teller, Notice, Webhook, WebhookError, WebhookSettings, follow,
     };
 }

@@ -8,33 +8,33 @@ use std::thread;
 
 use dela_core::config::{Config, ConfigError, LogFormat};
 use dela_core::control::command::Command;
-use dela_core::control::status::Live;
-use dela_core::driver::startup_publish::Opening;
-use dela_core::driver::{Driver, DriverParts, Ending};
+use dela_core::control::status::DriverStatus;
+use dela_core::driver::startup_publish::StartupPublication;
+use dela_core::driver::{Driver, DriverParts, ExitReason};
 use dela_core::federation::council;
-use dela_core::federation::council::{Council, Place};
+use dela_core::federation::council::{Council, SwitchSettings};
 use dela_core::federation::domain::Domains;
-use dela_core::files::cache::Copies;
-use dela_core::harvest::link_checker::{LinkReach, LinkReader};
-use dela_core::harvest::source::{Keeper, Reach, Sources};
-use dela_core::identity::audit_log::Trace;
+use dela_core::files::cache::FileCache;
+use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
+use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
+use dela_core::identity::audit_log::AuditLog;
 use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::links::Links;
-use dela_core::membership::{Belonging, BelongingError, Home, moving};
+use dela_core::membership::{CurrentFederation, Membership, MembershipError, moving};
 use dela_core::ops::health::DataFolder;
 use dela_core::ops::webhook;
-use dela_core::ops::webhook::Teller;
+use dela_core::ops::webhook::Dispatcher;
 use dela_core::policy::PolicyFileError;
 use dela_core::publish::inbox::Inbox;
 use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::hidden::Hidden;
 use dela_core::query::history::History;
-use dela_core::query::{Index, IndexParts, SearchSource, ShownReader, daily};
-use dela_core::sandbox::Readers;
+use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader, daily};
+use dela_core::sandbox::Sandbox;
 use dela_core::telemetry::{Counts, Metrics};
-use dela_core::usage::Counting;
+use dela_core::usage::UsageCounter;
 use dela_core::{policy, publish};
 use dela_files::Files;
 use dela_http::{Access, App};
@@ -72,7 +72,7 @@ pub enum StartError {
     Identity(#[from] IdentityError),
     /// The federation it belongs to.
     #[error(transparent)]
-    Belonging(#[from] BelongingError),
+    Belonging(#[from] MembershipError),
     /// What the operator lets in.
     #[error(transparent)]
     Policy(#[from] PolicyFileError),
@@ -132,7 +132,7 @@ impl StartError {
         matches!(
             self,
             Self::Store(StoreError::InUse { .. })
-                | Self::Belonging(BelongingError::Store(StoreError::InUse { .. }))
+                | Self::Belonging(MembershipError::Store(StoreError::InUse { .. }))
         )
     }
 
@@ -141,7 +141,7 @@ impl StartError {
         matches!(
             self,
             Self::Store(StoreError::DiskFull { .. })
-                | Self::Belonging(BelongingError::Store(StoreError::DiskFull { .. }))
+                | Self::Belonging(MembershipError::Store(StoreError::DiskFull { .. }))
         )
     }
 
@@ -193,15 +193,15 @@ pub struct Node {
     data: PathBuf,
     agency: AgencyId,
     is_new: bool,
-    live: watch::Receiver<Live>,
+    live: watch::Receiver<DriverStatus>,
     stop: CancellationToken,
-    driver: oneshot::Receiver<Result<Ending, StoreError>>,
-    driver_ended: Option<Result<Ending, StoreError>>,
+    driver: oneshot::Receiver<Result<ExitReason, StoreError>>,
+    driver_ended: Option<Result<ExitReason, StoreError>>,
     commands: mpsc::Sender<Command>,
     server: JoinHandle<io::Result<()>>,
     indexer: Indexer,
-    place: Place,
-    counting: Counting,
+    place: SwitchSettings,
+    counting: UsageCounter,
 }
 
 impl Node {
@@ -235,12 +235,12 @@ impl Node {
             ReadSide::open(&config, &home, agency, &reader, &network, &live)?;
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         let stop = CancellationToken::new();
-        let place = Place::new(&config, &home);
+        let place = SwitchSettings::new(&config, &home);
         tokio::spawn(daily::follow(index.clone(), history, stop.clone()));
         let council = council(&config, index.clone(), commands.clone(), keys, &place, &stop)?;
         let (publisher, copies) = shelves.serve(program, &index, &commands, &stop);
         read_links(&config, &links, &index, &publisher, &stop)?;
-        let counting = Counting::start(&config, publisher.clone(), stop.clone());
+        let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
         let keeper = keeper(&config, publisher.clone(), agency, stop.clone())?;
         let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());
         let access = access(&config, &identity, address)?;
@@ -313,7 +313,7 @@ impl Node {
     }
 
     /// Returns what the node is doing, as it changes.
-    pub fn live(&self) -> watch::Receiver<Live> {
+    pub fn live(&self) -> watch::Receiver<DriverStatus> {
         self.live.clone()
     }
 
@@ -325,7 +325,7 @@ impl Node {
     /// Waits until the node ends by itself: its store failed, or its clock was set back.
     pub async fn ended(&mut self) {
         if self.driver_ended.is_none() {
-            let ended = (&mut self.driver).await.unwrap_or(Ok(Ending::Stopped));
+            let ended = (&mut self.driver).await.unwrap_or(Ok(ExitReason::Stopped));
             self.driver_ended = Some(ended);
         }
     }
@@ -339,13 +339,13 @@ impl Node {
 
     /// Stops in order: no new requests, streams end, peers are told, the store
     /// is flushed. Returns why it had ended, if it had.
-    pub async fn stop(mut self) -> Result<Ending, StartError> {
+    pub async fn stop(mut self) -> Result<ExitReason, StartError> {
         self.stop.cancel();
         self.ended().await;
         let served = self.server.await;
         self.counting.keep();
         self.indexer.stop();
-        let ending = self.driver_ended.unwrap_or(Ok(Ending::Stopped))?;
+        let ending = self.driver_ended.unwrap_or(Ok(ExitReason::Stopped))?;
         match served {
             Ok(Err(source)) => Err(StartError::System { what: "serving HTTP".to_owned(), source }),
             Ok(Ok(())) | Err(_) => Ok(ending),
@@ -406,7 +406,7 @@ fn council(
     index: Index,
     commands: mpsc::Sender<Command>,
     keys: council::Keys,
-    place: &Place,
+    place: &SwitchSettings,
     stop: &CancellationToken,
 ) -> Result<Council, StartError> {
     let networks = config.source_networks()?;
@@ -419,7 +419,7 @@ fn council(
 fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
     let hosts = hosts(config, address);
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
-    let trace = Trace::open(&config.data).map_err(system("opening the audit log"))?;
+    let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
     Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?))
 }
@@ -428,7 +428,7 @@ fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<A
 fn tell(config: &Config, app: &App, stop: &CancellationToken) -> Result<(), StartError> {
     let Some(webhook) = config.webhook()? else { return Ok(()) };
     let (app, language) = (app.clone(), webhook.language());
-    let teller = Teller::open(webhook, &config.data, stop.clone());
+    let teller = Dispatcher::open(webhook, &config.data, stop.clone());
     tokio::spawn(webhook::follow(teller, move || app.waiting(language).ok()));
     Ok(())
 }
@@ -436,7 +436,7 @@ fn tell(config: &Config, app: &App, stop: &CancellationToken) -> Result<(), Star
 /// Who starts, and where.
 struct Beginner {
     identity: Identity,
-    home: Home,
+    home: CurrentFederation,
     has_published: bool,
 }
 
@@ -446,7 +446,7 @@ fn begin(config: &Config) -> Result<Beginner, StartError> {
     Disk::of(&config.data).make_room();
     moving::carry_out(&config.data)?;
     let has_peers = !config.peers.is_empty();
-    let home = Home::settled(&config.data, config.federation.as_deref(), has_peers)?;
+    let home = CurrentFederation::settled(&config.data, config.federation.as_deref(), has_peers)?;
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
     let has_published = mark.published > Position::START;
     let identity = open_identity(config, has_published)?;
@@ -456,7 +456,7 @@ fn begin(config: &Config) -> Result<Beginner, StartError> {
 
 /// Founds a federation of this agency alone: a node that was told of no other
 /// begins in its own, and can join another later.
-fn found_alone(config: &Config, identity: &Identity) -> Result<Home, BelongingError> {
+fn found_alone(config: &Config, identity: &Identity) -> Result<CurrentFederation, MembershipError> {
     let home = council_keys(config, identity).found_alone(now())?;
     home.note(&config.data)?;
     Ok(home)
@@ -486,14 +486,14 @@ struct ReadSide {
 impl ReadSide {
     fn open(
         config: &Config,
-        home: &Home,
+        home: &CurrentFederation,
         own: AgencyId,
         reader: &Reader,
         network: &Network,
-        live: &watch::Receiver<Live>,
+        live: &watch::Receiver<DriverStatus>,
     ) -> Result<Self, StartError> {
         let search = Search::open(&config.data.join(data_folder::SEARCH))?;
-        let reader = ShownReader::new(reader.clone(), Hidden::open(&config.data)?);
+        let reader = VisibleReader::new(reader.clone(), Hidden::open(&config.data)?);
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
         let history = History::open(&config.data.join(data_folder::HISTORY));
         let links = Links::open(&config.data.join(data_folder::LINKS), config.link_bytes)
@@ -531,9 +531,9 @@ fn read_links(
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
     let (networks, contact) = (config.link_networks()?, config.public_url.clone());
-    let reach = LinkReach { networks, contact, ..LinkReach::default() };
+    let reach = LinkAccess { networks, contact, ..LinkAccess::default() };
     let (links, index) = (links.clone(), index.clone());
-    LinkReader::new(links, index, publisher.clone(), reach, stop.clone()).start();
+    LinkChecker::new(links, index, publisher.clone(), reach, stop.clone()).start();
     Ok(())
 }
 
@@ -543,13 +543,14 @@ fn keeper(
     publisher: Publisher,
     agency: AgencyId,
     stop: CancellationToken,
-) -> Result<Keeper, StartError> {
+) -> Result<Scheduler, StartError> {
     let sources =
         Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
             .map_err(system("opening the sources"))?;
     let networks = config.source_networks()?;
-    let reach = Reach { networks, contact: config.public_url.clone(), ..Reach::default() };
-    let keeper = Keeper::new(sources, publisher, agency, reach, stop);
+    let reach =
+        SourceAccess { networks, contact: config.public_url.clone(), ..SourceAccess::default() };
+    let keeper = Scheduler::new(sources, publisher, agency, reach, stop);
     keeper.start();
     Ok(keeper)
 }
@@ -578,7 +579,7 @@ fn open_store(
 fn network_config(
     config: &Config,
     identity: &Identity,
-    home: &Home,
+    home: &CurrentFederation,
     shelves: &Shelves,
 ) -> Result<NetworkConfig, ConfigError> {
     let mut peers = config.peers.clone();
@@ -616,9 +617,9 @@ impl Shelves {
         index: &Index,
         commands: &mpsc::Sender<Command>,
         stop: &CancellationToken,
-    ) -> (Publisher, Copies) {
-        let readers = Readers::new(program);
-        let copies = Copies::new(self.copies, index.clone(), readers.clone(), commands.clone());
+    ) -> (Publisher, FileCache) {
+        let readers = Sandbox::new(program);
+        let copies = FileCache::new(self.copies, index.clone(), readers.clone(), commands.clone());
         tokio::spawn(copies.clone().tidy(stop.clone()));
         let publisher = Publisher::new(index.clone(), readers, self.own, commands.clone());
         tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
@@ -632,9 +633,9 @@ fn first_look(
     replica: &Replica<SledStore>,
     reader: &Reader,
     network: &Network,
-    opening: &Opening,
-) -> Result<Live, StoreError> {
-    Ok(Live {
+    opening: &StartupPublication,
+) -> Result<DriverStatus, StoreError> {
+    Ok(DriverStatus {
         cut_off: Vec::new(),
         throttled: std::collections::BTreeMap::new(),
         counts: Counts::default(),
@@ -661,7 +662,7 @@ fn first_look(
 fn start_driver(
     driver: Driver,
     stop: CancellationToken,
-) -> Result<oneshot::Receiver<Result<Ending, StoreError>>, StartError> {
+) -> Result<oneshot::Receiver<Result<ExitReason, StoreError>>, StartError> {
     let (sender, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();
     thread::Builder::new()
@@ -680,7 +681,7 @@ fn open_replica(
     config: &Config,
     store: SledStore,
     identity: &Identity,
-    belonging: &Belonging,
+    belonging: &Membership,
     confirming: Confirming,
     beginning: Beginning,
 ) -> Result<Replica<SledStore>, StartError> {
@@ -717,7 +718,12 @@ struct Confirming {
 }
 
 impl Confirming {
-    fn of(has_published: bool, opening: &Opening, settings: &NetworkConfig, home: &Home) -> Self {
+    fn of(
+        has_published: bool,
+        opening: &StartupPublication,
+        settings: &NetworkConfig,
+        home: &CurrentFederation,
+    ) -> Self {
         let has_moved = opening.has_moved();
         // Where there is anybody who could know more of our own catalogue. Keys
         // that moved may have been here before, with another folder.

@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 use std::{env, io};
 
 use dela_core::control::command::Command;
-use dela_core::control::status::Live;
+use dela_core::control::status::DriverStatus;
 use tokio::sync::{oneshot, watch};
 
 use crate::node::Node;
@@ -84,7 +84,7 @@ impl Supervisor {
 }
 
 /// Says in one line how a node is.
-fn in_words(http: SocketAddr, live: &watch::Receiver<Live>) -> String {
+fn in_words(http: SocketAddr, live: &watch::Receiver<DriverStatus>) -> String {
     match live.borrow().troubles.first() {
         Some(trouble) => format!("serving http://{http}; {}", trouble.message),
         None => format!("serving http://{http}"),

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use dela_os::clock::now;
-use dela_os::disk::{Disk, Room};
+use dela_os::disk::{Disk, DiskSpace};
 use dela_p2p::{Network, NetworkEvent};
 use dela_protocol::api;
 use dela_protocol::federation::Federation;
@@ -32,10 +32,10 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::control::command::{Command, CommandRefused, PublishRefused, Published};
-use crate::control::status::Live;
-use crate::driver::startup_publish::Opening;
+use crate::control::status::DriverStatus;
+use crate::driver::startup_publish::StartupPublication;
 use crate::ops::alerts;
-use crate::ops::alerts::{Findings, Troubles};
+use crate::ops::alerts::{Alerts, Findings};
 use crate::telemetry::Counts;
 
 pub mod startup_publish;
@@ -70,11 +70,11 @@ pub struct DriverParts {
     /// What the HTTP side asks for.
     pub commands: mpsc::Receiver<Command>,
     /// Where the read side looks how things are.
-    pub live: watch::Sender<Live>,
+    pub live: watch::Sender<DriverStatus>,
     /// What follows the store.
     pub search: Notifier,
     /// What could not be published yet.
-    pub opening: Opening,
+    pub opening: StartupPublication,
     /// The disk on which it is all kept.
     pub disk: Disk,
     /// Ends the loop.
@@ -83,7 +83,7 @@ pub struct DriverParts {
 
 /// Why the loop has ended, where nothing failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ending {
+pub enum ExitReason {
     /// It was told to.
     Stopped,
     /// The system's clock was set back: a replica's time never goes back, so the node
@@ -112,20 +112,20 @@ pub struct Driver {
     reader: Reader,
     network: Network,
     commands: mpsc::Receiver<Command>,
-    live: watch::Sender<Live>,
+    live: watch::Sender<DriverStatus>,
     search: Notifier,
     stop: CancellationToken,
     peers: BTreeMap<NodeId, api::Peer>,
     /// Where signatures that were checked on other threads come back.
     verified: (mpsc::Sender<Input>, mpsc::Receiver<Input>),
     /// What is to be published once the agency may.
-    opening: Opening,
+    opening: StartupPublication,
     disk: Disk,
-    troubles: Troubles,
+    troubles: Alerts,
     /// What the read side was told of the council, and of the operator's policy.
     council: Arc<Federation>,
     policy: Arc<Policy>,
-    /// Whether something happened that [`Live`] tells of.
+    /// Whether something happened that [`DriverStatus`] tells of.
     is_news: bool,
     /// A time the replica was told, and when that was.
     told: (Timestamp, Instant),
@@ -153,7 +153,7 @@ impl Driver {
             verified: mpsc::channel(CHECKS_MAX),
             opening,
             disk,
-            troubles: Troubles::default(),
+            troubles: Alerts::default(),
             is_news: true,
             told: (now(), Instant::now()),
             shown_at: Instant::now(),
@@ -167,7 +167,7 @@ impl Driver {
     ///
     /// When the store fails. Nothing is lost by that: what was acknowledged is
     /// on disk, and the next start finds out what is wrong with it.
-    pub async fn run(mut self) -> Result<Ending, StoreError> {
+    pub async fn run(mut self) -> Result<ExitReason, StoreError> {
         self.disk.keep_reserve();
         let ended = self.turn().await;
         self.network.shutdown().await;
@@ -177,7 +177,7 @@ impl Driver {
         flushed.and(ended)
     }
 
-    async fn turn(&mut self) -> Result<Ending, StoreError> {
+    async fn turn(&mut self) -> Result<ExitReason, StoreError> {
         let mut has_woken = false;
         loop {
             self.publish_opening()?;
@@ -186,7 +186,7 @@ impl Driver {
                 self.tell()?;
             }
             if self.told.0.since(now()) > CLOCK_SET_BACK {
-                return Ok(Ending::SetBack);
+                return Ok(ExitReason::SetBack);
             }
             let wait = self.replica.wake_at().since(self.now());
             // Peers that send without pause must not keep the replica asleep;
@@ -199,7 +199,7 @@ impl Driver {
             has_woken = false;
             let input = tokio::select! {
                 biased; // stopping first, then local work, then what comes from outside
-                () = self.stop.cancelled() => return Ok(Ending::Stopped),
+                () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
                 Some(command) = self.commands.recv() => {
                     self.command(command)?;
                     continue;
@@ -226,7 +226,7 @@ impl Driver {
 
     fn handle(&mut self, input: Input) -> Result<(), StoreError> {
         let now = self.now();
-        self.replica.set_short_of_room(self.disk.room() != Room::Ample);
+        self.replica.set_short_of_room(self.disk.room() != DiskSpace::Ample);
         let outputs = self.replica.handle(input, now)?;
         self.carry_out(outputs);
         Ok(())
@@ -679,7 +679,7 @@ impl Driver {
         let reflection = self.network.reflection();
         let (room, turned_away) = (self.disk.room(), self.replica.turned_away());
         self.troubles.update(&Findings { reflection, room, turned_away }, self.told.0);
-        self.live.send_replace(Live {
+        self.live.send_replace(DriverStatus {
             troubles: self.troubles.list().to_vec(),
             is_out_of_step: alerts::is_out_of_step(&reflection),
             root: self.replica.root(),

@@ -30,11 +30,16 @@ pub mod audit_log;
 pub mod key_file;
 pub mod tokens;
 
+/// The file with the node's transport key.
 pub const NODE_KEY: &str = "node.key";
+/// The file with the agency's current publishing key.
 pub const AGENCY_KEY: &str = "agency.key";
+/// The file with the publishing key that the next rotation switches to.
 pub const NEXT_KEY: &str = "agency-next.key";
+/// The file with the new next key, while a rotation is in progress.
 pub const COMING_KEY: &str = "agency-coming.key";
 const COUNCIL_KEY: &str = "council.key";
+/// The file with the agency's first key statement.
 pub const INCEPTION: &str = "inception.cose";
 
 /// Who this node is.

@@ -55,7 +55,7 @@ pub struct Links {
 }
 
 #[derive(Debug)]
-pub struct Inner {
+pub(crate) struct Inner {
     folder: PathBuf,
     pub(crate) bytes_max: u64,
     state: Mutex<State>,

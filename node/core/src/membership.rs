@@ -30,7 +30,7 @@ const FILE_NAME: &str = "federation";
 
 /// Why a folder does not belong where it is to, or a federation was not founded.
 #[derive(Debug, thiserror::Error)]
-pub enum BelongingError {
+pub enum MembershipError {
     /// The folder belongs elsewhere.
     #[error(
         "the data folder {folder} belongs to the federation {begun}, but `federation` is set to \
@@ -98,13 +98,13 @@ pub enum BelongingError {
     },
     /// The folder is there already.
     #[error("this node already belongs to {0}")]
-    There(Belonging),
+    There(Membership),
     /// It has still to publish here what it brought.
     #[error(
         "the agency's records from {0} have not been republished here yet and would be left \
          behind: run `dela status` to see why, or return to {0}"
     )]
-    Carrying(Belonging),
+    Carrying(Membership),
     /// A setting says that it stays.
     #[error(
         "the setting `federation` is {0}, which would prevent the node from starting in another \
@@ -115,14 +115,14 @@ pub enum BelongingError {
 
 /// Which federation a node takes part in.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Belonging {
+pub enum Membership {
     /// An open one, by its name.
     Open(String),
     /// One with a charter.
     Chartered(FederationId),
 }
 
-impl Belonging {
+impl Membership {
     /// Reads a setting: 64 hexadecimal digits are the id of a federation with a
     /// charter, anything else the name of an open one.
     pub fn parse(setting: &str) -> Self {
@@ -146,7 +146,7 @@ impl Belonging {
     }
 }
 
-impl core::fmt::Display for Belonging {
+impl core::fmt::Display for Membership {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {
             Self::Open(name) => f.write_str(name),
@@ -157,17 +157,17 @@ impl core::fmt::Display for Belonging {
 
 /// Where a data folder is at home.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Home {
+pub struct CurrentFederation {
     /// The federation.
-    pub federation: Belonging,
+    pub federation: Membership,
     /// Nodes by which it was entered: multiaddresses that are dialled beside the
     /// configured ones.
     pub peers: Vec<String>,
 }
 
-impl Home {
+impl CurrentFederation {
     /// A home that nobody told the way to.
-    pub fn new(federation: Belonging) -> Self {
+    pub fn new(federation: Membership) -> Self {
         Self { federation, peers: Vec::new() }
     }
 
@@ -177,17 +177,17 @@ impl Home {
         folder: &Path,
         setting: Option<&str>,
         has_peers: bool,
-    ) -> Result<Option<Self>, BelongingError> {
-        let asked = setting.map(Belonging::parse);
+    ) -> Result<Option<Self>, MembershipError> {
+        let asked = setting.map(Membership::parse);
         let Some(home) = Self::of(folder)? else {
             let Some(begun) = asked.map(Self::new) else {
-                return if has_peers { Err(BelongingError::PeersOfWhat) } else { Ok(None) };
+                return if has_peers { Err(MembershipError::PeersOfWhat) } else { Ok(None) };
             };
             begun.note(folder)?;
             return Ok(Some(begun));
         };
         match asked {
-            Some(asked) if asked != home.federation => Err(BelongingError::Elsewhere {
+            Some(asked) if asked != home.federation => Err(MembershipError::Elsewhere {
                 folder: folder.to_owned(),
                 begun: home.federation.to_string(),
                 asked: asked.to_string(),
@@ -197,31 +197,31 @@ impl Home {
     }
 
     /// Returns where a folder is at home, if it is.
-    pub fn of(folder: &Path) -> Result<Option<Self>, BelongingError> {
+    pub fn of(folder: &Path) -> Result<Option<Self>, MembershipError> {
         Self::read(&folder.join(FILE_NAME))
     }
 
     /// Notes that a folder is at home here.
-    pub fn note(&self, folder: &Path) -> Result<(), BelongingError> {
+    pub fn note(&self, folder: &Path) -> Result<(), MembershipError> {
         self.write(&folder.join(FILE_NAME))
     }
 
-    fn read(path: &Path) -> Result<Option<Self>, BelongingError> {
+    fn read(path: &Path) -> Result<Option<Self>, MembershipError> {
         let text = match fs::read_to_string(path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(BelongingError::File { path: path.to_owned(), source }),
+            Err(source) => return Err(MembershipError::File { path: path.to_owned(), source }),
         };
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-        let federation = Belonging::parse(lines.next().unwrap_or_default());
+        let federation = Membership::parse(lines.next().unwrap_or_default());
         Ok(Some(Self { federation, peers: lines.map(str::to_owned).collect() }))
     }
 
-    fn write(&self, path: &Path) -> Result<(), BelongingError> {
+    fn write(&self, path: &Path) -> Result<(), MembershipError> {
         let lines = core::iter::once(self.federation.to_string()).chain(self.peers.clone());
         let text: String = lines.map(|line| line + "\n").collect();
         dela_os::atomic_file::replace(path, text.as_bytes())
-            .map_err(|source| BelongingError::File { path: path.to_owned(), source })
+            .map_err(|source| MembershipError::File { path: path.to_owned(), source })
     }
 }
 
@@ -229,14 +229,14 @@ impl Home {
 mod tests {
     use super::*;
 
-    fn open(name: &str) -> Home {
-        Home::new(Belonging::Open(name.to_owned()))
+    fn open(name: &str) -> CurrentFederation {
+        CurrentFederation::new(Membership::Open(name.to_owned()))
     }
 
     #[test]
     fn a_folder_is_at_home_where_it_began() {
         let folder = tempfile::tempdir().unwrap();
-        let settled = |setting| Home::settled(folder.path(), setting, false);
+        let settled = |setting| CurrentFederation::settled(folder.path(), setting, false);
         assert_eq!(settled(None).unwrap(), None, "it founds a federation of its own");
         assert_eq!(settled(Some("prov")).unwrap(), Some(open("prov")));
         assert_eq!(settled(None).unwrap(), Some(open("prov")));
@@ -247,26 +247,26 @@ mod tests {
     #[test]
     fn peers_of_no_federation_are_asked_about() {
         let folder = tempfile::tempdir().unwrap();
-        let error = Home::settled(folder.path(), None, true).unwrap_err().to_string();
+        let error = CurrentFederation::settled(folder.path(), None, true).unwrap_err().to_string();
         assert!(error.contains("delad join"), "{error}");
-        assert!(Home::settled(folder.path(), Some("prov"), true).is_ok());
+        assert!(CurrentFederation::settled(folder.path(), Some("prov"), true).is_ok());
     }
 
     #[test]
     fn a_home_keeps_the_nodes_by_which_it_was_entered() {
         let folder = tempfile::tempdir().unwrap();
         let peers = vec!["/ip4/192.0.2.7/tcp/4801".to_owned()];
-        let home = Home { federation: Belonging::parse("prov två"), peers };
+        let home = CurrentFederation { federation: Membership::parse("prov två"), peers };
         home.note(folder.path()).unwrap();
-        assert_eq!(Home::of(folder.path()).unwrap(), Some(home));
+        assert_eq!(CurrentFederation::of(folder.path()).unwrap(), Some(home));
     }
 
     #[test]
     fn an_id_is_a_federation_with_a_charter_and_a_name_an_open_one() {
         let id = FederationId::from_bytes([7; 32]);
-        assert_eq!(Belonging::parse(&id.to_string()), Belonging::Chartered(id));
-        assert!(Belonging::parse(&id.to_string()).federation().charter().is_none());
-        assert!(!Belonging::parse(&id.to_string()).federation().is_open());
-        assert!(Belonging::parse("prov").federation().is_open());
+        assert_eq!(Membership::parse(&id.to_string()), Membership::Chartered(id));
+        assert!(Membership::parse(&id.to_string()).federation().charter().is_none());
+        assert!(!Membership::parse(&id.to_string()).federation().is_open());
+        assert!(Membership::parse("prov").federation().is_open());
     }
 }

@@ -34,7 +34,7 @@ use crate::control::command::{Command, PublishRefused};
 use crate::files::uploads::{UploadError, Uploads};
 use crate::publish::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
-use crate::sandbox::{ReadError, Readers};
+use crate::sandbox::{ReadError, Sandbox};
 
 mod editions;
 mod file_upkeep;
@@ -211,7 +211,7 @@ impl ImportRequest {
 #[derive(Debug, Clone)]
 pub struct Publisher {
     index: Index,
-    readers: Readers,
+    readers: Sandbox,
     files: Files,
     own_files: OwnFiles,
     uploads: Uploads,
@@ -225,7 +225,7 @@ impl Publisher {
     /// end of `commands`, what `readers` read, and keeps its `files`.
     pub fn new(
         index: Index,
-        readers: Readers,
+        readers: Sandbox,
         files: Files,
         commands: mpsc::Sender<Command>,
     ) -> Self {
@@ -236,7 +236,7 @@ impl Publisher {
     }
 
     /// Returns who reads files and addresses.
-    pub fn readers(&self) -> &Readers {
+    pub fn readers(&self) -> &Sandbox {
         &self.readers
     }
 

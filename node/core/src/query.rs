@@ -26,9 +26,9 @@ use dela_search::{Search, SearchError};
 use dela_store::{Reader, StoreError};
 use tokio::sync::watch;
 
-use crate::control::status::Live;
+use crate::control::status::DriverStatus;
 use crate::links::Links;
-use crate::membership::Belonging;
+use crate::membership::Membership;
 use crate::query::hidden::Hidden;
 use crate::query::history::History;
 use crate::telemetry::Counts;
@@ -63,9 +63,9 @@ pub use feed::{Activity, Done, Reach};
 pub use listing::{ListRequest, Listed, Listing, SignedEntry, State};
 pub use notes::NotesRequest;
 pub use search_source::SearchSource;
-pub use start_page::{AgencyNews, Front, News};
-pub use usage::Used;
-pub use visible::ShownReader;
+pub use start_page::{AgencyNews, News, StartPage};
+pub use usage::UsageTotals;
+pub use visible::VisibleReader;
 
 /// What an [`Index`] is made of.
 #[derive(Debug)]
@@ -73,15 +73,15 @@ pub struct IndexParts {
     /// The agency the node publishes for.
     pub own: AgencyId,
     /// The federation it belongs to.
-    pub federation: Belonging,
+    pub federation: Membership,
     /// What is stored, and shown.
-    pub reader: ShownReader,
+    pub reader: VisibleReader,
     /// What is searchable.
     pub search: Search,
     /// How far the search has followed the store.
     pub indexer: Notifier,
     /// What the driver is doing.
-    pub live: watch::Receiver<Live>,
+    pub live: watch::Receiver<DriverStatus>,
     /// The nodes in the address book.
     pub known: watch::Receiver<Arc<Vec<KnownNode>>>,
     /// How the catalogues were before.
@@ -302,7 +302,7 @@ impl Index {
     }
 
     /// Returns a view of what the driver is doing that can be waited on.
-    pub fn live(&self) -> watch::Receiver<Live> {
+    pub fn live(&self) -> watch::Receiver<DriverStatus> {
         self.parts.live.clone()
     }
 
@@ -407,7 +407,7 @@ impl Index {
 
     fn state(
         &self,
-        live: &Live,
+        live: &DriverStatus,
         search_behind: u64,
     ) -> Result<(NodeState, Option<String>), IndexError> {
         if live.recovery.is_some_and(|recovery| recovery.state == GateState::Recovering) {

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use dela_catalogue::fetch::{Answer, Fetch, NoWeb, Request};
 use dela_catalogue::reading::{self, Account, Place, Reading, Task, Unreadable};
-use dela_os::subprocess::{Death, Limits, Program, Role};
+use dela_os::subprocess::{Limits, Program, Role, WorkerExit};
 use dela_protocol::description::Description;
 use dela_protocol::record::{RecordKind, Statement};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -85,14 +85,14 @@ pub enum ReadError {
 
 /// Who reads. Cloning shares it.
 #[derive(Debug, Clone)]
-pub struct Readers {
+pub struct Sandbox {
     program: Option<Program>,
 }
 
 /// Documents of the web, for a reader that has none.
 pub type Web = Arc<dyn Fetch + Send + Sync>;
 
-impl Readers {
+impl Sandbox {
     /// Reads in processes that are this program started anew.
     pub fn new(program: Program) -> Self {
         Self { program: Some(program) }
@@ -154,7 +154,7 @@ impl Readers {
                 }
                 Ok(heard?)
             }
-            _ => Err(died(Death::of(status, &said), &said, &task).into()),
+            _ => Err(died(WorkerExit::of(status, &said), &said, &task).into()),
         }
     }
 }
@@ -170,27 +170,27 @@ async fn said(child: &mut Child) -> String {
 }
 
 /// Says why a reader has died.
-fn died(death: Death, said: &str, task: &Task) -> Unreadable {
+fn died(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
     tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
     let Limits { memory_bytes, processor_seconds } = limits(task);
     let split = "split the catalogue into several files, or remove unnecessary data";
     let (message, hint) = match death {
-        Death::Memory => {
+        WorkerExit::Memory => {
             (format!("parsing needs more than {} MiB of memory", memory_bytes >> 20), split)
         }
-        Death::Work => {
+        WorkerExit::Work => {
             (format!("parsing needs more than {processor_seconds} s of CPU time"), split)
         }
-        Death::Depth => (
+        WorkerExit::Depth => (
             "the document is nested too deeply to be parsed".to_owned(),
             "describe the resources side by side instead of nesting them",
         ),
-        Death::Killed => (
+        WorkerExit::Killed => (
             "the operating system killed the parser process, probably because memory is low"
                 .to_owned(),
             "try again; if it happens often, the node's machine needs more memory",
         ),
-        Death::Bug => (
+        WorkerExit::Bug => (
             "the parser process crashed because of a bug in Dela".to_owned(),
             "please report the bug, with the file if it is public; the node's log has details",
         ),
@@ -203,7 +203,7 @@ fn died(death: Death, said: &str, task: &Task) -> Unreadable {
         message,
         line: None,
         hint: hint.to_owned(),
-        may_pass: death == Death::Killed,
+        may_pass: death == WorkerExit::Killed,
         retry_after: None,
         is_refused: false,
     }

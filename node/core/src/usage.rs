@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use dela_catalogue::calendar::Day;
 use dela_os::clock::now;
-use dela_os::state_file::SealError;
+use dela_os::state_file::StateFileError;
 use dela_os::{atomic_file, data_folder, state_file};
 use dela_protocol::api::DayUses;
 use dela_protocol::counts::{Counts, DatasetCounts, Uses};
@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::publish::Publisher;
-use crate::query::months::{month_of, months_before};
+use crate::query::months::month_of;
 
 mod failed_searches;
 mod visitors;
@@ -67,7 +67,7 @@ const SEARCHES_EACH_MAX: u16 = 20;
 
 /// In what way data are used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum UsageKind {
     /// The page of a dataset was opened.
     Opened,
     /// A file was fetched.
@@ -76,7 +76,7 @@ pub enum Way {
     Table,
 }
 
-impl Way {
+impl UsageKind {
     /// Returns its name, as the API has it.
     pub const fn name(self) -> &'static str {
         match self {
@@ -98,7 +98,7 @@ impl Way {
 
 /// What is counted at this node. Cloning shares it.
 #[derive(Debug, Clone, Default)]
-pub struct Counting {
+pub struct UsageCounter {
     inner: Arc<Inner>,
 }
 
@@ -144,13 +144,13 @@ struct Month {
     searches: Searches,
 }
 
-impl Counting {
+impl UsageCounter {
     /// Takes up what was counted before. A file that cannot be read is told of, and counting
     /// begins anew.
     pub fn open(file: PathBuf) -> Self {
         let kept = match state_file::read(&file, FORM) {
             Ok(kept) => kept,
-            Err(SealError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
                 Kept::default()
             }
             Err(error) => {
@@ -175,7 +175,7 @@ impl Counting {
     }
 
     /// Counts a use, unless this visitor's counts already; returns whether it did.
-    pub fn used(&self, dataset: EntityId, way: Way, visitor: IpAddr, now: Timestamp) -> bool {
+    pub fn used(&self, dataset: EntityId, way: UsageKind, visitor: IpAddr, now: Timestamp) -> bool {
         let mut state = self.state();
         let Some(today) = state.today(now) else { return false };
         let (day, what) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
@@ -355,13 +355,15 @@ mod tests {
 
     #[test]
     fn each_visitor_counts_once_a_day_for_each_way() {
-        let counting = Counting::default();
+        let counting = UsageCounter::default();
         for _ in 0..3 {
-            for (number, way) in [(1, Way::Opened), (1, Way::File), (2, Way::Opened)] {
+            for (number, way) in
+                [(1, UsageKind::Opened), (1, UsageKind::File), (2, UsageKind::Opened)]
+            {
                 counting.used(dataset(7), way, visitor(number), at("2026-12-30"));
             }
         }
-        assert!(counting.used(dataset(7), Way::Opened, visitor(1), at("2026-12-31")));
+        assert!(counting.used(dataset(7), UsageKind::Opened, visitor(1), at("2026-12-31")));
         assert!(counting.due(at("2026-12-31")).is_empty(), "the month is not over");
         let [counts] = counting.due(at("2027-01-01")).try_into().unwrap();
         let uses = Uses { opened: 3, files: 1, tables: 0 };
@@ -374,38 +376,38 @@ mod tests {
 
     #[test]
     fn who_opens_everything_is_believed_for_a_while_only() {
-        let counting = Counting::default();
+        let counting = UsageCounter::default();
         let counted = (0..500).filter(|number| {
-            counting.used(dataset(*number), Way::Opened, visitor(1), at("2026-12-30"))
+            counting.used(dataset(*number), UsageKind::Opened, visitor(1), at("2026-12-30"))
         });
         assert_eq!(counted.count(), usize::from(USES_EACH_MAX));
-        assert!(counting.used(dataset(0), Way::Opened, visitor(2), at("2026-12-30")));
+        assert!(counting.used(dataset(0), UsageKind::Opened, visitor(2), at("2026-12-30")));
     }
 
     #[test]
     fn what_was_counted_survives_and_a_damaged_file_begins_anew() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("counts");
-        let counting = Counting::open(file.clone());
-        counting.used(dataset(1), Way::Table, visitor(1), at("2026-12-30"));
+        let counting = UsageCounter::open(file.clone());
+        counting.used(dataset(1), UsageKind::Table, visitor(1), at("2026-12-30"));
         counting.searched_in_vain("elpriser", visitor(1), at("2026-12-30"));
         counting.keep();
-        let again = Counting::open(file.clone());
+        let again = UsageCounter::open(file.clone());
         assert_eq!(again.days(), counting.days());
         assert_eq!(again.due(at("2027-01-01")), counting.due(at("2027-01-01")));
         let text = std::fs::read_to_string(&file).unwrap();
         assert!(!text.contains("elpriser") && !text.contains("192.0.2"), "{text}");
         std::fs::write(&file, text.replace("2026", "2025")).unwrap();
-        assert!(Counting::open(file).days().is_empty());
+        assert!(UsageCounter::open(file).days().is_empty());
     }
 
     #[test]
     fn what_is_kept_has_bounds() {
-        let counting = Counting::default();
+        let counting = UsageCounter::default();
         let (first, mut number) = (Day::parse("2020-01-01").unwrap(), 0);
         while number < 1_000 {
             let day = Day::of_number(first.number() + number).unwrap().to_string();
-            counting.used(dataset(1), Way::Opened, visitor(1), at(&day));
+            counting.used(dataset(1), UsageKind::Opened, visitor(1), at(&day));
             number += 1;
         }
         assert_eq!(counting.days().len(), DAYS_KEPT);
@@ -414,7 +416,7 @@ mod tests {
         for visit in 0..=u16::MAX {
             let [who, by] = (visit / USES_EACH_MAX).to_be_bytes();
             let visitor = [198, 51, who, by].into();
-            counting.used(dataset(visit), Way::Opened, visitor, at("2022-12-30"));
+            counting.used(dataset(visit), UsageKind::Opened, visitor, at("2022-12-30"));
         }
         let counts = counting.due(at("2023-01-01")).pop().unwrap();
         assert_eq!(counts.datasets.len(), COUNTED_DATASETS_MAX);

@@ -115,6 +115,7 @@ impl Drop for Draft {
 /// A whole file, and what its bytes are called.
 #[derive(Debug)]
 pub struct Received {
+    /// The temporary file that holds the bytes.
     pub draft: Draft,
     leaves: Leaves,
     /// The BLAKE3 hash of its bytes.

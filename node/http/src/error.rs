@@ -13,7 +13,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use dela_catalogue::language::Language;
 use dela_core::control::command::PublishRefused;
-use dela_core::files::cache::NotFetched;
+use dela_core::files::cache::CacheError;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{HINT_CLOCK, HINT_DISK, PublishError, in_language};
 use dela_core::query::IndexError;
@@ -467,19 +467,19 @@ fn sensitive(found: &dela_tables::Finding, language: Language) -> Finding {
     }
 }
 
-impl From<NotFetched> for Refusal {
-    fn from(error: NotFetched) -> Self {
+impl From<CacheError> for Refusal {
+    fn from(error: CacheError) -> Self {
         let hint = match &error {
-            NotFetched::Nowhere(_) => {
+            CacheError::Nowhere(_) => {
                 "retry later; the node of the agency that shares the file may be down"
             }
-            NotFetched::TakenBack => {
+            CacheError::TakenBack => {
                 let hint = "the dataset's page lists its current files";
                 return Self::new(Kind::Gone, error.to_string(), hint);
             }
-            NotFetched::Coming => "retry in a few seconds",
-            NotFetched::Disk(_) => HINT_DISK,
-            NotFetched::Stopped => "retry when the node has started",
+            CacheError::Coming => "retry in a few seconds",
+            CacheError::Disk(_) => HINT_DISK,
+            CacheError::Stopped => "retry when the node has started",
         };
         Self::new(Kind::Unavailable, error.to_string(), hint)
     }

@@ -20,9 +20,9 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use dela_core::federation::council::Council;
-use dela_core::files::cache::Copies;
+use dela_core::files::cache::FileCache;
 use dela_core::harvest::source;
-use dela_core::harvest::source::Keeper;
+use dela_core::harvest::source::Scheduler;
 use dela_core::links::Links;
 use dela_core::ops::health::DataFolder;
 use dela_core::publish::inbox::Inbox;
@@ -30,7 +30,7 @@ use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::Index;
 use dela_core::site::Site;
 use dela_core::telemetry::Metrics;
-use dela_core::usage::Counting;
+use dela_core::usage::UsageCounter;
 use dela_p2p::ws_inbound::Call;
 use middleware::auth;
 use tokio::sync::mpsc;
@@ -99,7 +99,7 @@ const JSON_BYTES_MAX: usize = 1024 * 1024;
 pub struct App {
     index: Index,
     publisher: Publisher,
-    keeper: Option<Keeper>,
+    keeper: Option<Scheduler>,
     access: Access,
     metrics: Metrics,
     stop: CancellationToken,
@@ -108,10 +108,10 @@ pub struct App {
     sessions: session::Sessions<ui::Workspace>,
     withdrawals: Option<Withdrawals>,
     council: Option<Council>,
-    copies: Option<Copies>,
+    copies: Option<FileCache>,
     links: Option<Links>,
     inbox: Option<Inbox>,
-    counting: Option<Counting>,
+    counting: Option<UsageCounter>,
     site: Arc<Site>,
     folder: DataFolder,
     calls: Option<mpsc::Sender<Call>>,
@@ -156,7 +156,7 @@ impl App {
 
     /// Lets clients fetch from addresses, and keep in step with them.
     #[must_use]
-    pub fn keeping(self, keeper: Keeper) -> Self {
+    pub fn keeping(self, keeper: Scheduler) -> Self {
         Self { keeper: Some(keeper), ..self }
     }
 
@@ -174,7 +174,7 @@ impl App {
 
     /// Serves files of other agencies too.
     #[must_use]
-    pub fn copying(self, copies: Copies) -> Self {
+    pub fn copying(self, copies: FileCache) -> Self {
         Self { copies: Some(copies), ..self }
     }
 
@@ -192,7 +192,7 @@ impl App {
 
     /// Counts how data are used.
     #[must_use]
-    pub fn counting(self, counting: Option<Counting>) -> Self {
+    pub fn counting(self, counting: Option<UsageCounter>) -> Self {
         Self { counting, ..self }
     }
 

@@ -24,7 +24,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// How much room there is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Room {
+pub enum DiskSpace {
     /// Enough for everybody.
     Ample,
     /// Enough for this node, and not for what others publish.
@@ -40,7 +40,7 @@ pub enum Room {
 #[derive(Debug)]
 pub struct Disk {
     folder: PathBuf,
-    looked: Option<(Instant, Room)>,
+    looked: Option<(Instant, DiskSpace)>,
 }
 
 impl Disk {
@@ -72,25 +72,25 @@ impl Disk {
     }
 
     /// Returns how much room there is.
-    pub fn room(&mut self) -> Room {
+    pub fn room(&mut self) -> DiskSpace {
         if let Some((at, room)) = self.looked
             && at.elapsed() < LOOK_EVERY
         {
             return room;
         }
         // Where the system does not say, writing will.
-        let room = self.look().unwrap_or(Room::Ample);
-        if room == Room::Ample && self.looked.is_some_and(|(_, before)| before != room) {
+        let room = self.look().unwrap_or(DiskSpace::Ample);
+        if room == DiskSpace::Ample && self.looked.is_some_and(|(_, before)| before != room) {
             self.keep_reserve();
         }
         self.looked = Some((Instant::now(), room));
         room
     }
 
-    fn look(&self) -> io::Result<Room> {
+    fn look(&self) -> io::Result<DiskSpace> {
         let (free, total) = space(&self.folder)?;
         let wanted = SPARE_BYTES.min(total / 4);
-        Ok(if free < wanted { Room::Short { free, wanted } } else { Room::Ample })
+        Ok(if free < wanted { DiskSpace::Short { free, wanted } } else { DiskSpace::Ample })
     }
 
     /// Returns whether there is room to publish so many bytes.
@@ -158,7 +158,7 @@ mod tests {
         }
         disk.make_room();
         assert_eq!(folder.path().join(RESERVE).exists(), kept > 0 && free >= reserve_of(total));
-        assert_eq!(disk.room() == Room::Ample, free >= SPARE_BYTES.min(total / 4));
+        assert_eq!(disk.room() == DiskSpace::Ample, free >= SPARE_BYTES.min(total / 4));
         assert!(!disk.takes(u64::MAX));
     }
 }

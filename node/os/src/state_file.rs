@@ -23,30 +23,35 @@ const BYTES_MAX: u64 = 128 * 1024 * 1024;
 
 /// Why a file cannot be read.
 #[derive(Debug, thiserror::Error)]
-pub enum SealError {
+pub enum StateFileError {
+    /// The operating system reported an error.
     #[error(transparent)]
     System(#[from] io::Error),
+    /// The file exceeds the size limit.
     #[error("it is larger than {BYTES_MAX} bytes")]
     TooLong,
+    /// The first line names another format.
     #[error("its format is unknown to this version")]
     OtherForm,
+    /// The content does not match the hash.
     #[error("it is damaged: its checksum does not match")]
     Damaged,
+    /// The content is not the expected JSON.
     #[error("it cannot be parsed: {0}")]
     Content(#[from] serde_json::Error),
 }
 
 /// Reads a file of a form: `dela source 1`.
-pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, SealError> {
+pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFileError> {
     let mut text = String::new();
     File::open(path)?.take(BYTES_MAX + 1).read_to_string(&mut text)?;
     if u64::try_from(text.len()).unwrap_or(u64::MAX) > BYTES_MAX {
-        return Err(SealError::TooLong);
+        return Err(StateFileError::TooLong);
     }
-    let (first, rest) = text.split_once('\n').ok_or(SealError::OtherForm)?;
+    let (first, rest) = text.split_once('\n').ok_or(StateFileError::OtherForm)?;
     let hash = first.strip_prefix(form).and_then(|hash| hash.strip_prefix(' '));
-    if hash.ok_or(SealError::OtherForm)? != blake3::hash(rest.as_bytes()).to_hex().as_str() {
-        return Err(SealError::Damaged);
+    if hash.ok_or(StateFileError::OtherForm)? != blake3::hash(rest.as_bytes()).to_hex().as_str() {
+        return Err(StateFileError::Damaged);
     }
     Ok(serde_json::from_str(rest)?)
 }

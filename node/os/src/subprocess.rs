@@ -70,7 +70,6 @@ pub fn begin() -> Result<Program, (Role, Skip<ArgsOs>)> {
 impl Program {
     /// Returns the command that starts this program in a role. It inherits nothing
     /// of the environment, which may hold secrets.
-    #[expect(clippy::unused_self, reason = "who has the program may start it anew")]
     pub fn command(self, role: Role) -> std::io::Result<Command> {
         let mut command = if cfg!(target_os = "linux") {
             // Also where an upgrade has replaced the file: the two sides are always of
@@ -88,7 +87,7 @@ impl Program {
 
 /// How a process ended that did not do what it was started for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Death {
+pub enum WorkerExit {
     /// It wanted more memory than it may have, or more room for what it writes.
     Memory,
     /// Its stack was full.
@@ -101,7 +100,7 @@ pub enum Death {
     Bug,
 }
 
-impl Death {
+impl WorkerExit {
     /// Finds out how a process ended, by its status and by what it said last.
     pub fn of(status: ExitStatus, said: &str) -> Self {
         // The words are those of Rust's runtime; the tests die in each of these ways.

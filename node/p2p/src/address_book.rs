@@ -33,7 +33,7 @@ use libp2p::{Multiaddr, PeerId};
 
 use crate::address::{Group, Reach};
 use crate::dialler::LASTING;
-use crate::rng::Chance;
+use crate::rng::Rng;
 use crate::{TransportKind, address};
 
 /// Places remembered of one node beside those of its record: two families,
@@ -366,7 +366,7 @@ impl Book {
     }
 
     /// Notes that the last connection to a node is gone.
-    pub(crate) fn ended(&mut self, peer: &PeerId, lasted: Duration, chance: &mut Chance, now: Now) {
+    pub(crate) fn ended(&mut self, peer: &PeerId, lasted: Duration, chance: &mut Rng, now: Now) {
         if lasted < LASTING {
             self.failed(peer, chance, now);
         } else if let Some(entry) = self.entries.get_mut(peer) {
@@ -378,7 +378,7 @@ impl Book {
     }
 
     /// Notes that a node did not answer.
-    pub(crate) fn failed(&mut self, peer: &PeerId, chance: &mut Chance, now: Now) {
+    pub(crate) fn failed(&mut self, peer: &PeerId, chance: &mut Rng, now: Now) {
         let Some(entry) = self.entries.get_mut(peer) else { return };
         self.revision += 1;
         entry.failures = entry.failures.saturating_add(1);
@@ -419,7 +419,7 @@ impl Book {
         &self,
         taken: impl Fn(&PeerId) -> bool,
         near: &BTreeSet<Group>,
-        chance: &mut Chance,
+        chance: &mut Rng,
         now: Instant,
     ) -> Option<(PeerId, Vec<Multiaddr>)> {
         let due = self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer));

@@ -8,7 +8,7 @@ use libp2p::swarm::ConnectionId;
 use libp2p::swarm::dial_opts::DialOpts;
 use libp2p::{Multiaddr, PeerId};
 
-use crate::rng::Chance;
+use crate::rng::Rng;
 
 /// The first wait: longer than a restart of the process, not of the patience of
 /// whoever watches it.
@@ -113,7 +113,7 @@ impl Dialler {
         &mut self,
         peer: &PeerId,
         content: bool,
-        chance: &mut Chance,
+        chance: &mut Rng,
         now: Instant,
     ) {
         for target in &mut self.targets {
@@ -133,7 +133,7 @@ impl Dialler {
         &mut self,
         connection: ConnectionId,
         content: bool,
-        chance: &mut Chance,
+        chance: &mut Rng,
         now: Instant,
     ) -> Option<Multiaddr> {
         let dialled = State::Dialling(connection);
@@ -170,7 +170,7 @@ impl Dialler {
 }
 
 impl Target {
-    fn wait(&mut self, content: bool, chance: &mut Chance, now: Instant) {
+    fn wait(&mut self, content: bool, chance: &mut Rng, now: Instant) {
         let wait_max = if content { RETRY_AFTER_MAX_CONTENT } else { RETRY_AFTER_MAX };
         let wait = RETRY_AFTER_MIN.saturating_mul(1 << self.failures.min(16)).min(wait_max);
         self.failures = self.failures.saturating_add(1);
@@ -188,7 +188,7 @@ mod tests {
 
     /// Fails every dial and returns the waits between them.
     fn waits(content: bool, count: usize) -> Vec<Duration> {
-        let mut chance = Chance::seeded(7);
+        let mut chance = Rng::seeded(7);
         let (mut dialler, mut now) = (Dialler::default(), Instant::now());
         dialler.add(place(), None, now);
         let (mut waits, mut last) = (Vec::new(), now);
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_connection_that_ends_is_made_again_and_short_ones_count_as_failures() {
-        let mut chance = Chance::seeded(7);
+        let mut chance = Rng::seeded(7);
         let mut now = Instant::now();
         let mut dialler = Dialler::default();
         dialler.add(place(), None, now);
@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn a_peer_is_dialled_at_once_when_we_are_back_ourselves() {
-        let mut chance = Chance::seeded(7);
+        let mut chance = Rng::seeded(7);
         let (mut dialler, now) = (Dialler::default(), Instant::now());
         dialler.add(place(), None, now);
         for round in 0..10 {

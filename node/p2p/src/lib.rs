@@ -67,7 +67,7 @@ use peer_exchange::Exchange;
 use pending::{Announcements, Blocked, Questions};
 use presence::Presences;
 pub use presence::Reflection;
-use rng::Chance;
+use rng::Rng;
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 pub use traffic::Bytes;
@@ -262,7 +262,7 @@ pub struct Network {
     shown: Shown,
     pulse: Pulse,
     rotate_at: Option<Instant>,
-    chance: Chance,
+    chance: Rng,
     tick: Interval,
 }
 
@@ -394,7 +394,7 @@ impl Network {
             shown: Shown::default(),
             pulse: Pulse::default(),
             rotate_at: None,
-            chance: Chance::new(),
+            chance: Rng::new(),
             tick: ticking(config.pace.tick),
         };
         for place in peers {

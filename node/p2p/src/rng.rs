@@ -4,9 +4,9 @@ use std::time::Duration;
 
 /// `SplitMix64`: a counter and a good mixer.
 #[derive(Debug)]
-pub(crate) struct Chance(u64);
+pub(crate) struct Rng(u64);
 
-impl Chance {
+impl Rng {
     /// Seeded by the operating system; should that fail, by a constant, which
     /// only costs nodes that start together their spread.
     pub(crate) fn new() -> Self {

@@ -18,7 +18,7 @@ use crate::{Document, Search, SearchError, Term, analysis};
 const FACET_VALUES: usize = 50;
 
 /// The engine of an index, alone.
-pub struct Bare {
+pub struct Baseline {
     search: Search,
     reader: IndexReader,
     parser: QueryParser,
@@ -28,7 +28,7 @@ pub struct Bare {
 /// Documents as the engine takes them.
 pub struct Prepared(Vec<TantivyDocument>);
 
-impl core::fmt::Debug for Bare {
+impl core::fmt::Debug for Baseline {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         f.debug_struct("Bare").field("search", &self.search).finish_non_exhaustive()
     }
@@ -40,7 +40,7 @@ impl core::fmt::Debug for Prepared {
     }
 }
 
-impl Bare {
+impl Baseline {
     /// Returns the engine of an index, which sees what is committed by now.
     pub fn of(search: &Search) -> Result<Self, SearchError> {
         let inner = &search.inner;

@@ -11,7 +11,7 @@ use crate::query_parser::{
 
 /// Finds the words of a search in texts, as the search finds them: as stems, as
 /// beginnings, and as the ends of long words.
-pub struct Marking {
+pub struct Highlighter {
     analysis: Analysis,
     words: Vec<Word>,
 }
@@ -24,13 +24,13 @@ struct Word {
     ending: Option<String>,
 }
 
-impl core::fmt::Debug for Marking {
+impl core::fmt::Debug for Highlighter {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         f.debug_struct("Marking").field("words", &self.words.len()).finish_non_exhaustive()
     }
 }
 
-impl Marking {
+impl Highlighter {
     /// Takes the words of a search apart. What is too long to be searched for
     /// marks nothing.
     pub fn new(typed: &str) -> Self {
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     fn marked(typed: &str, text: &str) -> Vec<String> {
-        let marks = Marking::new(typed).marks(text);
+        let marks = Highlighter::new(typed).marks(text);
         marks.into_iter().map(|range| text[range].to_owned()).collect()
     }
 

@@ -50,7 +50,7 @@ pub use breakdown::{Division, Values};
 pub use condition::Condition;
 use dela_catalogue::quality::Marks;
 use facets::Facets;
-pub use highlight::Marking;
+pub use highlight::Highlighter;
 pub use listing::{Listing, Part};
 use pagination::{Found, Page, Place};
 use query_expansion::{ENOUGH, Question};

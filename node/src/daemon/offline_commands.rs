@@ -8,7 +8,7 @@ use dela_core::config::Config;
 use dela_core::federation::council;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::membership;
-use dela_core::membership::{Belonging, BelongingError, Invitation, moving};
+use dela_core::membership::{Invitation, Membership, MembershipError, moving};
 use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_protocol::api::NewFederation;
@@ -32,7 +32,7 @@ pub(super) enum PaperError {
     Store(#[from] StoreError),
     /// What was to be founded.
     #[error(transparent)]
-    Belonging(#[from] BelongingError),
+    Belonging(#[from] MembershipError),
     /// A node runs on the folder.
     #[error(
         "a node is running on this data folder: stop it, or use `dela federation join` or `dela \
@@ -48,7 +48,7 @@ pub(super) enum PaperError {
         /// The file.
         path: PathBuf,
         /// What is wrong with it.
-        source: BelongingError,
+        source: MembershipError,
     },
     /// A file that cannot be read.
     #[error("{path}: {source}")]
@@ -152,7 +152,7 @@ fn hold(config: &Config) -> Result<dela_store::Hold, PaperError> {
     dela_store::hold(&config.data.join(data_folder::STORE)).map_err(of_store)
 }
 
-fn told_to_sign(federation: &Belonging, founders: usize) -> String {
+fn told_to_sign(federation: &Membership, founders: usize) -> String {
     format!(
         "\nThe federation is founded once all {founders} founders have signed its charter. This \
          node has signed.\nStart it, and ask the other founders to start their nodes with\n\n    \

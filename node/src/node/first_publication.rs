@@ -2,7 +2,7 @@
 //! backup, and the records from a federation that it has left.
 
 use dela_core::config::Config;
-use dela_core::driver::startup_publish::Opening;
+use dela_core::driver::startup_publish::StartupPublication;
 use dela_core::membership::moving::Carry;
 use dela_core::publish::own_records::Restored;
 use dela_p2p::NetworkConfig;
@@ -23,7 +23,7 @@ pub(super) fn prepare(
     network: &NetworkConfig,
     store: &mut SledStore,
     mut beginning: Beginning,
-) -> Result<(Opening, Beginning), StartError> {
+) -> Result<(StartupPublication, Beginning), StartError> {
     let restored = Restored::pending(&config.data, &identity.agency, home.federation.id());
     let restored = restored.map_err(system("reading the records of the restored backup"))?;
     if let Some(restored) = &restored {
@@ -40,7 +40,10 @@ pub(super) fn prepare(
     if let Some(carry) = &mut carry {
         carry.arrive(&reader, agency)?;
     }
-    Ok((Opening::new(agency, profile, name.is_some(), carry).restoring(restored), beginning))
+    Ok((
+        StartupPublication::new(agency, profile, name.is_some(), carry).restoring(restored),
+        beginning,
+    ))
 }
 
 /// Returns who the agency is, as a statement to be published where it is not

@@ -17,7 +17,7 @@ use crate::telemetry::Counts;
 
 /// What the driver is doing, as of its last step.
 #[derive(Debug, Clone)]
-pub struct Live {
+pub struct DriverStatus {
     /// The digest of all heads.
     pub root: Digest,
     /// The node's name on the network.
@@ -60,7 +60,7 @@ pub struct Live {
     pub last_change: u64,
 }
 
-impl Live {
+impl DriverStatus {
     /// Returns why not all that its own agency offers is here, where that is so:
     /// what is not there may only not be there yet.
     pub fn lacks_its_own(&self) -> Option<String> {

@@ -18,7 +18,7 @@ use crate::publish::own_records::Restored;
 
 /// What is to be published at a start.
 #[derive(Debug)]
-pub struct Opening {
+pub struct StartupPublication {
     agency: AgencyId,
     profile: Option<Statement>,
     /// Whether the profile has a name that somebody chose.
@@ -30,7 +30,7 @@ pub struct Opening {
     refused: Option<(String, (Digest, Position))>,
 }
 
-impl Opening {
+impl StartupPublication {
     /// Who the agency is, where that is not published as it is now, whether that has
     /// a name that somebody chose, and what is to be carried here.
     pub fn new(
@@ -43,6 +43,7 @@ impl Opening {
     }
 
     /// Also publishes the records of a restored backup that the store lacks.
+    #[must_use]
     pub fn restoring(self, restored: Option<Restored>) -> Self {
         Self { restored, ..self }
     }

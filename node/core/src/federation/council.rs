@@ -32,7 +32,7 @@ use crate::control::command::{Command, CommandRefused};
 use crate::identity::key_file::Passphrase;
 use crate::identity::{IdentityError, Rotation};
 pub use crate::membership::CardTexts;
-use crate::membership::{Belonging, BelongingError, Founding, Home, moving};
+use crate::membership::{CurrentFederation, Founding, Membership, MembershipError, moving};
 use crate::policy::PolicyFileError;
 use crate::query::{Index, IndexError};
 use crate::{membership, policy};
@@ -43,7 +43,7 @@ mod report;
 mod resigning;
 mod switch;
 
-pub use switch::Place;
+pub use switch::SwitchSettings;
 
 /// Why a motion or a vote was not made.
 #[derive(Debug, thiserror::Error)]
@@ -136,7 +136,7 @@ pub enum CouncilError {
     Domain(#[from] DomainError),
     /// A text that is no card.
     #[error(transparent)]
-    Belonging(#[from] BelongingError),
+    Belonging(#[from] MembershipError),
     /// A charter that could not be in force.
     #[error(transparent)]
     Charter(#[from] CharterError),
@@ -185,7 +185,7 @@ pub struct Council {
     keys: Arc<Mutex<Keys>>,
     /// Held while the agency's key or the node's policy is replaced: one at a time.
     rotating: Arc<tokio::sync::Mutex<()>>,
-    place: Place,
+    place: SwitchSettings,
     domains: Domains,
 }
 
@@ -225,7 +225,11 @@ impl Keys {
 impl Keys {
     /// Founds a federation by signing its first charter, and returns the home that
     /// the node then has; whether it moves there is for the caller.
-    pub fn found(&self, new: &NewFederation, now: Timestamp) -> Result<Home, BelongingError> {
+    pub fn found(
+        &self,
+        new: &NewFederation,
+        now: Timestamp,
+    ) -> Result<CurrentFederation, MembershipError> {
         let mut cards = vec![self.card(FederationId::ANY, now)?];
         for text in &new.cards {
             let card = membership::card_from_text(text)?;
@@ -248,11 +252,11 @@ impl Keys {
         let (federation, acts) = founding.acts(&self.council, now)?;
         // Whoever belongs to a federation whose charter is nowhere is stuck: so the
         // charter comes first.
-        moving::prepare(&self.folder, Belonging::Chartered(federation), &acts)
+        moving::prepare(&self.folder, Membership::Chartered(federation), &acts)
     }
 
     /// Founds a federation of the agency alone, under its own name.
-    pub fn found_alone(&self, now: Timestamp) -> Result<Home, BelongingError> {
+    pub fn found_alone(&self, now: Timestamp) -> Result<CurrentFederation, MembershipError> {
         self.found(&NewFederation::named(&self.name()), now)
     }
 
@@ -269,7 +273,7 @@ impl Council {
         index: Index,
         commands: mpsc::Sender<Command>,
         keys: Keys,
-        place: Place,
+        place: SwitchSettings,
         domains: Domains,
     ) -> Self {
         let keys = Arc::new(Mutex::new(keys));

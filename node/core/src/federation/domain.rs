@@ -25,7 +25,7 @@ use crate::fetch::{Limits, Networks, Web};
 
 mod dns;
 
-pub use dns::{Dns, Names};
+pub use dns::{Dns, TxtResolver};
 
 /// The file in the data folder with the last check of each agency.
 const FILE_NAME: &str = "domains";
@@ -187,7 +187,7 @@ fn ask_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer {
     }
 }
 
-fn ask_dns(names: &impl Names, host: &str, agency: AgencyId) -> DomainAnswer {
+fn ask_dns(names: &impl TxtResolver, host: &str, agency: AgencyId) -> DomainAnswer {
     let name = format!("_dela.{host}.");
     let texts = match names.texts(&name) {
         Ok(texts) => texts,

@@ -24,9 +24,9 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::control::command::Command;
-use crate::control::status::Live;
+use crate::control::status::DriverStatus;
 use crate::query::Index;
-use crate::sandbox::Readers;
+use crate::sandbox::Sandbox;
 
 /// How many bytes of copies are kept: some hundred tables, and as much as a small server can
 /// spare. Those that were fetched first go first.
@@ -67,7 +67,7 @@ const CHANGES_MAX: usize = 1_000;
 
 /// Why a file of another agency is not here.
 #[derive(Debug, thiserror::Error)]
-pub enum NotFetched {
+pub enum CacheError {
     /// Nobody has it.
     #[error("none of the {0} connected nodes has the file at the moment")]
     Nowhere(usize),
@@ -85,7 +85,7 @@ pub enum NotFetched {
     Stopped,
 }
 
-impl NotFetched {
+impl CacheError {
     /// Returns the same error, for another visitor of the same download.
     fn duplicate(&self) -> Self {
         match self {
@@ -100,7 +100,7 @@ impl NotFetched {
 
 /// Where an edition is named.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Named {
+pub struct DatasetRef {
     /// Whose it is.
     pub agency: AgencyId,
     /// The dataset.
@@ -109,10 +109,10 @@ pub struct Named {
 
 /// The copies of one node. Cloning shares them.
 #[derive(Debug, Clone)]
-pub struct Copies {
+pub struct FileCache {
     files: Files,
     index: Index,
-    readers: Readers,
+    readers: Sandbox,
     commands: mpsc::Sender<Command>,
     turns: Arc<Semaphore>,
     downloads: Arc<Mutex<BTreeMap<FileId, Download>>>,
@@ -124,18 +124,18 @@ pub struct Copies {
 #[derive(Debug, Clone)]
 struct Download {
     /// The dataset for which it was started.
-    named: Named,
-    outcome: watch::Receiver<Option<Result<(), NotFetched>>>,
+    named: DatasetRef,
+    outcome: watch::Receiver<Option<Result<(), CacheError>>>,
 }
 
 impl Download {
     /// Waits until it ends.
-    async fn finished(&mut self) -> Result<(), NotFetched> {
+    async fn finished(&mut self) -> Result<(), CacheError> {
         let outcome = self.outcome.wait_for(Option::is_some).await;
         match outcome.as_deref() {
             Ok(Some(Ok(()))) => Ok(()),
             Ok(Some(Err(error))) => Err(error.duplicate()),
-            Ok(None) | Err(_) => Err(NotFetched::Stopped),
+            Ok(None) | Err(_) => Err(CacheError::Stopped),
         }
     }
 }
@@ -159,12 +159,12 @@ struct Coming {
     pieces: u32,
 }
 
-impl Copies {
+impl FileCache {
     /// Keeps copies in `files`, of what `index` names, from the nodes behind `commands`.
     pub fn new(
         files: Files,
         index: Index,
-        readers: Readers,
+        readers: Sandbox,
         commands: mpsc::Sender<Command>,
     ) -> Self {
         let turns = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
@@ -182,15 +182,15 @@ impl Copies {
     /// The download goes on when the caller gives up, so that a later request finds the file.
     pub async fn fetch(
         &self,
-        named: Named,
+        named: DatasetRef,
         name: &str,
         edition: &Edition,
-    ) -> Result<(), NotFetched> {
+    ) -> Result<(), CacheError> {
         let until = Instant::now() + WAIT_MAX;
         loop {
             let mut download = self.join_or_start(named, name, edition);
             let outcome = timeout_at(until, download.finished()).await;
-            let outcome = outcome.map_err(|_| NotFetched::Coming)?;
+            let outcome = outcome.map_err(|_| CacheError::Coming)?;
             // Another dataset may name the same bytes, and its failure says nothing about this one.
             if outcome.is_ok() || download.named == named {
                 return outcome;
@@ -199,7 +199,7 @@ impl Copies {
     }
 
     /// Returns the download of a file, and starts it if there is none.
-    fn join_or_start(&self, named: Named, name: &str, edition: &Edition) -> Download {
+    fn join_or_start(&self, named: DatasetRef, name: &str, edition: &Edition) -> Download {
         let (report, outcome) = watch::channel(None);
         let download = Download { named, outcome };
         match self.downloads.lock().unwrap_or_else(PoisonError::into_inner).entry(edition.file) {
@@ -219,13 +219,13 @@ impl Copies {
 
     async fn download(
         &self,
-        named: Named,
+        named: DatasetRef,
         name: &str,
         edition: &Edition,
-    ) -> Result<(), NotFetched> {
+    ) -> Result<(), CacheError> {
         let turns_of_agency = self.turns_of(named.agency);
-        let _turn_of_agency = turns_of_agency.acquire().await.map_err(|_| NotFetched::Stopped)?;
-        let _turn = self.turns.acquire().await.map_err(|_| NotFetched::Stopped)?;
+        let _turn_of_agency = turns_of_agency.acquire().await.map_err(|_| CacheError::Stopped)?;
+        let _turn = self.turns.acquire().await.map_err(|_| CacheError::Stopped)?;
         // Somebody else may have asked for it meanwhile.
         if self.files.find(&edition.file).is_some() {
             return Ok(());
@@ -246,7 +246,7 @@ impl Copies {
                 return self.keep(coming.draft, named, name, edition).await;
             }
         }
-        Err(NotFetched::Nowhere(nodes.len()))
+        Err(CacheError::Nowhere(nodes.len()))
     }
 
     fn turns_of(&self, agency: AgencyId) -> Arc<Semaphore> {
@@ -275,7 +275,7 @@ impl Copies {
         node: NodeId,
         edition: &Edition,
         coming: &mut Coming,
-    ) -> Result<bool, NotFetched> {
+    ) -> Result<bool, CacheError> {
         let file = edition.file;
         let Some(leaves) = self.ask(node, PieceQuestion::Leaves(file)).await else {
             return Ok(false);
@@ -314,10 +314,10 @@ impl Copies {
     async fn keep(
         &self,
         draft: Draft,
-        named: Named,
+        named: DatasetRef,
         name: &str,
         edition: &Edition,
-    ) -> Result<(), NotFetched> {
+    ) -> Result<(), CacheError> {
         let received = blocking(move || Files::received(draft)).await?;
         let tables = self.files.draft();
         let kind = (name, edition.media_type.as_str());
@@ -335,7 +335,7 @@ impl Copies {
             files.shrink(BYTES_MAX).map(|()| true)
         })
         .await?;
-        if is_kept { Ok(()) } else { Err(NotFetched::TakenBack) }
+        if is_kept { Ok(()) } else { Err(CacheError::TakenBack) }
     }
 
     /// Removes copies whose editions were withdrawn, or whose agency was put out or blocked, as
@@ -350,13 +350,14 @@ impl Copies {
                 tracing::debug!(%error, "could not check the cached files for withdrawn editions");
                 false
             });
-            let has_same_rules = |live: &Live| {
+            let has_same_rules = |live: &DriverStatus| {
                 Arc::ptr_eq(&live.council, &now.council) && Arc::ptr_eq(&live.policy, &now.policy)
             };
             let heard = async {
                 tokio::time::sleep(BURST).await;
-                let is_news =
-                    |live: &Live| live.last_change > now.last_change || !has_same_rules(live);
+                let is_news = |live: &DriverStatus| {
+                    live.last_change > now.last_change || !has_same_rules(live)
+                };
                 live.wait_for(is_news).await.map(|live| has_same_rules(&live))
             };
             since = tokio::select! {
@@ -381,7 +382,7 @@ impl Copies {
         let (mut gone, mut is_sure) = (BTreeSet::new(), true);
         for (file, note) in self.files.notes()? {
             let named = note.split_once(' ').and_then(|(agency, dataset)| {
-                Some(Named { agency: agency.parse().ok()?, dataset: dataset.parse().ok()? })
+                Some(DatasetRef { agency: agency.parse().ok()?, dataset: dataset.parse().ok()? })
             });
             let is_named = named.map_or(Some(false), |named| {
                 let editions = EntityId::of(&named.agency, &Editions::iri(&named.dataset));
@@ -401,7 +402,7 @@ impl Copies {
     }
 
     /// Returns whether the agency shares the file still; `None` where that is not known now.
-    fn is_named(&self, named: &Named, file: &FileId) -> Option<bool> {
+    fn is_named(&self, named: &DatasetRef, file: &FileId) -> Option<bool> {
         let is_let_in = {
             let live = self.index.live();
             let live = live.borrow();

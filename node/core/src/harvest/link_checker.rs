@@ -53,7 +53,7 @@ const FILE_KNOWN_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// How links are reached.
 #[derive(Debug, Clone)]
-pub struct LinkReach {
+pub struct LinkAccess {
     /// Which private addresses they may be at.
     pub networks: Networks,
     /// How long the parts of an answer may take.
@@ -65,7 +65,7 @@ pub struct LinkReach {
     pub contact: Option<String>,
 }
 
-impl Default for LinkReach {
+impl Default for LinkAccess {
     fn default() -> Self {
         // The longest file, over 4 Mbit/s.
         let limits = Limits { document: Duration::from_secs(10 * 60), ..Limits::default() };
@@ -76,11 +76,11 @@ impl Default for LinkReach {
 
 /// Reads the links of the agency's datasets. Cloning shares it.
 #[derive(Debug, Clone)]
-pub struct LinkReader {
+pub struct LinkChecker {
     links: Links,
     index: Index,
     publisher: Publisher,
-    reach: Arc<LinkReach>,
+    reach: Arc<LinkAccess>,
     followed: Arc<Mutex<Option<Followed>>>,
     stop: CancellationToken,
 }
@@ -95,13 +95,13 @@ struct Followed {
     turns: u64,
 }
 
-impl LinkReader {
+impl LinkChecker {
     /// Joins what reading links needs; nothing is asked until [`start`](Self::start).
     pub fn new(
         links: Links,
         index: Index,
         publisher: Publisher,
-        reach: LinkReach,
+        reach: LinkAccess,
         stop: CancellationToken,
     ) -> Self {
         Self { links, index, publisher, reach: Arc::new(reach), followed: Arc::default(), stop }
@@ -257,7 +257,7 @@ impl LinkReader {
         let known_for = if is_table { TABLE_KNOWN_FOR } else { FILE_KNOWN_FOR };
         let known = entry.known(now, known_for).cloned();
         let address = entry.wanted.address.clone();
-        let LinkReach { networks, limits, pause, contact } = &*self.reach;
+        let LinkAccess { networks, limits, pause, contact } = &*self.reach;
         let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);

@@ -14,7 +14,7 @@ use dela_files::{Draft, Files, Received};
 use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX};
 
 use crate::fetch::Web;
-use crate::sandbox::{Readers, Said, on_thread};
+use crate::sandbox::{Said, Sandbox, on_thread};
 
 /// How many numbers are asked of a table, and how many where its server finds that too many:
 /// Statistics Sweden gives out 100,000 at a time, and a server that was set up and left alone
@@ -92,7 +92,7 @@ impl Visit {
 
     /// Gets a table of statistics, or as much of it as its server gives out. It is asked for
     /// numbers only where it tells something else of the table than what is known.
-    pub(crate) async fn table(self, readers: &Readers) -> io::Result<Result<Found, FetchError>> {
+    pub(crate) async fn table(self, readers: &Sandbox) -> io::Result<Result<Found, FetchError>> {
         let visit = Arc::new(self);
         let heard = visit.files.draft();
         if let Err(error) = visit.hear(None, &heard).await? {
@@ -160,7 +160,7 @@ impl Visit {
 }
 
 /// Makes something of what was heard of a table; returns whether there is anything.
-async fn made_of(readers: &Readers, heard: &Draft, said: Said, to: &Draft) -> io::Result<bool> {
+async fn made_of(readers: &Sandbox, heard: &Draft, said: Said, to: &Draft) -> io::Result<bool> {
     readers.statistics(heard.path(), said, to.path()).await.map_err(io::Error::other)
 }
 

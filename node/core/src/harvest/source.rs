@@ -2,7 +2,7 @@
 //!
 //! Each source is harvested periodically. New and changed entries are published immediately.
 //! Missing entries are withdrawn once they have been absent for long enough ([`guard`](self)).
-//! [`Keeper`] runs the harvests, and [`Sources`] stores their state.
+//! [`Scheduler`] runs the harvests, and [`Sources`] stores their state.
 //!
 //! Invariants:
 //! - A source withdraws only entries that it published, and only if no other source has them.
@@ -35,7 +35,7 @@ mod run;
 mod scheduler;
 mod shrink_guard;
 use entry::Entry;
-pub use scheduler::{Keeper, READ_MAX, Reach};
+pub use scheduler::{READ_MAX, Scheduler, SourceAccess};
 
 use crate::fetch::backoff;
 

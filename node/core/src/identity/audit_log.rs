@@ -33,7 +33,7 @@ pub const ABOUT_CHARS_MAX: usize = 200;
 
 /// What was done. Cloning shares it.
 #[derive(Debug, Clone, Default)]
-pub struct Trace {
+pub struct AuditLog {
     notes: Arc<Mutex<Notes>>,
 }
 
@@ -66,7 +66,7 @@ struct Half {
     bytes: u64,
 }
 
-impl Trace {
+impl AuditLog {
     /// Opens the trace of a data folder.
     ///
     /// # Errors
@@ -213,13 +213,13 @@ mod tests {
     #[test]
     fn what_was_done_is_read_back_page_by_page_also_after_a_restart_and_a_crash() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = Trace::open(folder.path()).unwrap();
+        let trace = AuditLog::open(folder.path()).unwrap();
         assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
         (1..=4).for_each(|number| trace.note(deed(number.to_string())));
         // Half a line is all that was written of the fifth.
         let mut file = OpenOptions::new().append(true).open(folder.path().join("trace")).unwrap();
         file.write_all(b"\n{\"number\":5,\"at").unwrap();
-        let trace = Trace::open(folder.path()).unwrap();
+        let trace = AuditLog::open(folder.path()).unwrap();
         trace.note(deed("5".to_owned()));
         let last = trace.read(None, 2).unwrap();
         assert_eq!((numbers(&last), last.next), (vec![5, 4], Some(4)));
@@ -231,7 +231,7 @@ mod tests {
     #[test]
     fn who_is_refused_without_end_pushes_nothing_out() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = Trace::open(folder.path()).unwrap();
+        let trace = AuditLog::open(folder.path()).unwrap();
         let refused =
             |who: &str| Deed { who: who.to_owned(), status: Some(403), ..deed("all".to_owned()) };
         trace.note(deed("one".to_owned()));
@@ -245,7 +245,7 @@ mod tests {
     #[test]
     fn the_older_half_goes_when_the_newer_one_is_full() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = Trace::open(folder.path()).unwrap();
+        let trace = AuditLog::open(folder.path()).unwrap();
         let long = "x".repeat(200 * 1024);
         (0..40).for_each(|_| trace.note(deed(long.clone())));
         let bytes: u64 = fs::read_dir(folder.path())
@@ -256,6 +256,6 @@ mod tests {
         let kept = numbers(&trace.read(None, 100).unwrap());
         assert_eq!(kept[0], 40);
         assert!(kept.len() > 10 && kept.len() < 25, "{kept:?}");
-        assert_eq!(Trace::open(folder.path()).unwrap().notes().last, 40);
+        assert_eq!(AuditLog::open(folder.path()).unwrap().notes().last, 40);
     }
 }

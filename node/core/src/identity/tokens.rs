@@ -32,7 +32,7 @@ pub const OPERATOR: &str = "operator";
 
 /// Who holds a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Holder {
+pub struct TokenHolder {
     /// The name of the token.
     pub name: String,
     /// What it lets do.
@@ -121,10 +121,10 @@ impl Tokens {
     }
 
     /// Returns who holds the token with that hash, as long as it opens anything.
-    pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<Holder> {
+    pub fn holder(&self, hash: &blake3::Hash, now: Timestamp) -> Option<TokenHolder> {
         let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
         let found = kept.iter().find(|one| one.hash == *hash && !one.has_ended(now))?;
-        Some(Holder { name: found.name.clone(), role: found.role })
+        Some(TokenHolder { name: found.name.clone(), role: found.role })
     }
 
     /// Returns all, also those that have ended.

@@ -3,7 +3,7 @@
 use data_encoding::BASE64URL_NOPAD as BASE64;
 use dela_protocol::federation::card::Card;
 
-use super::BelongingError;
+use super::MembershipError;
 
 /// What a card begins with, as text.
 const PREFIX: &str = "dela-card:";
@@ -14,10 +14,10 @@ pub fn card_to_text(card: &Card) -> String {
 }
 
 /// Reads a card as people pass it on; white space does not matter.
-pub fn card_from_text(text: &str) -> Result<Card, BelongingError> {
+pub fn card_from_text(text: &str) -> Result<Card, MembershipError> {
     let text: String = text.split_whitespace().collect();
     let bytes = text.strip_prefix(PREFIX).and_then(|it| BASE64.decode(it.as_bytes()).ok());
-    let no_card = || BelongingError::NoCard { found: text.chars().take(20).collect() };
+    let no_card = || MembershipError::NoCard { found: text.chars().take(20).collect() };
     Ok(Card::decode(bytes.ok_or_else(no_card)?)?)
 }
 

@@ -10,7 +10,7 @@
 
 use form_urlencoded::{Serializer, byte_serialize, parse};
 
-use super::{Belonging, BelongingError, Home};
+use super::{CurrentFederation, Membership, MembershipError};
 
 /// What an invitation begins with.
 const SCHEME: &str = "dela:";
@@ -32,7 +32,7 @@ const CUT_ID_MIN: usize = 16;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invitation {
     /// Where one is at home then.
-    pub home: Home,
+    pub home: CurrentFederation,
     /// The name of the federation, as who invites calls it.
     pub name: String,
 }
@@ -43,9 +43,9 @@ impl Invitation {
     /// # Errors
     ///
     /// When it is none, or an address in it cannot be dialled.
-    pub fn parse(text: &str) -> Result<Self, BelongingError> {
+    pub fn parse(text: &str) -> Result<Self, MembershipError> {
         let whole: String = text.split_whitespace().collect();
-        let none = || BelongingError::NoInvitation { found: whole.chars().take(20).collect() };
+        let none = || MembershipError::NoInvitation { found: whole.chars().take(20).collect() };
         let rest = whole.strip_prefix(SCHEME).filter(|rest| rest.len() <= BYTES_MAX);
         let rest = rest.ok_or_else(none)?;
         let (federation, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -53,10 +53,12 @@ impl Invitation {
         let federation = federation.filter(|name| is_name(name)).ok_or_else(none)?;
         let is_hexadecimal = federation.bytes().all(|byte| byte.is_ascii_hexdigit());
         if is_hexadecimal && (CUT_ID_MIN..ID_DIGITS).contains(&federation.len()) {
-            return Err(BelongingError::CutInvitation { digits: federation.len() });
+            return Err(MembershipError::CutInvitation { digits: federation.len() });
         }
-        let mut invitation =
-            Self { home: Home::new(Belonging::parse(&federation)), name: String::new() };
+        let mut invitation = Self {
+            home: CurrentFederation::new(Membership::parse(&federation)),
+            name: String::new(),
+        };
         for (key, value) in parse(query.as_bytes()) {
             match &*key {
                 "name" if is_name(&value) => invitation.name = value.into_owned(),
@@ -107,9 +109,9 @@ mod tests {
     #[test]
     fn an_invitation_comes_back_as_it_was() {
         let id = FederationId::from_bytes([7; 32]);
-        for federation in [Belonging::Chartered(id), Belonging::Open("prov & två".to_owned())] {
+        for federation in [Membership::Chartered(id), Membership::Open("prov & två".to_owned())] {
             for peers in [vec![], vec![PEER.to_owned(), "/dns/nod.example/tcp/4801".to_owned()]] {
-                let home = Home { federation: federation.clone(), peers };
+                let home = CurrentFederation { federation: federation.clone(), peers };
                 let invitation = Invitation { home, name: "Öppna data i norr?".to_owned() };
                 let text = invitation.to_string();
                 assert!(!text.contains(' ') && !text.contains("%2F"), "{text}");

@@ -24,7 +24,7 @@ use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::store::Store as _;
 use dela_store::{Options, Reader, SledStore, StoreError};
 
-use super::{Belonging, BelongingError, Home};
+use super::{CurrentFederation, Membership, MembershipError};
 
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
@@ -48,23 +48,27 @@ const PEERS_KEPT_MAX: usize = 8;
 /// # Errors
 ///
 /// When it is there already, or a setting would keep it where it is.
-pub fn ask(folder: &Path, setting: Option<&str>, to: &Home) -> Result<(), BelongingError> {
+pub fn ask(
+    folder: &Path,
+    setting: Option<&str>,
+    to: &CurrentFederation,
+) -> Result<(), MembershipError> {
     demand_unset(setting, Some(&to.federation))?;
-    match Home::of(folder)? {
+    match CurrentFederation::of(folder)? {
         None => to.note(folder),
         Some(home) if home.federation == to.federation => {
             // It is there; by nodes that it was not told of yet it may find others.
             if to.peers.iter().all(|peer| home.peers.contains(peer)) {
-                return Err(BelongingError::There(home.federation));
+                return Err(MembershipError::There(home.federation));
             }
             let mut peers = to.peers.clone();
             peers.extend(home.peers.into_iter().filter(|peer| !to.peers.contains(peer)));
             peers.truncate(PEERS_KEPT_MAX);
-            Home { federation: home.federation, peers }.write(&folder.join(MOVING))
+            CurrentFederation { federation: home.federation, peers }.write(&folder.join(MOVING))
         }
         Some(_) => {
             if let Some(pending) = Carry::pending(folder)?.filter(|it| it.from != to.federation) {
-                return Err(BelongingError::Carrying(pending.from));
+                return Err(MembershipError::Carrying(pending.from));
             }
             to.write(&folder.join(MOVING))
         }
@@ -72,10 +76,10 @@ pub fn ask(folder: &Path, setting: Option<&str>, to: &Home) -> Result<(), Belong
 }
 
 /// Refuses where a setting would keep the node from starting there.
-pub fn demand_unset(setting: Option<&str>, to: Option<&Belonging>) -> Result<(), BelongingError> {
+pub fn demand_unset(setting: Option<&str>, to: Option<&Membership>) -> Result<(), MembershipError> {
     match setting {
-        Some(setting) if to != Some(&Belonging::parse(setting)) => {
-            Err(BelongingError::Set(setting.to_owned()))
+        Some(setting) if to != Some(&Membership::parse(setting)) => {
+            Err(MembershipError::Set(setting.to_owned()))
         }
         Some(_) | None => Ok(()),
     }
@@ -85,10 +89,10 @@ pub fn demand_unset(setting: Option<&str>, to: Option<&Belonging>) -> Result<(),
 /// finds them when it gets there, and returns the home it then has.
 pub fn prepare(
     folder: &Path,
-    federation: Belonging,
+    federation: Membership,
     acts: &[Vec<u8>],
-) -> Result<Home, BelongingError> {
-    let place = if Home::of(folder)?.is_some() {
+) -> Result<CurrentFederation, MembershipError> {
+    let place = if CurrentFederation::of(folder)?.is_some() {
         let place = elsewhere(folder, &federation);
         fs::create_dir_all(&place).map_err(at(&place))?;
         place
@@ -96,18 +100,20 @@ pub fn prepare(
         folder.to_owned()
     };
     SledStore::begin_acts(&place.join(HIGH_WATER), acts)?;
-    Ok(Home::new(federation))
+    Ok(CurrentFederation::new(federation))
 }
 
 /// Moves, where the node of a folder is to. Nobody may have its store open.
-pub fn carry_out(folder: &Path) -> Result<(), BelongingError> {
+pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     let mark = folder.join(MOVING);
-    let Some(to) = Home::read(&mark)? else { return Ok(()) };
+    let Some(to) = CurrentFederation::read(&mark)? else { return Ok(()) };
     let _held = dela_store::hold(&folder.join(data_folder::STORE))?;
-    if let Some(from) = Home::of(folder)?.filter(|from| from.federation != to.federation) {
+    if let Some(from) =
+        CurrentFederation::of(folder)?.filter(|from| from.federation != to.federation)
+    {
         // Who goes back before anything was carried has nothing to carry back.
         if Carry::pending(folder)?.is_none() {
-            Home::new(from.federation.clone()).write(&folder.join(CARRY))?;
+            CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
         }
         put(folder, &elsewhere(folder, &from.federation))?;
     }
@@ -126,7 +132,7 @@ pub fn carry_out(folder: &Path) -> Result<(), BelongingError> {
 }
 
 /// Moves all parts of a federation from one folder to another.
-fn put(from: &Path, to: &Path) -> Result<(), BelongingError> {
+fn put(from: &Path, to: &Path) -> Result<(), MembershipError> {
     if !from.is_dir() {
         return Ok(());
     }
@@ -147,7 +153,7 @@ fn put(from: &Path, to: &Path) -> Result<(), BelongingError> {
 pub struct Carry {
     mark: PathBuf,
     store: PathBuf,
-    from: Belonging,
+    from: Membership,
     /// How far the agency's catalogue reached here when the node came, once that has
     /// been noted.
     since: Option<Position>,
@@ -155,9 +161,9 @@ pub struct Carry {
 
 impl Carry {
     /// Returns what is left to be carried to where the node of a folder is.
-    pub fn pending(folder: &Path) -> Result<Option<Self>, BelongingError> {
+    pub fn pending(folder: &Path) -> Result<Option<Self>, MembershipError> {
         let mark = folder.join(CARRY);
-        Ok(Home::read(&mark)?.map(|home| Self {
+        Ok(CurrentFederation::read(&mark)?.map(|home| Self {
             mark,
             store: elsewhere(folder, &home.federation),
             since: home.peers.first().and_then(|line| position(line)),
@@ -167,7 +173,7 @@ impl Carry {
 
     /// Notes how far the agency's catalogue reaches here, where the node has just
     /// come.
-    pub fn arrive(&mut self, here: &Reader, agency: AgencyId) -> Result<(), BelongingError> {
+    pub fn arrive(&mut self, here: &Reader, agency: AgencyId) -> Result<(), MembershipError> {
         if self.since.is_some() {
             return Ok(());
         }
@@ -175,13 +181,13 @@ impl Carry {
         let since =
             held.and_then(|held| held.head.as_ref().map(Head::position)).unwrap_or(Position::START);
         let line = format!("{} {}", since.epoch, since.seq);
-        Home { federation: self.from.clone(), peers: vec![line] }.write(&self.mark)?;
+        CurrentFederation { federation: self.from.clone(), peers: vec![line] }.write(&self.mark)?;
         self.since = Some(since);
         Ok(())
     }
 
     /// Returns where from.
-    pub fn from(&self) -> &Belonging {
+    pub fn from(&self) -> &Membership {
         &self.from
     }
 
@@ -262,21 +268,21 @@ fn position(line: &str) -> Option<Position> {
     Some(Position { epoch: epoch.parse().ok()?, seq: seq.parse().ok()? })
 }
 
-fn elsewhere(folder: &Path, federation: &Belonging) -> PathBuf {
+fn elsewhere(folder: &Path, federation: &Membership) -> PathBuf {
     folder.join(ELSEWHERE).join(federation.id().to_string())
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> BelongingError {
+fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
     let path = path.to_owned();
-    move |source| BelongingError::File { path, source }
+    move |source| MembershipError::File { path, source }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn open(name: &str) -> Home {
-        Home::new(Belonging::Open(name.to_owned()))
+    fn open(name: &str) -> CurrentFederation {
+        CurrentFederation::new(Membership::Open(name.to_owned()))
     }
 
     fn folder() -> tempfile::TempDir {
@@ -298,9 +304,13 @@ mod tests {
         let path = folder.path();
         let mark = fs::read(path.join(HIGH_WATER)).unwrap();
         ask(path, None, &open("två")).unwrap();
-        assert_eq!(Home::of(path).unwrap(), Some(open("ett")), "not before the next start");
+        assert_eq!(
+            CurrentFederation::of(path).unwrap(),
+            Some(open("ett")),
+            "not before the next start"
+        );
         carry_out(path).unwrap();
-        assert_eq!(Home::of(path).unwrap(), Some(open("två")));
+        assert_eq!(CurrentFederation::of(path).unwrap(), Some(open("två")));
         assert_eq!(content(&folder), "");
         assert_ne!(fs::read(path.join(HIGH_WATER)).unwrap(), mark);
         assert_eq!(Carry::pending(path).unwrap().unwrap().from().to_string(), "ett");
@@ -336,7 +346,7 @@ mod tests {
             // And after it was noted where it is.
             open("två").write(&path.join(MOVING)).unwrap();
             carry_out(path).unwrap();
-            assert_eq!(Home::of(path).unwrap(), Some(open("två")), "{moved}");
+            assert_eq!(CurrentFederation::of(path).unwrap(), Some(open("två")), "{moved}");
         }
     }
 
@@ -354,13 +364,13 @@ mod tests {
     fn who_is_invited_to_where_it_is_learns_of_more_nodes() {
         let folder = folder();
         let path = folder.path();
-        let told = |peer: &str| Home { peers: vec![peer.to_owned()], ..open("ett") };
+        let told = |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..open("ett") };
         let (one, other) = ("/ip4/192.0.2.7/tcp/4801", "/ip4/192.0.2.8/tcp/4801");
         ask(path, None, &told(one)).unwrap();
         carry_out(path).unwrap();
         ask(path, None, &told(other)).unwrap();
         carry_out(path).unwrap();
-        assert_eq!(Home::of(path).unwrap().unwrap().peers, [other, one]);
+        assert_eq!(CurrentFederation::of(path).unwrap().unwrap().peers, [other, one]);
         assert_eq!(content(&folder), "ett", "nothing was moved");
         assert!(Carry::pending(path).unwrap().is_none());
         assert!(ask(path, None, &told(one)).is_err(), "it knows that one");

@@ -5,7 +5,7 @@
 
 use core::time::Duration;
 
-use dela_os::disk::Room;
+use dela_os::disk::DiskSpace;
 use dela_p2p::Reflection;
 use dela_protocol::api::{Trouble, TroubleKind};
 use dela_protocol::limits::{CLOCK_SET_BACK, CLOCK_SKEW_MAX};
@@ -28,16 +28,16 @@ pub struct Findings {
     /// How peers see it.
     pub reflection: Reflection,
     /// How much room is on its disk.
-    pub room: Room,
+    pub room: DiskSpace,
     /// The agencies that it had no room for.
     pub turned_away: TurnedAway,
 }
 
 /// The troubles there are.
 #[derive(Debug, Default)]
-pub struct Troubles(Vec<Trouble>);
+pub struct Alerts(Vec<Trouble>);
 
-impl Troubles {
+impl Alerts {
     /// Takes what was found now.
     pub fn update(&mut self, found: &Findings, now: Timestamp) {
         let current = [clock(found), disk(found), identity(found), agencies(found, now)];
@@ -100,7 +100,7 @@ pub fn refusal(reflection: &Reflection) -> Option<String> {
 }
 
 fn disk(found: &Findings) -> Option<Found> {
-    let Room::Short { free, wanted } = found.room else { return None };
+    let DiskSpace::Short { free, wanted } = found.room else { return None };
     let mega = |bytes: u64| bytes / (1024 * 1024);
     let message = format!(
         "the disk has {} MB free, and the node does not replicate other agencies' records below \
@@ -141,17 +141,17 @@ mod tests {
     fn a_trouble_is_known_since_it_began_and_gone_when_it_is_over() {
         let well = Findings {
             reflection: Reflection { clock: Some(Clock::Ahead(Duration::ZERO)), is_double: false },
-            room: Room::Ample,
+            room: DiskSpace::Ample,
             turned_away: TurnedAway::default(),
         };
         let hours = |hours: u64| Duration::from_secs(hours * 60 * 60);
         let reflection = |clock| Reflection { clock: Some(clock), ..well.reflection };
         let ill = Findings {
             reflection: Reflection { is_double: true, ..reflection(Clock::Ahead(hours(26))) },
-            room: Room::Short { free: 1, wanted: 2 },
+            room: DiskSpace::Short { free: 1, wanted: 2 },
             turned_away: TurnedAway { times: 3, last_at: Some(NOW) },
         };
-        let mut troubles = Troubles::default();
+        let mut troubles = Alerts::default();
         troubles.update(&well, NOW);
         assert_eq!(troubles.list(), []);
         troubles.update(&ill, NOW);

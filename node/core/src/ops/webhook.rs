@@ -216,7 +216,7 @@ struct Known {
 
 /// Tells what is new.
 #[derive(Debug)]
-pub struct Teller {
+pub struct Dispatcher {
     webhook: Webhook,
     file: PathBuf,
     known: BTreeMap<String, Known>,
@@ -226,7 +226,7 @@ pub struct Teller {
     stop: CancellationToken,
 }
 
-impl Teller {
+impl Dispatcher {
     /// Goes on from what was told before, by a data folder. A file that cannot be read says
     /// nothing: what waits is told once more.
     pub fn open(webhook: Webhook, data: &Path, stop: CancellationToken) -> Self {
@@ -319,7 +319,7 @@ fn why(error: &FetchError) -> String {
 
 /// Tells what is new until the node stops. `look` says what waits, where that can be known.
 pub async fn follow(
-    mut teller: Teller,
+    mut teller: Dispatcher,
     look: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,
 ) {
     let stop = teller.stop.clone();

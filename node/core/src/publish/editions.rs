@@ -41,6 +41,7 @@ pub struct NewEdition {
 /// A file that was read, and can be shared.
 #[derive(Debug)]
 pub struct ReadFile {
+    /// The uploaded bytes.
     pub received: Received,
     pub(super) tables: Draft,
     pub(super) name: String,

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use super::own_files::{Depth, FileCheck, OwnFiles, Standing, hashes};
 use super::transaction::withdraw_editions;
 use super::{PublishError, Publisher, ReadFile, blocking};
-use crate::control::status::Live;
+use crate::control::status::DriverStatus;
 
 /// How often the upkeep runs. Publications update their own files at once; this finds damage.
 const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
@@ -21,6 +21,7 @@ const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 const UPKEEP_RETRY: Duration = Duration::from_secs(60);
 
 impl Publisher {
+    /// Returns the bookkeeping of the agency's own files.
     pub const fn own_files(&self) -> &OwnFiles {
         &self.own_files
     }
@@ -29,7 +30,8 @@ impl Publisher {
     /// catalogue has come back from peers or a backup, and every hour.
     pub async fn tidy(self, stop: CancellationToken) {
         let mut live = self.index.live();
-        let is_whole = |live: &Live| live.recovery.is_none() && live.lacks_its_own().is_none();
+        let is_whole =
+            |live: &DriverStatus| live.recovery.is_none() && live.lacks_its_own().is_none();
         loop {
             let was_whole = is_whole(&live.borrow_and_update());
             let Some(done) = stop.run_until_cancelled(self.upkeep(was_whole)).await else { return };

@@ -66,7 +66,7 @@ pub type LetterId = String;
 
 /// What somebody outside writes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Letter {
+pub struct Submission {
     /// Whether it asks for data, asks a question or tells of a use.
     pub kind: NoteKind,
     /// In a line.
@@ -101,7 +101,7 @@ pub struct Received {
     /// When it came.
     pub at: Timestamp,
     /// What it says; only its title once it has been dealt with.
-    pub letter: Letter,
+    pub letter: Submission,
     /// What became of it; nothing while it waits.
     pub outcome: Option<Outcome>,
     /// From where it came, while it waits.
@@ -123,7 +123,7 @@ struct Origin {
 
 /// Why a letter is not taken.
 #[derive(Debug, thiserror::Error)]
-pub enum NotTaken {
+pub enum InboxError {
     /// The form is not from this page, or too old.
     #[error("the form has expired or was not served by this node")]
     Form,
@@ -198,12 +198,12 @@ impl Inbox {
     /// Takes a letter; returns the id by which who wrote it finds the answer.
     pub fn receive(
         &self,
-        letter: Letter,
+        letter: Submission,
         form: &str,
         from: IpAddr,
         now: Timestamp,
-    ) -> Result<LetterId, NotTaken> {
-        let age = self.age_of(form, from, now).ok_or(NotTaken::Form)?;
+    ) -> Result<LetterId, InboxError> {
+        let age = self.age_of(form, from, now).ok_or(InboxError::Form)?;
         // With the contents: two people at one computer may submit the same form.
         let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
         let form = self.number("form", &submitted);
@@ -222,7 +222,7 @@ impl Inbox {
         let waits = |one: &&Received| one.outcome.is_none();
         let same = |one: &Received| one.from.network == from.network;
         if letters.values().filter(waits).filter(|one| same(one)).count() >= OF_NETWORK_MAX {
-            return Err(NotTaken::TooMany);
+            return Err(InboxError::TooMany);
         }
         let mut id = [0; 16];
         getrandom::fill(&mut id).map_err(io::Error::other)?;
@@ -232,7 +232,7 @@ impl Inbox {
             None
         } else {
             let worst = worst(letters.values().chain([&received]));
-            Some(worst.filter(|worst| *worst != id).ok_or(NotTaken::Full)?)
+            Some(worst.filter(|worst| *worst != id).ok_or(InboxError::Full)?)
         };
         self.write(&received)?;
         letters.insert(id.clone(), received);
@@ -260,12 +260,12 @@ impl Inbox {
     pub fn settle(&self, id: &str, outcome: Outcome, now: Timestamp) -> io::Result<()> {
         let mut letters = self.letters();
         let Some(received) = letters.get_mut(id) else { return Ok(()) };
-        let Letter { kind, title, language, .. } = received.letter.clone();
+        let Submission { kind, title, language, .. } = received.letter.clone();
         let (text, creator, page) = Default::default();
         let settled = Received {
             id: id.to_owned(),
             at: now,
-            letter: Letter { kind, title, language, text, creator, page, about: Vec::new() },
+            letter: Submission { kind, title, language, text, creator, page, about: Vec::new() },
             outcome: Some(outcome),
             from: Origin::default(),
         };
@@ -386,7 +386,11 @@ fn places(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
 
 /// Counts what makes a letter look like rubbish: written faster than anybody writes, with an
 /// address in its words, or saying what another says.
-fn doubts<'a>(letter: &Letter, age: Duration, others: impl Iterator<Item = &'a Received>) -> u8 {
+fn doubts<'a>(
+    letter: &Submission,
+    age: Duration,
+    others: impl Iterator<Item = &'a Received>,
+) -> u8 {
     let words = said(letter);
     let mut others = others.filter(|one| one.outcome.is_none());
     let all = [&letter.title, &letter.text, &letter.creator];
@@ -397,7 +401,7 @@ fn doubts<'a>(letter: &Letter, age: Duration, others: impl Iterator<Item = &'a R
 }
 
 /// Returns the letters of what somebody says, without what is easily varied.
-fn said(letter: &Letter) -> String {
+fn said(letter: &Submission) -> String {
     let text = letter.title.chars().chain(letter.text.chars());
     text.filter(|c| c.is_alphabetic()).flat_map(char::to_lowercase).collect()
 }
@@ -424,8 +428,8 @@ mod tests {
         Timestamp::from_millis(1_800_000_000_000 + seconds * 1_000)
     }
 
-    fn letter(title: &str) -> Letter {
-        Letter {
+    fn letter(title: &str) -> Submission {
+        Submission {
             kind: NoteKind::Question,
             title: title.to_owned(),
             text: "Hur ofta uppdateras proverna?".to_owned(),
@@ -437,7 +441,12 @@ mod tests {
     }
 
     /// Fetches a form, writes for a minute, and sends it.
-    fn send(inbox: &Inbox, from: [u8; 4], title: &str, seconds: u64) -> Result<LetterId, NotTaken> {
+    fn send(
+        inbox: &Inbox,
+        from: [u8; 4],
+        title: &str,
+        seconds: u64,
+    ) -> Result<LetterId, InboxError> {
         let from = IpAddr::from(from);
         let form = inbox.form(from, at(seconds));
         inbox.receive(letter(title), &form, from, at(seconds + 60))
@@ -474,7 +483,7 @@ mod tests {
             [("", one, 60), ("1800000000-0-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
         {
             let sent = inbox.receive(letter("Skräp"), form, from, at(seconds));
-            assert!(matches!(sent, Err(NotTaken::Form)), "{form} {from} {seconds}");
+            assert!(matches!(sent, Err(InboxError::Form)), "{form} {from} {seconds}");
         }
         let first = inbox.receive(letter("Badvatten"), &form, one, at(60)).unwrap();
         assert_eq!(inbox.receive(letter("Badvatten"), &form, one, at(61)).unwrap(), first);
@@ -526,7 +535,7 @@ mod tests {
             send(&inbox, [192, 0, 2, 1], &title(number), number).unwrap();
         }
         let more = send(&inbox, [192, 0, 2, 200], "En till", 10);
-        assert!(matches!(more, Err(NotTaken::TooMany)));
+        assert!(matches!(more, Err(InboxError::TooMany)));
         send(&inbox, [192, 0, 2, 1], "Efter nittio dagar", 91 * DAY).unwrap();
         assert_eq!(inbox.waiting().len(), 1);
     }

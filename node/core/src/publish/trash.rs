@@ -20,16 +20,27 @@ const PREFIX_DIGITS_MIN: usize = 8;
 /// Why an operation on the trash failed.
 #[derive(Debug, thiserror::Error)]
 pub enum TrashError {
+    /// No file in the trash has this id or name.
     #[error("the trash has no file \"{0}\"")]
     NotFound(String),
+    /// Several files match.
     #[error("several files in the trash match \"{name}\": {}", ids.join(", "))]
-    Ambiguous { name: String, ids: Vec<String> },
+    Ambiguous {
+        /// The name that was given.
+        name: String,
+        /// The ids of the matching files.
+        ids: Vec<String>,
+    },
+    /// The request must name the dataset and the file.
     #[error("the name or the dataset of this file is not known")]
     UnknownOrigin,
+    /// The dataset has a different file with this name.
     #[error("the dataset already has another file named \"{0}\"")]
     NameTaken(String),
+    /// The file does not match its hash.
     #[error("the file in the trash is damaged: {} does not match its hash", .0.display())]
     Damaged(PathBuf),
+    /// Publishing the file failed.
     #[error(transparent)]
     Publish(#[from] PublishError),
 }
@@ -37,10 +48,13 @@ pub enum TrashError {
 /// Where a file is recovered to. By default that is where it came from.
 #[derive(Debug, Clone)]
 pub struct RecoverRequest {
+    /// The dataset to restore the file to.
     pub dataset: Option<DatasetName>,
+    /// The name to give the file.
     pub name: Option<String>,
     /// Whether to share it despite privacy findings.
     pub anyway: bool,
+    /// The language of the report.
     pub language: Language,
 }
 

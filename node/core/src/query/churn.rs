@@ -14,7 +14,7 @@ use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 
-use super::history::{Churn, Counted, Today};
+use super::history::{Churn, LogPosition, Today};
 use super::quality::point;
 use super::{Index, IndexError};
 
@@ -50,12 +50,12 @@ impl Index {
     pub fn today(
         &self,
         date: &str,
-        since: Option<Counted>,
+        since: Option<LogPosition>,
         held: &BTreeMap<AgencyId, u64>,
     ) -> Result<Today, IndexError> {
         self.demand_ready()?;
         let (catalogues, through) = self.parts.reader.catalogues_through();
-        let counted = Counted { origin: self.parts.reader.origin(), through };
+        let counted = LogPosition { origin: self.parts.reader.origin(), through };
         // Of another log nothing is known, and a log that begins later has lost
         // some; then everything begins anew.
         let since = since.filter(|since| since.origin == counted.origin);

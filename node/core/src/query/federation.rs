@@ -12,7 +12,7 @@ use dela_protocol::replica::Policy;
 use dela_protocol::time::Timestamp;
 
 use super::{Index, IndexError};
-use crate::membership::Belonging;
+use crate::membership::Membership;
 
 impl Index {
     /// Returns which federation the node takes part in: by the name in its
@@ -22,8 +22,8 @@ impl Index {
         let charter = council.charter().or(council.first_charter());
         let name = match (charter, &self.parts.federation) {
             (Some(charter), _) => charter.statement().name.clone(),
-            (None, Belonging::Open(name)) => name.clone(),
-            (None, Belonging::Chartered(id)) => id.short(),
+            (None, Membership::Open(name)) => name.clone(),
+            (None, Membership::Chartered(id)) => id.short(),
         };
         FederationStatus { id: council.id(), name }
     }

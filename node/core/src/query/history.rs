@@ -32,7 +32,7 @@ const REPLACED_MIN: usize = 1_000;
 
 /// How far the log of changes has been counted, and of which log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Counted {
+pub struct LogPosition {
     /// The number that names the log.
     pub origin: u64,
     /// The number of the last change that was counted.
@@ -71,7 +71,7 @@ impl Churn {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Today {
     /// How far the log was counted.
-    pub counted: Counted,
+    pub counted: LogPosition,
     /// The state of each agency, and that of the federation, with what changed
     /// since the last look, not since the day began.
     pub points: Vec<(Option<AgencyId>, HistoryPoint)>,
@@ -96,7 +96,7 @@ struct Inner {
 struct Kept {
     days: Days,
     lines: usize,
-    counted: Option<Counted>,
+    counted: Option<LogPosition>,
 }
 
 /// The days of each agency, in order, and those of the federation.
@@ -110,7 +110,7 @@ struct Line {
     agency: Option<AgencyId>,
     /// How far the log of changes was counted; only in lines of the federation.
     #[serde(skip_serializing_if = "Option::is_none", default)]
-    counted: Option<Counted>,
+    counted: Option<LogPosition>,
     #[serde(flatten)]
     point: HistoryPoint,
 }
@@ -155,7 +155,7 @@ impl History {
 
     /// Returns how far the log of changes was counted, and how many records each
     /// catalogue then had, where it was here in full.
-    pub fn counted(&self) -> (Option<Counted>, BTreeMap<AgencyId, u64>) {
+    pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
         let kept = self.inner.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let held = kept.days.iter().filter_map(|(agency, own)| {
             let records = own.last().and_then(|last| last.records);
@@ -288,7 +288,7 @@ fn bound(days: &mut Days) {
 /// federation says how far the log was counted: it is written last.
 fn text<'a>(
     points: impl Iterator<Item = (Option<AgencyId>, &'a HistoryPoint)>,
-    counted: Option<Counted>,
+    counted: Option<LogPosition>,
 ) -> io::Result<Vec<u8>> {
     let mut points: Vec<_> = points.collect();
     // A line that was cut off must not be the one of an agency whose changes the
@@ -305,7 +305,7 @@ fn text<'a>(
 }
 
 /// Writes the file anew, whole or not at all.
-fn rewrite(file: &Path, days: &Days, counted: Option<Counted>) -> io::Result<()> {
+fn rewrite(file: &Path, days: &Days, counted: Option<LogPosition>) -> io::Result<()> {
     let points = days.iter().flat_map(|(agency, own)| own.iter().map(|point| (*agency, point)));
     atomic_file::replace(file, &text(points, counted)?)
 }
@@ -331,8 +331,8 @@ mod tests {
         AgencyId::from_bytes([7; 32])
     }
 
-    fn counted(through: u64) -> Counted {
-        Counted { origin: 9, through }
+    fn counted(through: u64) -> LogPosition {
+        LogPosition { origin: 9, through }
     }
 
     fn today(points: Vec<(Option<AgencyId>, HistoryPoint)>) -> Today {

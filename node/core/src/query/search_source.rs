@@ -19,12 +19,12 @@ use dela_search::indexer::{Source, SourceError};
 use super::IndexError;
 use super::agencies::{description, profile_in};
 use super::datasets::{dataset_kind, modified, public_editions};
-use super::visible::ShownReader;
+use super::visible::VisibleReader;
 
 /// What the search follows.
 #[derive(Debug, Clone)]
 pub struct SearchSource {
-    reader: ShownReader,
+    reader: VisibleReader,
     names: Arc<Mutex<Names>>,
 }
 
@@ -38,7 +38,7 @@ struct Names {
 
 impl SearchSource {
     /// Follows what `reader` reads.
-    pub fn new(reader: ShownReader) -> Self {
+    pub fn new(reader: VisibleReader) -> Self {
         Self { reader, names: Arc::default() }
     }
 

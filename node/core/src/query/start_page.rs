@@ -32,7 +32,7 @@ const PER_STEP: usize = 100;
 
 /// What the start page says.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Front {
+pub struct StartPage {
     /// How many datasets there are.
     pub datasets: u64,
     /// How many agencies offer some.
@@ -85,7 +85,7 @@ pub(super) struct Kept {
 
 impl Index {
     /// Returns what the start page says on a day.
-    pub fn front(&self, today: Day) -> Result<Front, IndexError> {
+    pub fn front(&self, today: Day) -> Result<StartPage, IndexError> {
         // The numbers beside themes are those that a search then shows.
         let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
         let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
@@ -95,7 +95,7 @@ impl Index {
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
         let catalogues = self.catalogues();
         let offering = catalogues.iter().filter(|catalogue| datasets(Some(&catalogue.id())) > 0);
-        Ok(Front {
+        Ok(StartPage {
             datasets: datasets(None),
             agencies: u64::try_from(offering.count()).unwrap_or(u64::MAX),
             agency: self.parts.own,

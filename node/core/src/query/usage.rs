@@ -41,14 +41,14 @@ const CHANGES_AT_A_TIME: usize = 10_000;
 
 /// How often something was used, and how many agencies have counted that at least.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Used {
+pub struct UsageTotals {
     /// How often.
     pub uses: Uses,
     /// By how many, each at its own node.
     pub counted_by: u64,
 }
 
-impl Used {
+impl UsageTotals {
     /// Adds uses of something else, or in another month: the same agencies may have counted.
     fn and(mut self, other: Self) -> Self {
         self.uses.add(other.uses);
@@ -74,24 +74,26 @@ pub(super) struct Added {
 #[derive(Debug, Default)]
 struct Month {
     /// By whose datasets they are.
-    datasets: BTreeMap<AgencyId, BTreeMap<EntityId, Used>>,
+    datasets: BTreeMap<AgencyId, BTreeMap<EntityId, UsageTotals>>,
     /// How many of these there are.
     count: usize,
     /// All uses, also those of datasets that were not counted by name.
-    all: Used,
+    all: UsageTotals,
     /// On how many days something was looked for in vain, and at how many nodes.
     searches: BTreeMap<String, (u64, u64)>,
 }
 
 impl Month {
-    fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> Used {
+    fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> UsageTotals {
         let Some(agency) = agency else { return self.all };
         let own = self.datasets.get(agency);
         match dataset {
             Some(dataset) => own.and_then(|own| own.get(dataset)).copied().unwrap_or_default(),
-            None => {
-                own.into_iter().flat_map(BTreeMap::values).copied().fold(Used::default(), Used::and)
-            }
+            None => own
+                .into_iter()
+                .flat_map(BTreeMap::values)
+                .copied()
+                .fold(UsageTotals::default(), UsageTotals::and),
         }
     }
 }
@@ -107,10 +109,10 @@ impl Index {
         agency: &AgencyId,
         dataset: Option<&EntityId>,
         today: Day,
-    ) -> Result<Used, IndexError> {
+    ) -> Result<UsageTotals, IndexError> {
         let months = self.months(today)?;
         let months = months.iter().map(|(_, month)| month.of(Some(agency), dataset));
-        Ok(months.fold(Used::default(), Used::and))
+        Ok(months.fold(UsageTotals::default(), UsageTotals::and))
     }
 
     /// Returns how often the datasets of an agency, or of all, were used in the last twelve whole
@@ -125,7 +127,7 @@ impl Index {
             self.catalogue(agency)?;
         }
         let months = self.months(today)?;
-        let mut by_dataset: BTreeMap<EntityId, Used> = BTreeMap::new();
+        let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
         for (_, month) in &months {
             let own =
                 month.datasets.iter().filter(|(whose, _)| agency.is_none_or(|one| one == *whose));
@@ -134,7 +136,7 @@ impl Index {
                 *sum = sum.and(*used);
             }
         }
-        let mut by_dataset: Vec<(EntityId, Used)> = by_dataset.into_iter().collect();
+        let mut by_dataset: Vec<(EntityId, UsageTotals)> = by_dataset.into_iter().collect();
         by_dataset.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
         let mut datasets = Vec::new();
         for (dataset, used) in by_dataset {
@@ -173,7 +175,7 @@ impl Index {
             }
         }
         let report = report(&months, Some(&agency), Some(&dataset));
-        let used = Used { uses: report.uses, counted_by: report.counted_by };
+        let used = UsageTotals { uses: report.uses, counted_by: report.counted_by };
         let datasets = self.named_uses(dataset, used)?.into_iter().collect();
         Ok(CountReport {
             agency: Some(agency),
@@ -221,7 +223,11 @@ impl Index {
         Ok(sought)
     }
 
-    fn named_uses(&self, dataset: EntityId, used: Used) -> Result<Option<DatasetUses>, IndexError> {
+    fn named_uses(
+        &self,
+        dataset: EntityId,
+        used: UsageTotals,
+    ) -> Result<Option<DatasetUses>, IndexError> {
         let Described { record, description } = match self.described(&DatasetName::Id(dataset)) {
             Ok(described) => described,
             // Withdrawn or hidden since.
@@ -318,7 +324,7 @@ impl Index {
                     Some(used) => used.add(one.uses),
                     None if month.count < DATASETS_MAX => {
                         month.count += 1;
-                        own.insert(one.dataset, Used { uses: one.uses, counted_by: 1 });
+                        own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
                     }
                     None => {}
                 }
@@ -354,8 +360,9 @@ fn report(
     agency: Option<&AgencyId>,
     dataset: Option<&EntityId>,
 ) -> CountReport {
-    let used: Vec<Used> = months.iter().map(|(_, month)| month.of(agency, dataset)).collect();
-    let sum = used.iter().copied().fold(Used::default(), Used::and);
+    let used: Vec<UsageTotals> =
+        months.iter().map(|(_, month)| month.of(agency, dataset)).collect();
+    let sum = used.iter().copied().fold(UsageTotals::default(), UsageTotals::and);
     let months = months.iter().zip(&used).map(|((name, _), used)| MonthUses {
         month: name.clone(),
         counted_by: used.counted_by,

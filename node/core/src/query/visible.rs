@@ -14,12 +14,12 @@ use super::hidden::Hidden;
 /// Reads what is shown. All that returns records is here; the rest, of ids and numbers, is
 /// the store's own reader.
 #[derive(Debug, Clone)]
-pub struct ShownReader {
+pub struct VisibleReader {
     reader: Reader,
     hidden: Hidden,
 }
 
-impl ShownReader {
+impl VisibleReader {
     /// Reads what `reader` does, without what is hidden.
     pub fn new(reader: Reader, hidden: Hidden) -> Self {
         Self { reader, hidden }
@@ -49,7 +49,7 @@ impl ShownReader {
     }
 }
 
-impl Deref for ShownReader {
+impl Deref for VisibleReader {
     type Target = Reader;
 
     fn deref(&self) -> &Reader {

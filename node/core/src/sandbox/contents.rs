@@ -5,16 +5,16 @@
 //! gives the reason.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read as _, Write};
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
 use dela_files::Contents;
-use dela_os::subprocess::{Death, Limits, Program, Role, confine, limit_output};
+use dela_os::subprocess::{Limits, Program, Role, WorkerExit, confine, limit_output};
 use dela_protocol::edition::{ColumnOutline, TableOutline};
 use dela_tables::{Column, Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
 
-use super::{ReadError, Readers, on_thread, said, worker};
+use super::{ReadError, Sandbox, on_thread, said, worker};
 
 /// What reading one file may take. Tables take at most four times the longest file, beside
 /// the file itself.
@@ -178,7 +178,7 @@ pub(super) async fn made_by(
     role: Role,
     arguments: &[&str],
     (input, output): (File, File),
-) -> Result<Option<Death>, ReadError> {
+) -> Result<Option<WorkerExit>, ReadError> {
     let mut command = program.command(role).map_err(ReadError::NotStarted)?;
     command.args(arguments);
     let mut command = tokio::process::Command::from(command);
@@ -190,12 +190,12 @@ pub(super) async fn made_by(
     if status.success() {
         return Ok(None);
     }
-    let death = Death::of(status, &said);
+    let death = WorkerExit::of(status, &said);
     tracing::warn!(?death, said, "a parser process died on a file; the node is unaffected");
     Ok(Some(death))
 }
 
-impl Readers {
+impl Sandbox {
     /// Reads what stands in a file of that name, and writes its tables to `to`.
     ///
     /// # Errors
@@ -236,13 +236,13 @@ fn written(path: &Path) -> io::Result<Contents> {
 }
 
 /// Says why a file that has ended its reader has no tables.
-fn too_much(death: Death) -> Refusal {
+fn too_much(death: WorkerExit) -> Refusal {
     let (swedish, english) = match death {
-        Death::Memory | Death::Work | Death::Depth | Death::Killed => (
+        WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth | WorkerExit::Killed => (
             "Filen är för stor eller för invecklad för att visas som tabell.",
             "the file is too large or too complex to be shown as a table",
         ),
-        Death::Bug => (
+        WorkerExit::Bug => (
             "Filen kan inte visas som tabell på grund av ett fel i programmet.",
             "the file cannot be shown as a table because of a bug in Dela",
         ),

@@ -13,7 +13,7 @@ use dela_os::subprocess::Role;
 use dela_tables::pxweb::Plan;
 
 use super::contents::{made_by, serve_file};
-use super::{ReadError, Readers, on_thread};
+use super::{ReadError, Sandbox, on_thread};
 
 /// What is to be made of the words of a server.
 #[derive(Debug, Clone)]
@@ -53,7 +53,7 @@ pub fn serve_statistics(mut arguments: impl Iterator<Item = OsString>) -> ExitCo
     serve_file(|file, to| said.read(file, to))
 }
 
-impl Readers {
+impl Sandbox {
     /// Writes to `to` what to ask a server of statistics, or the file that comes of its answer.
     /// Returns whether there is anything.
     pub(crate) async fn statistics(

@@ -8,7 +8,7 @@ use dela_core::control::command::CommandRefused;
 use dela_core::federation::council::{Council, CouncilError};
 use dela_core::federation::domain;
 use dela_core::identity::IdentityError;
-use dela_core::membership::BelongingError;
+use dela_core::membership::MembershipError;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ActList, CardText, CouncilReport, DomainCheck, DomainProof, InvitationText, Join, KeyChange,
@@ -449,14 +449,14 @@ impl From<CouncilError> for Refusal {
             CouncilError::NotWhole(_) | CouncilError::Refused(CommandRefused::NotYet(_)) => {
                 (Kind::Recovering, HINT_STATUS)
             }
-            CouncilError::Belonging(BelongingError::File { .. } | BelongingError::Store(_)) => {
+            CouncilError::Belonging(MembershipError::File { .. } | MembershipError::Store(_)) => {
                 return Self::internal_for_operator(&error);
             }
             CouncilError::Belonging(
-                BelongingError::There(_) | BelongingError::Set(_) | BelongingError::Carrying(_),
+                MembershipError::There(_) | MembershipError::Set(_) | MembershipError::Carrying(_),
             ) => (Kind::NoSay, HINT_INVITATION),
             CouncilError::Belonging(
-                BelongingError::CutInvitation { .. } | BelongingError::NoInvitation { .. },
+                MembershipError::CutInvitation { .. } | MembershipError::NoInvitation { .. },
             ) => (Kind::BadContent, HINT_ASK),
             CouncilError::Domain(_) => (Kind::BadContent, HINT_DOMAIN),
             CouncilError::Card(_)

@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event as Message, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::control::status::Live;
+use dela_core::control::status::DriverStatus;
 use dela_core::query::Events;
 use dela_protocol::api::{Event, EventDetails, EventList, Extended, Problem};
 use futures::stream::{self, Stream};
@@ -151,7 +151,7 @@ fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Refusal> {
 /// One client that follows.
 struct Follower {
     app: App,
-    live: watch::Receiver<Live>,
+    live: watch::Receiver<DriverStatus>,
     through: u64,
     more: bool,
     _place: Option<Taken>,

@@ -16,11 +16,11 @@ use axum::http::header::{
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::links::{Link, links};
-use dela_core::files::cache::{Named, NotFetched};
+use dela_core::files::cache::{CacheError, DatasetRef};
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{NewEdition, UploadReport};
 use dela_core::query::{Index, IndexError};
-use dela_core::usage::Way;
+use dela_core::usage::UsageKind;
 use dela_files::{Condition, Files, Received};
 use dela_protocol::api::{EditionReport, Problem};
 use dela_protocol::dcat::{Distribution, Resource, Text, term};
@@ -276,7 +276,7 @@ pub(crate) async fn file(
     set(CACHE_CONTROL, "no-cache");
     // It is read from the disk as it is sent, and takes no memory.
     response.extensions_mut().insert(Counted);
-    Slip::here().put(Use::Of(shared.named.dataset, Way::File));
+    Slip::here().put(Use::Of(shared.named.dataset, UsageKind::File));
     Ok(response)
 }
 
@@ -412,7 +412,7 @@ const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 /// An edition of a file, and where it is named.
 #[derive(Debug, Clone)]
 pub(crate) struct Shared {
-    named: Named,
+    named: DatasetRef,
     pub(crate) name: String,
     pub(crate) edition: Edition,
 }
@@ -441,7 +441,7 @@ impl App {
                 Condition::Intact => Ok(Some(copies).filter(|_| !is_own)),
                 Condition::Missing => Ok(None),
                 Condition::Incomplete | Condition::Damaged => {
-                    copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(NotFetched::Disk)
+                    copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(CacheError::Disk)
                 }
             }
         });
@@ -460,12 +460,12 @@ impl App {
         }
         let fetched = match &self.copies {
             Some(copies) => copies.fetch(*named, name, edition).await.map(|()| copies.files()),
-            None => Err(NotFetched::Nowhere(0)),
+            None => Err(CacheError::Nowhere(0)),
         };
         match fetched {
             Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
             Ok(copies) => Ok(copies.clone()),
-            Err(NotFetched::Nowhere(_)) if is_own => Err(Refusal::new(
+            Err(CacheError::Nowhere(_)) if is_own => Err(Refusal::new(
                 Kind::Unavailable,
                 "the file is missing or damaged on its publisher's node, and no connected node \
                  has a copy",
@@ -477,7 +477,7 @@ impl App {
 
     /// Returns the first table of a file that is here, without fetching or waiting.
     pub(crate) fn table_at_hand(&self, file: &FileId) -> Option<Arc<dela_tables::Table>> {
-        let copies = self.copies.as_ref().map(dela_core::files::cache::Copies::files);
+        let copies = self.copies.as_ref().map(dela_core::files::cache::FileCache::files);
         let shelves = [Some(self.publisher.files()), copies];
         shelves.into_iter().flatten().find_map(|files| files.table_at_hand(file))
     }
@@ -492,7 +492,7 @@ pub(crate) fn edition(
     wanted: Option<&FileId>,
 ) -> Result<Shared, Refusal> {
     let view = app.index.dataset(dataset)?;
-    let named = Named { agency: view.summary.agency, dataset: view.summary.id };
+    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let files = view.files;
     let names = || files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join(", ");
     let is_wanted = |file: &&DataFile| match (name, wanted) {

@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn operation_ids_are_unique() {
-        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let document = serde_json::to_value(crate::api_description()).unwrap();
         let mut seen = BTreeMap::new();
         for (label, operation) in operations(&document) {
             let id = operation["operationId"].as_str().unwrap();
@@ -273,7 +273,7 @@ mod tests {
 
     #[test]
     fn every_reference_resolves() {
-        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let document = serde_json::to_value(crate::api_description()).unwrap();
         let targets = references(&document);
         assert!(targets.contains(&"#/components/schemas/Problem"));
         for target in targets {
@@ -285,7 +285,7 @@ mod tests {
     /// OpenAPI 3.1 requires the description, and utoipa omits it unless it is set.
     #[test]
     fn every_response_has_a_description() {
-        let document = serde_json::to_value(crate::http::api_description()).unwrap();
+        let document = serde_json::to_value(crate::api_description()).unwrap();
         for (label, operation) in operations(&document) {
             for (status, response) in operation["responses"].as_object().unwrap() {
                 assert!(response["description"].is_string(), "{label}: {status} has none");

@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LINK};
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::usage::Way;
+use dela_core::usage::UsageKind;
 use dela_protocol::id::FileId;
 use dela_tables::{
     Csv, Page, Query, Table, write_csv, write_json, write_json_lines, write_spreadsheet_csv,
@@ -203,7 +203,7 @@ pub(crate) async fn find(
             `tables`";
         Refusal::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
     })?;
-    Slip::here().put(Use::Of(shared.dataset(), Way::Table));
+    Slip::here().put(Use::Of(shared.dataset(), UsageKind::Table));
     Ok((shared, table))
 }
 

@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::reading::Unreadable;
-use dela_core::harvest::source::{Keeper, SourceFault, Sources};
+use dela_core::harvest::source::{Scheduler, SourceFault, Sources};
 use dela_core::publish::UploadPolicy;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_os::clock::now;
@@ -24,7 +24,7 @@ use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
 
 impl App {
     /// Returns who asks the sources.
-    pub(crate) fn keeper(&self) -> Result<&Keeper, Refusal> {
+    pub(crate) fn keeper(&self) -> Result<&Scheduler, Refusal> {
         self.keeper.as_ref().ok_or_else(|| {
             Refusal::new(
                 Kind::Unavailable,

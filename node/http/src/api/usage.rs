@@ -94,6 +94,6 @@ pub(crate) async fn days(
     parameters: Parameters,
 ) -> Result<Json<DayList>, Refusal> {
     parameters.finish()?;
-    let days = app.counting.as_ref().map(dela_core::usage::Counting::days);
+    let days = app.counting.as_ref().map(dela_core::usage::UsageCounter::days);
     Ok(Json(DayList { days: days.unwrap_or_default() }))
 }

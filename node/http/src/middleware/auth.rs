@@ -23,8 +23,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::fetch::Networks;
-use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, Trace};
-use dela_core::identity::tokens::{Holder, OPERATOR, Tokens};
+use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, AuditLog};
+use dela_core::identity::tokens::{OPERATOR, TokenHolder, Tokens};
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 use dela_protocol::time::Timestamp;
@@ -50,7 +50,7 @@ struct Inner {
     token: blake3::Hash,
     token_file: PathBuf,
     tokens: Tokens,
-    trace: Trace,
+    trace: AuditLog,
     hosts: Vec<String>,
     public_url: Option<String>,
     proxies: Networks,
@@ -65,7 +65,7 @@ impl Access {
             token: hash(token),
             token_file,
             tokens: Tokens::default(),
-            trace: Trace::default(),
+            trace: AuditLog::default(),
             hosts: hosts.into_iter().map(|host| host.to_ascii_lowercase()).collect(),
             public_url: None,
             proxies: Networks::default(),
@@ -75,7 +75,7 @@ impl Access {
 
     /// Lets in who holds one of these tokens, too, and keeps what is done with any.
     #[must_use]
-    pub fn shared_by(mut self, tokens: Tokens, trace: Trace) -> Self {
+    pub fn shared_by(mut self, tokens: Tokens, trace: AuditLog) -> Self {
         let inner = Arc::make_mut(&mut self.inner);
         (inner.tokens, inner.trace) = (tokens, trace);
         self
@@ -123,21 +123,21 @@ impl Access {
     }
 
     /// Returns what was done with tokens.
-    pub(crate) fn trace(&self) -> &Trace {
+    pub(crate) fn trace(&self) -> &AuditLog {
         &self.inner.trace
     }
 
     /// Returns who holds the token with that hash. Hashes are compared, in constant time,
     /// so the answer's time tells nothing about a token.
-    pub(crate) fn holder(&self, hash: &blake3::Hash) -> Option<Holder> {
+    pub(crate) fn holder(&self, hash: &blake3::Hash) -> Option<TokenHolder> {
         if *hash == self.inner.token {
-            return Some(Holder { name: OPERATOR.to_owned(), role: Role::Govern });
+            return Some(TokenHolder { name: OPERATOR.to_owned(), role: Role::Govern });
         }
         self.inner.tokens.holder(hash, now())
     }
 
     /// Notes that somebody has signed in on the page.
-    pub(crate) fn note_sign_in(&self, holder: Holder) {
+    pub(crate) fn note_sign_in(&self, holder: TokenHolder) {
         self.trace().note(Deed {
             number: 0,
             at: now(),
@@ -151,7 +151,7 @@ impl Access {
     }
 
     /// Finds who asks by the token that the request carries.
-    pub(crate) fn who(&self, headers: &HeaderMap) -> Result<Holder, Refusal> {
+    pub(crate) fn who(&self, headers: &HeaderMap) -> Result<TokenHolder, Refusal> {
         let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let Some(sent) = sent else {
             return Err(Refusal::new(Kind::Unauthorized, "no token was sent", HINT_TOKEN)
@@ -176,7 +176,7 @@ impl Access {
     }
 
     /// Finds who asks, and whether they may.
-    pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> Result<Holder, Refusal> {
+    pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> Result<TokenHolder, Refusal> {
         let holder = self.who(headers)?;
         if holder.role >= role { Ok(holder) } else { Err(lacks(&holder, role)) }
     }
@@ -253,7 +253,7 @@ pub(crate) fn hash(token: &str) -> blake3::Hash {
 }
 
 /// Says what somebody's token does not let do, and who can change that.
-fn lacks(holder: &Holder, role: Role) -> Refusal {
+fn lacks(holder: &TokenHolder, role: Role) -> Refusal {
     Refusal::new(
         Kind::Forbidden,
         format!(
@@ -334,7 +334,7 @@ fn is_dry_run(parts: &Parts) -> bool {
 
 /// Notes what was done when it has ended, or when nobody waits for the end any more.
 struct Noting {
-    trace: Trace,
+    trace: AuditLog,
     about: About,
     deed: Deed,
 }

@@ -14,7 +14,7 @@ use axum::http::header::USER_AGENT;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::Response;
-use dela_core::usage::Way;
+use dela_core::usage::UsageKind;
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 
@@ -53,7 +53,7 @@ const TYPING: &str = "x-typing";
 #[derive(Debug)]
 pub(crate) enum Use {
     /// A dataset.
-    Of(EntityId, Way),
+    Of(EntityId, UsageKind),
     /// Words that find nothing.
     InVain(String),
 }
@@ -125,7 +125,7 @@ pub(crate) async fn count(State(app): State<App>, request: Request, next: Next) 
         return response;
     };
     match used {
-        Use::Of(_, Way::Opened) if reader == Reader::Program => {}
+        Use::Of(_, UsageKind::Opened) if reader == Reader::Program => {}
         Use::Of(dataset, way) => {
             if counting.used(*dataset, *way, visitor, now()) {
                 app.metrics.used(way.name());

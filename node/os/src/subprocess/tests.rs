@@ -39,7 +39,7 @@ fn deeper(depth: u64) -> u64 {
 }
 
 /// Has this test die in a way, and returns how that looks from outside.
-fn death(way: &str) -> Option<Death> {
+fn death(way: &str) -> Option<WorkerExit> {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", "subprocess::tests::each_way_to_die_is_told_from_the_others"]);
     command.args(["--nocapture", "--test-threads=1"]).env(WAY, way);
@@ -50,7 +50,7 @@ fn death(way: &str) -> Option<Death> {
     }
     let ended = child.wait_with_output().unwrap();
     let said = String::from_utf8_lossy(&ended.stderr);
-    (!ended.status.success()).then(|| Death::of(ended.status, &said))
+    (!ended.status.success()).then(|| WorkerExit::of(ended.status, &said))
 }
 
 #[cfg(target_os = "linux")]
@@ -60,12 +60,12 @@ fn each_way_to_die_is_told_from_the_others() {
         return die(&way);
     }
     let ways = [
-        ("memory", Death::Memory),
-        ("output", Death::Memory),
-        ("depth", Death::Depth),
-        ("work", Death::Work),
-        ("killed", Death::Killed),
-        ("bug", Death::Bug),
+        ("memory", WorkerExit::Memory),
+        ("output", WorkerExit::Memory),
+        ("depth", WorkerExit::Depth),
+        ("work", WorkerExit::Work),
+        ("killed", WorkerExit::Killed),
+        ("bug", WorkerExit::Bug),
     ];
     for (way, expected) in ways {
         assert_eq!(death(way), Some(expected), "{way}");

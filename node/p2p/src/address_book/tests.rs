@@ -100,7 +100,7 @@ fn addresses_that_cannot_be_dialled_are_kept_for_others_and_not_dialled() {
     let mut book = book();
     let odd = record(1, 0, &["/ip4/192.0.2.1/udp/1/quic-v1", "/pigeon/post", "/ip4/0.0.0.0/tcp/1"]);
     assert_eq!(learn(&mut book, odd.clone(), 9, FAR), Learnt::News);
-    let chosen = book.choose(|_| false, &BTreeSet::new(), &mut Chance::seeded(1), Instant::now());
+    let chosen = book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now());
     assert_eq!(chosen, None);
     let told = book.answer(&everything(), &place(FAR), WALL);
     assert_eq!(told, NodesResponse::Records { records: vec![odd.bytes().to_vec()], more: false });
@@ -141,7 +141,7 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
 #[test]
 fn what_fails_goes_first_and_seeds_never() {
     let mut book = book();
-    let mut chance = Chance::seeded(1);
+    let mut chance = Rng::seeded(1);
     for number in 1..=u16::try_from(NODES_MAX).unwrap() {
         // All from peers of our own site, which count one by one.
         let learnt = learn(&mut book, ordinary(number), number, "/ip4/10.0.0.7/tcp/1");
@@ -180,7 +180,7 @@ fn the_place_where_a_node_answered_is_not_replaced_by_hearsay() {
 
 /// Counts the tries until a node is forgotten, or for two days.
 fn tries(book: &mut Book) -> (u32, Duration) {
-    let mut chance = Chance::seeded(1);
+    let mut chance = Rng::seeded(1);
     let start = now();
     let mut tries = 0;
     let mut after = Duration::ZERO;
@@ -214,11 +214,11 @@ fn a_node_that_never_answers_is_tried_less_and_less() {
 #[test]
 fn a_new_place_of_our_own_or_of_theirs_forgives_what_failed() {
     let mut book = book();
-    let mut chance = Chance::seeded(1);
+    let mut chance = Rng::seeded(1);
     learn(&mut book, ordinary(1), 9, FAR);
     book.foreign(&peer(2), Instant::now());
     let due = |book: &Book| {
-        book.choose(|_| false, &BTreeSet::new(), &mut Chance::seeded(1), Instant::now()).is_some()
+        book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now()).is_some()
     };
     book.failed(&peer(1), &mut chance, now());
     assert!(!due(&book));
@@ -237,9 +237,9 @@ fn a_new_place_of_our_own_or_of_theirs_forgives_what_failed() {
 #[test]
 fn a_node_that_hangs_up_at_once_is_not_dialled_at_once_again() {
     let mut book = book();
-    let mut chance = Chance::seeded(1);
+    let mut chance = Rng::seeded(1);
     let due = |book: &Book, now: Now| {
-        let mut chance = Chance::seeded(1);
+        let mut chance = Rng::seeded(1);
         book.choose(|_| false, &BTreeSet::new(), &mut chance, now.instant).is_some()
     };
     let start = now();
@@ -255,7 +255,7 @@ fn a_node_that_hangs_up_at_once_is_not_dialled_at_once_again() {
 #[test]
 fn dials_are_spread_over_networks_and_half_of_them_go_to_who_answered() {
     let mut book = book();
-    let mut chance = Chance::seeded(3);
+    let mut chance = Rng::seeded(3);
     book.reached(peer(1), &place(&at(1)), WALL);
     // A flood of names in one network.
     for number in 2..1_000 {
@@ -331,7 +331,7 @@ fn two_books_become_one_and_then_nothing_is_sent() {
 
 fn saved() -> Book {
     let mut book = book();
-    let mut chance = Chance::seeded(1);
+    let mut chance = Rng::seeded(1);
     book.reached(peer(1), &place(&at(1)), WALL);
     learn(&mut book, ordinary(2), 9, FAR);
     book.failed(&peer(2), &mut chance, now());
@@ -352,7 +352,7 @@ fn a_book_comes_back_from_the_disk_and_its_nodes_are_due_however_long_ago() {
     for number in [1, 2] {
         let taken = |it: &PeerId| *it != peer(number);
         let near = BTreeSet::new();
-        let chosen = loaded.choose(taken, &near, &mut Chance::seeded(1), Instant::now());
+        let chosen = loaded.choose(taken, &near, &mut Rng::seeded(1), Instant::now());
         assert_eq!(chosen.unwrap().1, [place(&at(number))]);
     }
     // In another federation the records are worth nothing; the places are.

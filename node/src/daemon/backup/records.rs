@@ -10,7 +10,7 @@ use std::path::Path;
 use dela_core::config::Config;
 use dela_core::fetch::ask_own;
 use dela_core::identity::key_file;
-use dela_core::membership::Home;
+use dela_core::membership::CurrentFederation;
 use dela_core::membership::moving::Carry;
 use dela_core::publish::own_records;
 use dela_os::data_folder;
@@ -95,7 +95,8 @@ fn from_store(
     drop(hold);
     let published = SledStore::begin(&mark, true)?.published;
     // A folder that has never started has no federation, and no records that need one.
-    let federation = Home::of(data)?.map_or(FederationId::open(""), |home| home.federation.id());
+    let federation =
+        CurrentFederation::of(data)?.map_or(FederationId::open(""), |home| home.federation.id());
     let options = Options { examiner: program, ..Options::default() };
     let reader = SledStore::open_with(&store, &mark, federation, options)?.store.reader();
     let head = reader.catalogue(&agency).and_then(|catalogue| catalogue.head.clone());

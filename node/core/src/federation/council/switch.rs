@@ -11,23 +11,25 @@ use tokio_util::sync::CancellationToken;
 use super::{Council, CouncilError};
 use crate::config::Config;
 use crate::membership::moving::Carry;
-use crate::membership::{Belonging, BelongingError, Home, INVITED_TO_MAX, Invitation, moving};
+use crate::membership::{
+    CurrentFederation, INVITED_TO_MAX, Invitation, Membership, MembershipError, moving,
+};
 
 /// Where the node is at home, and how it is told to move. Cloning shares it.
 #[derive(Debug, Clone)]
-pub struct Place {
+pub struct SwitchSettings {
     folder: PathBuf,
     /// The federation that the settings name.
     setting: Option<String>,
     /// Nodes of the federation that this one was told of.
     peers: Vec<String>,
-    federation: Belonging,
+    federation: Membership,
     left: CancellationToken,
 }
 
-impl Place {
+impl SwitchSettings {
     /// The place of a node with these settings.
-    pub fn new(config: &Config, home: &Home) -> Self {
+    pub fn new(config: &Config, home: &CurrentFederation) -> Self {
         Self {
             folder: config.data.clone(),
             setting: config.federation.clone(),
@@ -42,7 +44,7 @@ impl Place {
         self.left.cancelled().await;
     }
 
-    fn leave(&self, to: &Home) -> Result<Moving, BelongingError> {
+    fn leave(&self, to: &CurrentFederation) -> Result<Moving, MembershipError> {
         moving::ask(&self.folder, self.setting.as_deref(), to)?;
         self.left.cancel();
         Ok(Moving { from: self.federation.to_string(), to: to.federation.to_string() })
@@ -67,7 +69,7 @@ impl Council {
         peers.truncate(INVITED_TO_MAX);
         let federation = self.place.federation.clone();
         let name = self.index.federation_status().name;
-        let home = Home { federation: federation.clone(), peers: peers.clone() };
+        let home = CurrentFederation { federation: federation.clone(), peers: peers.clone() };
         let invitation = Invitation { home, name: name.clone() }.to_string();
         InvitationText { invitation, federation: federation.to_string(), name, peers }
     }
@@ -83,7 +85,7 @@ impl Council {
         let is_here = *to == self.place.federation;
         // Who has peers learns of others by them, and need not start anew for that.
         if is_here && !self.index.live().borrow().peers.is_empty() {
-            return Err(BelongingError::There(to.clone()).into());
+            return Err(MembershipError::There(to.clone()).into());
         }
         // What was brought from there and is not here yet is there still.
         let goes_back = Carry::pending(&self.place.folder)?.is_some_and(|it| it.from() == to);

@@ -10,7 +10,7 @@ use hickory_resolver::proto::rr::{RData, RecordType};
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
 /// Who knows what texts stand at a name.
-pub trait Names {
+pub trait TxtResolver {
     /// Returns the texts at a name, none where there is no such name. Blocks.
     ///
     /// # Errors
@@ -23,7 +23,7 @@ pub trait Names {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Dns;
 
-impl Names for Dns {
+impl TxtResolver for Dns {
     fn texts(&self, name: &str) -> Result<Vec<String>, String> {
         let resolver = TokioResolver::builder_tokio()
             .and_then(hickory_resolver::ResolverBuilder::build)

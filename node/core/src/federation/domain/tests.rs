@@ -40,7 +40,7 @@ impl Fetch for Site {
 /// A DNS with one answer.
 struct Zone(Result<Vec<String>, String>);
 
-impl Names for Zone {
+impl TxtResolver for Zone {
     fn texts(&self, name: &str) -> Result<Vec<String>, String> {
         assert_eq!(name, "_dela.ekby.example.");
         self.0.clone()

@@ -20,7 +20,7 @@ use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 
-use super::scheduler::Reach;
+use super::scheduler::SourceAccess;
 use super::shrink_guard::{Memory, Missing, Verdict};
 use super::{Begun, SourceFault, Sources, shrink_guard};
 use crate::control::command::PublishRefused;
@@ -139,7 +139,7 @@ pub(super) struct Attempt<'a> {
     pub(super) begun: Begun,
     pub(super) publisher: &'a Publisher,
     pub(super) own: AgencyId,
-    pub(super) reach: &'a Reach,
+    pub(super) reach: &'a SourceAccess,
     /// Whether only to tell what would change.
     pub(super) dry_run: bool,
     /// Whether to read all of it, changed or not.

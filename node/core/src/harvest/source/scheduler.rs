@@ -23,7 +23,7 @@ use super::run::{Attempt, RunOutcome, apart, moment};
 use super::{SourceFault, Sources};
 use crate::fetch::{Limits, Networks, Web};
 use crate::publish::{Publisher, UploadPolicy};
-use crate::sandbox::{ReadError, Readers};
+use crate::sandbox::{ReadError, Sandbox};
 
 /// How many sources are asked at a time. Each may have a catalogue in memory,
 /// with its graph ten times the 64 MiB it may be long.
@@ -56,7 +56,7 @@ const UNWRITTEN_PAUSE: Duration = Duration::from_secs(5 * 60);
 
 /// How sources are reached.
 #[derive(Debug, Clone, Default)]
-pub struct Reach {
+pub struct SourceAccess {
     /// Which private addresses they may be at.
     pub networks: Networks,
     /// How long the parts of an answer may take.
@@ -65,11 +65,11 @@ pub struct Reach {
     pub contact: Option<String>,
 }
 
-impl Reach {
+impl SourceAccess {
     /// Reads an address, until `stop` is cancelled or it has taken too long.
     pub(super) async fn read(
         &self,
-        readers: &Readers,
+        readers: &Sandbox,
         task: Task,
         stop: CancellationToken,
     ) -> Result<Result<Option<Reading>, Unreadable>, SourceFault> {
@@ -97,23 +97,23 @@ impl Reach {
 
 /// Keeps the catalogue in step with its sources. Cloning shares it.
 #[derive(Debug, Clone)]
-pub struct Keeper {
+pub struct Scheduler {
     sources: Sources,
     publisher: Publisher,
     own: AgencyId,
-    reach: Arc<Reach>,
+    reach: Arc<SourceAccess>,
     slots: Arc<Semaphore>,
     stop: CancellationToken,
 }
 
-impl Keeper {
+impl Scheduler {
     /// Joins what a keeper needs; it asks nobody by itself until
     /// [`start`](Self::start).
     pub fn new(
         sources: Sources,
         publisher: Publisher,
         own: AgencyId,
-        reach: Reach,
+        reach: SourceAccess,
         stop: CancellationToken,
     ) -> Self {
         let slots = Arc::new(Semaphore::new(RUNS_MAX));

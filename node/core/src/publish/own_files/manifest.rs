@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::{fs, io};
 
 use dela_os::state_file;
-use dela_os::state_file::SealError;
+use dela_os::state_file::StateFileError;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use serde::{Deserialize, Serialize};
@@ -46,10 +46,10 @@ impl Manifests {
         let path = self.0.join(dataset.to_string());
         match state_file::read(&path, FORM) {
             Ok(manifest) => Ok(manifest),
-            Err(SealError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
                 Ok(Manifest::default())
             }
-            Err(SealError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
+            Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
                 Err(error)
             }
             // It is rebuilt from the records. Files that it alone named go to the trash.

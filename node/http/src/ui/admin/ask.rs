@@ -16,7 +16,7 @@ use axum::routing::get;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
 use dela_core::publish::inbox::{
-    Inbox, LINE_CHARS_MAX, Letter, NotTaken, Outcome, Received, TEXT_CHARS_MAX,
+    Inbox, InboxError, LINE_CHARS_MAX, Outcome, Received, Submission, TEXT_CHARS_MAX,
 };
 use dela_core::query::DatasetName;
 use dela_os::clock::now;
@@ -50,7 +50,7 @@ pub(crate) fn routes() -> Router<App> {
 /// The form.
 async fn form(State(app): State<App>, visit: PageRequest) -> Response {
     let about = asked(&visit, "about");
-    let letter = Letter {
+    let letter = Submission {
         kind: kind_named(&asked(&visit, "kind")),
         title: asked(&visit, "title").chars().take(LINE_CHARS_MAX).collect(),
         text: String::new(),
@@ -83,18 +83,18 @@ async fn send(
         let inbox = inbox.ok_or_else(closed)?;
         // What nobody here knows is not what it is about.
         let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
-        let sent = Letter { about: about.collect(), ..sent };
+        let sent = Submission { about: about.collect(), ..sent };
         Ok(inbox.receive(sent, &form, from, now()))
     });
     match taken.await {
         Err(response) => response,
         Ok(Ok(id)) => go(visit.language, &format!("/ask/{id}"), [], ""),
-        Ok(Err(NotTaken::Disk(error))) => respond(Err(Refusal::internal(&error)), &visit),
+        Ok(Err(InboxError::Disk(error))) => respond(Err(Refusal::internal(&error)), &visit),
         Ok(Err(error)) => {
             let why = match error {
-                NotTaken::TooMany => say::TOO_MANY,
-                NotTaken::Full => say::FULL,
-                NotTaken::Form | NotTaken::Disk(_) => say::FORM,
+                InboxError::TooMany => say::TOO_MANY,
+                InboxError::Full => say::FULL,
+                InboxError::Form | InboxError::Disk(_) => say::FORM,
             };
             show(app, visit, letter, Some(why)).await
         }
@@ -142,10 +142,10 @@ fn place() -> IpAddr {
     }
 }
 
-fn letter(fields: &Fields, language: Language) -> Letter {
+fn letter(fields: &Fields, language: Language) -> Submission {
     let line = |name| fields.one(name).split_whitespace().collect::<Vec<_>>().join(" ");
     let page = address_meant(&line("page"));
-    Letter {
+    Submission {
         kind: kind_named(fields.one("kind")),
         title: line("title"),
         text: fields.one("text").trim().replace('\r', ""),
@@ -162,7 +162,7 @@ fn letter(fields: &Fields, language: Language) -> Letter {
 }
 
 /// Says what is wrong with a letter.
-fn fault(letter: &Letter) -> Option<Words> {
+fn fault(letter: &Submission) -> Option<Words> {
     let is_long = |text: &String| text.chars().count() > LINE_CHARS_MAX;
     let lines = [&letter.title, &letter.creator, &letter.page];
     if letter.title.is_empty() {
@@ -175,7 +175,7 @@ fn fault(letter: &Letter) -> Option<Words> {
 }
 
 /// Shows the form, with what was written and why it was not taken.
-async fn show(app: App, visit: PageRequest, letter: Letter, why: Option<Words>) -> Response {
+async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Words>) -> Response {
     let proof = app.inbox.as_ref().map(|inbox: &Inbox| inbox.form(place(), now()));
     let proof = proof.ok_or_else(closed);
     let response = visit.show_asked(app, proof, move |index, frame, proof| {
@@ -192,7 +192,7 @@ async fn show(app: App, visit: PageRequest, letter: Letter, why: Option<Words>) 
 
 fn page(
     frame: &Frame,
-    letter: &Letter,
+    letter: &Submission,
     about: Option<&Subject>,
     proof: &str,
     why: Option<Words>,

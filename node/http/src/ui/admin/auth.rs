@@ -12,7 +12,7 @@ use axum::http::header::COOKIE;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use dela_core::identity::tokens::Holder;
+use dela_core::identity::tokens::TokenHolder;
 use dela_core::query::Index;
 use dela_os::clock::now;
 use dela_protocol::api::Role;
@@ -41,7 +41,7 @@ const FIELDS_MAX: usize = 1_000;
 pub(super) struct SignedIn {
     pub(super) key: SessionKey,
     pub(super) secret: Secret,
-    pub(super) holder: Holder,
+    pub(super) holder: TokenHolder,
     pub(super) visit: PageRequest,
     /// What is done to what, for the trace.
     pub(super) about: About,
@@ -230,7 +230,7 @@ pub(super) fn cookie_name(app: &App) -> String {
 
 /// Finds the session that a request belongs to, as long as the token opens anything that it
 /// was begun with.
-fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret, Holder)> {
+fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret, TokenHolder)> {
     let cookie = cookie(headers, &cookie_name(app))?;
     let (key, secret, token) = app.sessions.find(&cookie, now())?;
     Some((key, secret, app.access.holder(&token)?))
@@ -243,7 +243,7 @@ pub(crate) fn secret_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
 }
 
 /// Returns who asks, if they are signed in.
-pub fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<Holder> {
+pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
     session_of(app, headers).map(|(.., holder)| holder)
 }
 

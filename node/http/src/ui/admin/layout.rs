@@ -4,7 +4,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Words;
-use dela_core::identity::tokens::{Holder, OPERATOR};
+use dela_core::identity::tokens::{OPERATOR, TokenHolder};
 use dela_protocol::api::Role;
 use maud::{Markup, html};
 
@@ -22,7 +22,7 @@ use crate::url;
 pub(super) struct FormPage<'a> {
     pub(super) frame: &'a Frame,
     pub(super) secret: &'a Secret,
-    pub(super) holder: &'a Holder,
+    pub(super) holder: &'a TokenHolder,
 }
 
 impl FormPage<'_> {

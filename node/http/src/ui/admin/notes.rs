@@ -6,7 +6,7 @@ use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::NoteOutcome;
-use dela_core::publish::inbox::{Letter, Outcome, Received};
+use dela_core::publish::inbox::{Outcome, Received, Submission};
 use dela_core::query::{Index, NotesRequest};
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
@@ -189,8 +189,8 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
 }
 
 /// Makes a note of a letter.
-fn note_of(letter: Letter, own: Option<String>) -> NewNote {
-    let Letter { kind, title, text, creator, page, about, language } = letter;
+fn note_of(letter: Submission, own: Option<String>) -> NewNote {
+    let Submission { kind, title, text, creator, page, about, language } = letter;
     let said = |text: String| vec![Text { text, language: Some(language.clone()) }];
     NewNote {
         title: said(title),

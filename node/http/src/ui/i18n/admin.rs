@@ -47,14 +47,12 @@ pub(crate) const TOKEN_USE: Words = words(
      restarts.",
 );
 pub(crate) const SIGN_IN: Words = words("Logga in", "Sign in");
-pub(crate) const WRONG_TOKEN: Words =
-    words("Nyckeln stämmer inte", "The token is not correct");
+pub(crate) const WRONG_TOKEN: Words = words("Nyckeln stämmer inte", "The token is not correct");
 pub(crate) const WRONG_TOKEN_TEXT: Words = words(
     "Kontrollera att du har kopierat hela raden i filen och ingenting annat.",
     "Check that you copied the whole line from the file and nothing else.",
 );
-pub(crate) const TOO_MANY_TRIES: Words =
-    words("För många försök", "Too many attempts");
+pub(crate) const TOO_MANY_TRIES: Words = words("För många försök", "Too many attempts");
 pub(crate) const TOO_MANY_TRIES_TEXT: Words = words(
     "Nyckeln har varit fel för många gånger. Vänta tio minuter och försök igen.",
     "An incorrect token has been entered too many times. Wait 10 minutes and try again.",
@@ -84,18 +82,15 @@ pub(crate) const SIGNED_OUT_TEXT: Words = words(
     "Sign in again. If you were filling in a form, go back in your browser and copy your text \
      first, then sign in using another tab.",
 );
-pub(crate) const DONE_SIGNED_OUT: Words =
-    words("Du är utloggad.", "You are signed out.");
-pub(crate) const FOREIGN: Words =
-    words("Formuläret togs inte emot", "The form was not accepted");
+pub(crate) const DONE_SIGNED_OUT: Words = words("Du är utloggad.", "You are signed out.");
+pub(crate) const FOREIGN: Words = words("Formuläret togs inte emot", "The form was not accepted");
 pub(crate) const FOREIGN_TEXT: Words = words(
     "Det skickades inte från den här sidan, eller var för gammalt. Ingenting har ändrats. Öppna \
      sidan igen och försök en gång till.",
     "The form has expired or was not sent from this site. Nothing has changed. Reload the page and \
      try again.",
 );
-pub(crate) const TOO_LARGE: Words =
-    words("Filen är för stor", "The file is too large");
+pub(crate) const TOO_LARGE: Words = words("Filen är för stor", "The file is too large");
 pub(crate) const TOO_LARGE_TEXT: Words = words(
     "Ingenting har ändrats. En fil får vara högst 64 MiB.",
     "Nothing has changed. The file must be 64 MiB or smaller.",
@@ -123,8 +118,7 @@ pub(crate) const SOURCES_TEXT: Words = words(
 
 // Own datasets
 
-pub(crate) const SEARCH_OWN: Words =
-    words("Sök bland våra datamängder", "Search our datasets");
+pub(crate) const SEARCH_OWN: Words = words("Sök bland våra datamängder", "Search our datasets");
 pub(crate) const SEARCH: Words = words("Sök", "Search");
 pub(crate) const NOTHING_OWN: Words = words("Inga träffar.", "No results.");
 pub(crate) const NONE_OWN: Words = words(
@@ -154,8 +148,7 @@ pub(crate) const KEPT_BY_SOURCE: Words = words(
 
 // Withdrawing
 
-pub(crate) const WITHDRAW_TITLE: Words =
-    words("Återkalla datamängden?", "Withdraw the dataset?");
+pub(crate) const WITHDRAW_TITLE: Words = words("Återkalla datamängden?", "Withdraw the dataset?");
 pub(crate) const WITHDRAW_TEXT: Words = words(
     "Datamängden försvinner ur sökningen på alla noder. En återkallelse går inte att ta tillbaka, \
      men du kan publicera datamängden på nytt. Uppladdade filer flyttas till papperskorgen.",
@@ -169,14 +162,12 @@ pub(crate) const REASON_HINT: Words = words(
     "Visas för den som letar efter datamängden. Till exempel: Ersatt av nya mätningar.",
     "Shown to anyone who looks for the dataset. For example: Replaced by new measurements.",
 );
-pub(crate) const PENDING: Words =
-    words("Väntar på att återkallas", "Waiting to be withdrawn");
+pub(crate) const PENDING: Words = words("Väntar på att återkallas", "Waiting to be withdrawn");
 pub(crate) const DUE: Words = words("Tas bort om", "Will be withdrawn in");
 pub(crate) const SECONDS: Words = words("sekunder", "seconds");
 pub(crate) const DUE_HINT: Words =
     words("Ladda om sidan för att se hur det gick.", "Reload the page to see the result.");
-pub(crate) const SIGNING: Words =
-    words("Återkallas just nu.", "Being withdrawn now.");
+pub(crate) const SIGNING: Words = words("Återkallas just nu.", "Being withdrawn now.");
 pub(crate) const INTERRUPTED: Words = words(
     "Noden startades om innan återkallelsen hann gå ut. Datamängden är fortfarande publicerad. \
      Välj om du vill behålla eller återkalla den.",
@@ -189,8 +180,7 @@ pub(crate) const FAILED: Words = words(
 );
 pub(crate) const UNDO: Words = words("Ångra", "Undo");
 pub(crate) const KEEP: Words = words("Behåll den", "Keep it");
-pub(crate) const WITHDRAW_AFTER_ALL: Words =
-    words("Återkalla ändå", "Withdraw anyway");
+pub(crate) const WITHDRAW_AFTER_ALL: Words = words("Återkalla ändå", "Withdraw anyway");
 pub(crate) const UNDONE: Words = words(
     "Ångrat. Datamängden är fortfarande publicerad.",
     "Withdrawal cancelled. The dataset is still published.",
@@ -217,16 +207,14 @@ pub(crate) const FILE_HINT: Words = words(
     "DCAT som Turtle, RDF/XML eller JSON-LD, eller en export från CKAN. Högst 64 MiB.",
     "DCAT as Turtle, RDF/XML or JSON-LD, or a CKAN export. Maximum 64 MiB.",
 );
-pub(crate) const FROM_ADDRESS: Words =
-    words("Från en webbadress", "From a web address");
+pub(crate) const FROM_ADDRESS: Words = words("Från en webbadress", "From a web address");
 pub(crate) const ADDRESS: Words = words("Webbadress", "Web address");
 pub(crate) const ADDRESS_HINT: Words = words(
     "Till exempel https://data.kommun.example/katalog.rdf. Noden hämtar den.",
     "For example https://data.agency.example/catalogue.rdf. The node fetches it.",
 );
 pub(crate) const COMPARE: Words = words("Läs in och jämför", "Read and compare");
-pub(crate) const NO_FILE: Words =
-    words("Välj en fil att läsa in.", "Choose a file to import.");
+pub(crate) const NO_FILE: Words = words("Välj en fil att läsa in.", "Choose a file to import.");
 pub(crate) const NO_ADDRESS: Words = words(
     "Skriv en adress som börjar med https:// eller http:// och leder till en webbserver.",
     "Enter a web address that starts with https:// or http:// and points to a web server.",
@@ -234,8 +222,7 @@ pub(crate) const NO_ADDRESS: Words = words(
 pub(crate) const UNREADABLE: Words =
     words("Katalogen kunde inte läsas", "The catalogue could not be read");
 pub(crate) const LINE: Words = words("Rad", "Line");
-pub(crate) const DIFFERENCE: Words =
-    words("Det här skulle ändras", "What would change");
+pub(crate) const DIFFERENCE: Words = words("Det här skulle ändras", "What would change");
 pub(crate) const READ_FROM: Words = words("Inläst från", "Read from");
 pub(crate) const CREATED: Words = words("Nya", "New");
 pub(crate) const CHANGED: Words = words("Ändrade", "Changed");
@@ -337,8 +324,7 @@ pub(crate) const SOURCE_RUNS: Words = words(
 pub(crate) const SOURCE_SAVED: Words = words("Sparat.", "Saved.");
 pub(crate) const SOURCE_REMOVED: Words =
     words("Källan är borttagen.", "The source has been removed.");
-pub(crate) const SOURCE_SETTINGS: Words =
-    words("Ändra eller ta bort", "Change or remove");
+pub(crate) const SOURCE_SETTINGS: Words = words("Ändra eller ta bort", "Change or remove");
 pub(crate) const LAST_READ: Words = words("Senast läst", "Last read");
 pub(crate) const NEXT_READ: Words = words("Läses nästa gång", "Next read");
 pub(crate) const NEVER: Words = words("aldrig", "never");
@@ -357,18 +343,14 @@ pub(crate) const IDENTITY_NUMBER: Words = words(
     "Texten innehåller ett personnummer. Ta bort det om det inte ska vara offentligt.",
     "The text contains a personal identity number. Remove it unless it is meant to be public.",
 );
-pub(crate) const NO_FINDINGS: Words =
-    words("Inga problem hittades.", "No problems found.");
+pub(crate) const NO_FINDINGS: Words = words("Inga problem hittades.", "No problems found.");
 pub(crate) const TO_MEND: Words =
     words("Måste rättas för att följa DCAT-AP-SE", "Must be fixed to comply with DCAT-AP-SE");
-pub(crate) const TO_BETTER: Words =
-    words("Kan bli bättre", "Suggested improvements");
-pub(crate) const SCORE: Words =
-    words("Beskrivningens kvalitet", "Quality of the description");
+pub(crate) const TO_BETTER: Words = words("Kan bli bättre", "Suggested improvements");
+pub(crate) const SCORE: Words = words("Beskrivningens kvalitet", "Quality of the description");
 pub(crate) const OF: Words = words("av", "out of");
 pub(crate) const POINTS: Words = words("poäng", "points");
-pub(crate) const GAINS: Words =
-    words("Det här ger mest", "What would improve it most");
+pub(crate) const GAINS: Words = words("Det här ger mest", "What would improve it most");
 pub(crate) const UNCHECKED: Words = words(
     "poäng till är möjliga om adresserna svarar, men det har inte prövats",
     "more points are available if the links work, but they have not been tested",

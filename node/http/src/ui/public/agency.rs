@@ -3,7 +3,7 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::quality::Rating;
-use dela_core::query::Used;
+use dela_core::query::UsageTotals;
 use dela_core::query::history::Churn;
 use dela_protocol::api::{
     AgencyList, AgencyProfile, AgencyState, AgencySummary, DatasetSummary, InsightReport,
@@ -122,7 +122,7 @@ pub(crate) struct Shown {
     /// What it knows.
     pub(crate) told: NoteList,
     /// How much its data are used.
-    pub(crate) used: Used,
+    pub(crate) used: UsageTotals,
 }
 
 /// Returns the page of an agency.
@@ -347,7 +347,7 @@ fn lately(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
 }
 
 /// Says how much its data are used, and leads to the sheet that tells others.
-fn used(frame: &Frame, id: &str, used: Used) -> Markup {
+fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
     html! {
         section {
             h2 { (frame.text(uses::TITLE)) }

@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary::{self, OTHER, Permission};
-use dela_core::query::Used;
+use dela_core::query::UsageTotals;
 use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_search::Term;
@@ -41,7 +41,7 @@ pub(crate) fn page(
     quality: Option<&DatasetQuality>,
     table: Option<&Table>,
     (for_own, known): (Option<&Markup>, &Markup),
-    used: Used,
+    used: UsageTotals,
 ) -> Markup {
     let words = frame.words;
     let summary = &view.summary;
@@ -197,7 +197,7 @@ fn terms(frame: &Frame, licences: &[Stated]) -> Markup {
     }
 }
 
-fn facts(frame: &Frame, view: &DatasetView, used: Used) -> Markup {
+fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
     let words = frame.words;
     let resource = &view.resource;
     let licences = licences(frame.language, resource);

@@ -5,7 +5,7 @@ use core::ops::Range;
 use dela_catalogue::vocabulary;
 use dela_core::query::SearchRequest;
 use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
-use dela_search::{Marking, Term, kind_name};
+use dela_search::{Highlighter, Term, kind_name};
 use maud::{Markup, html};
 
 use super::dataset::date;
@@ -49,7 +49,7 @@ pub(crate) fn is_in_vain(asked: &SearchRequest, found: &SearchPage) -> bool {
 pub(crate) fn page(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
     let words = frame.words;
     let is_narrowed = !asked.filters.is_empty();
-    let mut marking = Marking::new(found.corrected.as_deref().unwrap_or(&asked.words));
+    let mut marking = Highlighter::new(found.corrected.as_deref().unwrap_or(&asked.words));
     let begins = asked.words.is_empty() && !is_narrowed && asked.after.is_none();
     let title = if asked.words.is_empty() {
         words.search_label.to_owned()
@@ -355,7 +355,7 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
     counted.map(|known| known.label.as_str()).or_else(|| Some(hit()?.agency_name.as_str()))
 }
 
-fn show(frame: &Frame, hit: &DatasetSummary, marking: &mut Marking) -> Markup {
+fn show(frame: &Frame, hit: &DatasetSummary, marking: &mut Highlighter) -> Markup {
     let words = frame.words;
     let title = frame.language.choose_text(&hit.title).unwrap_or((words.untitled, None));
     // Many titles are the description with a year after it.
@@ -393,7 +393,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, marking: &mut Marking) -> Markup {
 }
 
 /// Returns the first few texts that have words of the search, each once.
-fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Marking) -> Vec<&'a str> {
+fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Highlighter) -> Vec<&'a str> {
     let mut found: Vec<&str> = Vec::new();
     for text in texts {
         if found.len() < KEYWORDS_SHOWN && !found.contains(&text) && !marking.marks(text).is_empty()
@@ -405,7 +405,7 @@ fn matching<'a>(texts: impl Iterator<Item = &'a str>, marking: &mut Marking) -> 
 }
 
 /// Shows a text with the words of the search marked.
-fn marked(text: &str, marking: &mut Marking) -> Markup {
+fn marked(text: &str, marking: &mut Highlighter) -> Markup {
     let mut parts = Vec::new();
     let mut done = 0;
     for Range { start, end } in marking.marks(text) {
@@ -422,7 +422,7 @@ fn marked(text: &str, marking: &mut Marking) -> Markup {
 
 /// Shows the part of a description where the words of the search stand, or else
 /// its beginning.
-fn excerpt(text: &str, marking: &mut Marking) -> Markup {
+fn excerpt(text: &str, marking: &mut Highlighter) -> Markup {
     let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let first = marking.marks(&flat).first().map_or(0, |mark| mark.start);
     let before = flat.get(..first).unwrap_or_default();
@@ -473,7 +473,7 @@ mod tests {
 
     #[test]
     fn what_is_marked_is_text_all_the_same() {
-        let mut marking = Marking::new("luft script");
+        let mut marking = Highlighter::new("luft script");
         let shown = marked("Luft & <script>luft</script>", &mut marking).into_string();
         assert_eq!(
             shown,
@@ -486,12 +486,12 @@ mod tests {
     fn an_excerpt_shows_where_the_words_stand() {
         let text =
             format!("{} slutligen mäts luften här. {}", "Å ord ".repeat(60), "b ".repeat(90));
-        let shown = excerpt(&text, &mut Marking::new("luft")).into_string();
+        let shown = excerpt(&text, &mut Highlighter::new("luft")).into_string();
         assert!(shown.starts_with("… "), "{shown}");
         assert!(shown.contains("mäts <mark>luften</mark> här."), "{shown}");
         assert!(shown.ends_with(" …"), "{shown}");
-        let first = excerpt(&text, &mut Marking::new("")).into_string();
+        let first = excerpt(&text, &mut Highlighter::new("")).into_string();
         assert!(first.starts_with("Å ord Å"), "{first}");
-        assert_eq!(excerpt("Kort.", &mut Marking::new("x")).into_string(), "Kort.");
+        assert_eq!(excerpt("Kort.", &mut Highlighter::new("x")).into_string(), "Kort.");
     }
 }

@@ -4,7 +4,7 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::vocabulary;
-use dela_core::query::{AgencyNews, Front, News};
+use dela_core::query::{AgencyNews, News, StartPage};
 use dela_protocol::api::FacetValue;
 use maud::{Markup, html};
 
@@ -19,7 +19,7 @@ use crate::url;
 const NEWS_SHOWN: usize = 6;
 
 /// Returns the start page.
-pub(crate) fn page(frame: &Frame, front: &Front, today: Day) -> Markup {
+pub(crate) fn page(frame: &Frame, front: &StartPage, today: Day) -> Markup {
     let name = frame.site_name();
     let main = html! {
         div.front {
@@ -45,7 +45,7 @@ pub(crate) fn page(frame: &Frame, front: &Front, today: Day) -> Markup {
 }
 
 /// Says how much there is, and from how many.
-fn how_much(frame: &Frame, front: &Front) -> String {
+fn how_much(frame: &Frame, front: &StartPage) -> String {
     let text = |words| frame.text(words);
     let name = text(if front.datasets == 1 { say::DATASET } else { say::DATASETS });
     let datasets = frame.language.number(front.datasets);
@@ -73,7 +73,7 @@ fn form(frame: &Frame) -> Markup {
 }
 
 /// Leads past the search: to what the agency itself has, and to everything.
-fn shortcuts(frame: &Frame, front: &Front) -> Markup {
+fn shortcuts(frame: &Frame, front: &StartPage) -> Markup {
     let own = frame.agency().filter(|_| front.own > 0 && front.agencies > 1);
     html! {
         p.shortcuts {

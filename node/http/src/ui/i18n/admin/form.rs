@@ -12,8 +12,7 @@ pub(crate) const LEAD: Words = words(
     "Fill in what you know. Fields marked * are required. Nothing is published until you have seen \
      a preview.",
 );
-pub(crate) const PREVIEW: Words =
-    words("Granska före publicering", "Review before publishing");
+pub(crate) const PREVIEW: Words = words("Granska före publicering", "Review before publishing");
 pub(crate) const FAULTS: Words = words("Rätta det här först", "There is a problem");
 pub(crate) const FAULTS_TITLE: Words = words("Fel: ", "Error: ");
 pub(crate) const KEPT: Words =
@@ -22,10 +21,8 @@ pub(crate) const KEPT_TEXT: Words = words(
     "Formuläret har inga fält för det här. Det finns kvar som det är när du sparar.",
     "This form has no fields for this information. It will not change when you save.",
 );
-pub(crate) const KEPT_HERE: Words =
-    words("st, ändras inte här", "in total, cannot be edited here");
-pub(crate) const GONE: Words =
-    words("Utkastet finns inte kvar", "The draft has expired");
+pub(crate) const KEPT_HERE: Words = words("st, ändras inte här", "in total, cannot be edited here");
+pub(crate) const GONE: Words = words("Utkastet finns inte kvar", "The draft has expired");
 pub(crate) const GONE_TEXT: Words = words(
     "Noden sparar bara de senaste utkasten, och bara så länge du är inloggad. Börja om från \
      datamängden.",
@@ -45,12 +42,10 @@ pub(crate) const MOVED_TEXT: Words = words(
 
 pub(crate) const WHAT: Words = words("Vad är det?", "What is it?");
 pub(crate) const ABOUT: Words = words("Vad handlar det om?", "What is it about?");
-pub(crate) const USE: Words =
-    words("Hur får data användas?", "How can the data be used?");
+pub(crate) const USE: Words = words("Hur får data användas?", "How can the data be used?");
 pub(crate) const WHERE: Words = words("Var finns data?", "Where is the data?");
 pub(crate) const WHEN: Words = words("Tid och plats", "Time and place");
-pub(crate) const WHO: Words =
-    words("Vem svarar på frågor?", "Who answers questions?");
+pub(crate) const WHO: Words = words("Vem svarar på frågor?", "Who answers questions?");
 pub(crate) const ISSUER: Words = words("Vilka är ni?", "About your agency");
 pub(crate) const ISSUER_HINT: Words = words(
     "Du behöver bara svara på det här första gången.",
@@ -71,10 +66,8 @@ pub(crate) const TITLE_HINT: Words = words(
     "Say what the data is, and where or when if needed: Air quality in Sjövik.",
 );
 pub(crate) const DESCRIPTION: Words = words("Beskrivning", "Description");
-pub(crate) const DESCRIPTION_SV: Words =
-    words("Beskrivning på svenska", "Description in Swedish");
-pub(crate) const DESCRIPTION_EN: Words =
-    words("Beskrivning på engelska", "Description in English");
+pub(crate) const DESCRIPTION_SV: Words = words("Beskrivning på svenska", "Description in Swedish");
+pub(crate) const DESCRIPTION_EN: Words = words("Beskrivning på engelska", "Description in English");
 pub(crate) const DESCRIPTION_HINT: Words = words(
     "Vad innehåller data, hur har de kommit till, och vad kan de användas till? Några meningar \
      räcker.",
@@ -82,10 +75,8 @@ pub(crate) const DESCRIPTION_HINT: Words = words(
      sentences are enough.",
 );
 pub(crate) const KEYWORDS: Words = words("Nyckelord", "Keywords");
-pub(crate) const KEYWORDS_SV: Words =
-    words("Nyckelord på svenska", "Keywords in Swedish");
-pub(crate) const KEYWORDS_EN: Words =
-    words("Nyckelord på engelska", "Keywords in English");
+pub(crate) const KEYWORDS_SV: Words = words("Nyckelord på svenska", "Keywords in Swedish");
+pub(crate) const KEYWORDS_EN: Words = words("Nyckelord på engelska", "Keywords in English");
 pub(crate) const KEYWORDS_HINT: Words = words(
     "Ord som någon skulle söka på. Skriv ett per rad, eller med komma emellan.",
     "Words that people would search for. Write one per line, or put commas between them.",
@@ -139,10 +130,8 @@ pub(crate) const OTHER_LICENCE_HINT: Words = words(
 );
 pub(crate) const LICENCE_OTHER: Words =
     words("Den andra licensens adress", "Web address of the other licence");
-pub(crate) const NO_LICENCE: Words =
-    words("Ingen licens angiven", "No licence stated");
-pub(crate) const ACCESS: Words =
-    words("Vem får ta del av data?", "Who can access the data?");
+pub(crate) const NO_LICENCE: Words = words("Ingen licens angiven", "No licence stated");
+pub(crate) const ACCESS: Words = words("Vem får ta del av data?", "Who can access the data?");
 pub(crate) const ACCESS_PUBLIC: Words = words("Alla", "Everyone");
 pub(crate) const ACCESS_RESTRICTED: Words =
     words("Den som uppfyller vissa villkor", "People who meet certain conditions");
@@ -187,10 +176,8 @@ pub(crate) const CONTACT_NAME_HINT: Words =
 pub(crate) const CONTACTS: Words = words("Kontakter", "Contacts");
 pub(crate) const CONTACT_EMAIL: Words = words("E-post", "Email");
 pub(crate) const CONTACT_TELEPHONE: Words = words("Telefon", "Phone");
-pub(crate) const PUBLISHER_NAME: Words =
-    words("Organisationens namn", "Name of your agency");
-pub(crate) const PUBLISHER_NUMBER: Words =
-    words("Organisationsnummer", "Organisation number");
+pub(crate) const PUBLISHER_NAME: Words = words("Organisationens namn", "Name of your agency");
+pub(crate) const PUBLISHER_NUMBER: Words = words("Organisationsnummer", "Organisation number");
 pub(crate) const PUBLISHER_NUMBER_HINT: Words = words(
     "Tio siffror. Den nationella portalen känner igen er på numret.",
     "This has 10 digits. The national portal uses it to identify your agency.",
@@ -209,11 +196,9 @@ pub(crate) const HIGH_VALUE_HINT: Words = words(
     "The law covers certain data, such as addresses, buildings and weather. Not sure? The annex to \
      EU regulation 2023/138 lists what is covered.",
 );
-pub(crate) const HIGH_VALUE_NO: Words =
-    words("Nej, eller vet inte", "No, or not sure");
+pub(crate) const HIGH_VALUE_NO: Words = words("Nej, eller vet inte", "No, or not sure");
 pub(crate) const HIGH_VALUE_WHOLE: Words = words("Kategorier", "Categories");
-pub(crate) const HIGH_VALUE_PARTS: Words =
-    words("Delar av kategorierna", "Subcategories");
+pub(crate) const HIGH_VALUE_PARTS: Words = words("Delar av kategorierna", "Subcategories");
 pub(crate) const LANDING_PAGE: Words =
     words("Webbsida om datamängden", "Web page about the dataset");
 pub(crate) const CONFORMS_TO: Words = words(
@@ -236,8 +221,7 @@ pub(crate) const ACCESS_URL_HINT: Words = words(
     "Där data kan hämtas eller läsas: en fil, en sida eller ett API.",
     "Where people can get or read the data: a file, a page or an API.",
 );
-pub(crate) const DOWNLOAD_URL: Words =
-    words("Adress direkt till filen", "Direct link to the file");
+pub(crate) const DOWNLOAD_URL: Words = words("Adress direkt till filen", "Direct link to the file");
 pub(crate) const DOWNLOAD_URL_HINT: Words = words(
     "Om det är en fil som kan laddas ner. Får vara samma adress.",
     "Only for files that can be downloaded. This can be the same as the web address.",
@@ -253,10 +237,8 @@ pub(crate) const D_DESCRIPTION_EN: Words =
     words("Vad innehåller den? På engelska", "What does it contain? In English");
 pub(crate) const D_LICENCE: Words =
     words("Licens för just den här", "Licence for this file or service");
-pub(crate) const D_SAME: Words =
-    words("Samma som datamängden", "Same as the dataset");
-pub(crate) const D_MORE: Words =
-    words("Mer om den här", "More about this file or service");
+pub(crate) const D_SAME: Words = words("Samma som datamängden", "Same as the dataset");
+pub(crate) const D_MORE: Words = words("Mer om den här", "More about this file or service");
 pub(crate) const AVAILABILITY: Words =
     words("Hur länge finns den kvar?", "How long will it be available?");
 pub(crate) const STABLE: Words = words(
@@ -271,8 +253,7 @@ pub(crate) const EXPERIMENTAL: Words = words("På försök", "As a trial");
 
 pub(crate) const MISSING: Words = words("Måste fyllas i", "Fill in this field");
 pub(crate) const MISSING_TITLE: Words = words("Skriv en titel", "Enter a title");
-pub(crate) const MISSING_DESCRIPTION: Words =
-    words("Skriv en beskrivning", "Enter a description");
+pub(crate) const MISSING_DESCRIPTION: Words = words("Skriv en beskrivning", "Enter a description");
 pub(crate) const MISSING_ADDRESS: Words =
     words("Skriv webbadressen där data finns", "Enter the web address of the data");
 pub(crate) const MISSING_LICENCE: Words =
@@ -291,24 +272,21 @@ pub(crate) const EMAIL: Words = words(
     "Skriv en e-postadress, till exempel data@kommun.example",
     "Enter an email address, for example data@agency.example",
 );
-pub(crate) const TELEPHONE: Words =
-    words("Skriv ett telefonnummer", "Enter a phone number");
+pub(crate) const TELEPHONE: Words = words("Skriv ett telefonnummer", "Enter a phone number");
 pub(crate) const DATE: Words = words(
     "Skriv ett år, en månad eller en dag: 2024, 2024-05 eller 2024-05-31",
     "Enter a year, a month or a day: 2024, 2024-05 or 2024-05-31",
 );
 pub(crate) const ENDS_BEFORE: Words =
     words("Skriv ett slut som kommer efter början", "The end date must be after the start date");
-pub(crate) const UNKNOWN: Words =
-    words("Välj något ur listan", "Select an option from the list");
+pub(crate) const UNKNOWN: Words = words("Välj något ur listan", "Select an option from the list");
 pub(crate) const NUMBER: Words =
     words("Kontrollera numret. Det ska ha tio siffror", "Check the number. It must have 10 digits");
 pub(crate) const TOO_LONG: Words = words(
     "Korta texten. Högsta antalet tecken:",
     "Shorten the text. Maximum number of characters:",
 );
-pub(crate) const TOO_MANY: Words =
-    words("För många. Högsta antalet:", "Too many. Maximum:");
+pub(crate) const TOO_MANY: Words = words("För många. Högsta antalet:", "Too many. Maximum:");
 pub(crate) const TAKEN: Words = words(
     "En annan av era datamängder har redan den titeln. Ändra den datamängden i stället, eller välj \
      en annan titel",
@@ -341,6 +319,5 @@ pub(crate) const NO_DISTRIBUTIONS: Words =
 pub(crate) const ACCESS_SHORT: Words = words("Åtkomst", "Access");
 pub(crate) const FREQUENCY_SHORT: Words = words("Uppdateras", "Update frequency");
 pub(crate) const PERIOD_SHORT: Words = words("Tidsperiod", "Time period");
-pub(crate) const HIGH_VALUE_SHORT: Words =
-    words("Värdefulla datamängder", "High-value datasets");
+pub(crate) const HIGH_VALUE_SHORT: Words = words("Värdefulla datamängder", "High-value datasets");
 pub(crate) const LANGUAGES_SHORT: Words = words("Språk", "Language");

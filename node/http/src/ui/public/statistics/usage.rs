@@ -1,7 +1,7 @@
 //! The pages for usage counts and for searches without results.
 
 use dela_catalogue::calendar::Day;
-use dela_core::query::Used;
+use dela_core::query::UsageTotals;
 use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};
 use dela_protocol::counts::Uses;
 use maud::{Markup, html};
@@ -33,7 +33,7 @@ fn counted_by(frame: &Frame, count: u64) -> String {
 
 /// Says quietly how much something is used, with a link to more; nothing where nobody has
 /// counted a use.
-pub(crate) fn quietly(frame: &Frame, used: Used, of: (&str, &str)) -> Markup {
+pub(crate) fn quietly(frame: &Frame, used: UsageTotals, of: (&str, &str)) -> Markup {
     let address = url::with_query("/insight/uses", [("lang", frame.language.tag()), of]);
     html! {
         @if used.uses.total() > 0 {
