@@ -42,7 +42,7 @@ MEMBERSHIP = (DCAT.dataset, DCAT.service, DCAT.catalog, DCAT.record, DCTERMS.has
 TO_VOCABULARY = (SKOS.inScheme, SKOS.topConceptOf, SKOS.hasTopConcept)
 FORMATS = {"turtle": "turtle", "rdf/xml": "xml", "json-ld": "json-ld", "trig": "trig"}
 ENTITY, OTHER = URIRef("urn:x:entity"), URIRef("urn:x:other")
-TAKEN = re.compile(r"^<(.*)> (?:is not a valid IRI|has no https://) and was taken as <(.*)>$", re.S)
+TAKEN = re.compile(r"^<(.*)> (?:is not a valid IRI|has no https://) and was read as <(.*)>$", re.S)
 
 
 class Node:

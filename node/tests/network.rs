@@ -413,7 +413,7 @@ async fn a_node_does_not_dial_itself_and_says_so_once() {
     let mut failed = Vec::new();
     run(&mut [&mut a], |_, event| {
         if let NetworkEvent::DialFailed { address, reason } = event {
-            assert!(reason.contains("our own"), "{reason}");
+            assert!(reason.contains("this node's own"), "{reason}");
             failed.push(address);
         }
         (failed.len() == 2).then_some(())
@@ -519,18 +519,18 @@ async fn a_wrong_address_is_named_with_what_is_wrong_with_it() {
     };
     assert_eq!(
         error(|config| config.listen = vec!["0.0.0.0:4001".to_owned()]),
-        "0.0.0.0:4001 is not an address to listen on: invalid multiaddr; \
-         one looks like /ip4/0.0.0.0/tcp/4001"
+        "0.0.0.0:4001 is not a valid listen address: invalid multiaddr; \
+         use an address like /ip4/0.0.0.0/tcp/4001"
     );
     assert_eq!(
         error(|config| config.peers = vec!["vattnet".to_owned()]),
-        "vattnet is not the address of a peer: invalid multiaddr; \
-         one looks like /dns/node.example.org/tcp/4001"
+        "vattnet is not a valid peer address: invalid multiaddr; \
+         use an address like /dns/node.example.org/tcp/4001"
     );
     assert_eq!(
         error(|config| config.external = vec!["/ip4/0.0.0.0/tcp/4001".to_owned()]),
-        "/ip4/0.0.0.0/tcp/4001 is not an address others can reach us at: it names no place \
-         that can be dialled; one looks like /dns/node.example.org/tcp/4001"
+        "/ip4/0.0.0.0/tcp/4001 is not a valid external address: it is not a specific host \
+         and port; use an address like /dns/node.example.org/tcp/4001"
     );
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();

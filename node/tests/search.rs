@@ -274,7 +274,7 @@ fn pages_join_without_gap_or_repetition() {
     let first = search.query(&Query { limit: 7, ..words_query("prov") }).unwrap();
     let elsewhere = Query { after: first.next, ..words_query("vatten") };
     let error = search.query(&elsewhere).unwrap_err();
-    assert!(error.to_string().contains("ask for the first page"), "{error}");
+    assert!(error.to_string().contains("request the first page"), "{error}");
     let garbage = Query { after: Some("../../etc".to_owned()), ..words_query("") };
     assert!(matches!(search.query(&garbage), Err(SearchError::BadCursor)));
     assert_eq!(search.query(&Query { limit: 0, ..words_query("") }).unwrap().ids, []);

@@ -42,7 +42,8 @@ fn an_operator_gives_out_tokens_and_sees_who_did_what_also_after_a_restart() {
     std::fs::write(&file, &token).unwrap();
     done(&cluster, &file, &["links", "on"]);
     let told = refused(&cluster, &file, &["token", "list"]);
-    assert!(told.contains("`import` has the role `publish`, and this takes `govern`"), "{told}");
+    let expected = "`import` has the role `publish`, but this request needs `govern`";
+    assert!(told.contains(expected), "{told}");
 
     cluster.restart(0).unwrap();
     cluster.wait_for(0, "the node to answer again", |_| true).unwrap();

@@ -57,7 +57,7 @@ impl Scene {
     }
 
     fn begin_anew(&mut self) {
-        let wrapper = ["sh", "-c", "exec \"$@\" --begin-anew", "sh"];
+        let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
         self.cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
         self.start_ready();
         self.cluster.members[0].wrapper.clear();

@@ -31,7 +31,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("round", 2),
         ("differences", 2),
         ("visible", 1),
-        ("propagation", 2),
+        ("propagation", 1),
         ("disk", 1),
         ("search", 2),
         ("import", 1),

@@ -279,7 +279,7 @@ fn expected(command: &str) -> Option<Expected> {
         ("TWO search badvattenanalyser", 0, &["ID"]),
         ("TWO search badvatten", 0, &["Havsviks kommun", "1 found"]),
         ("TWO show ID", 0, &["signature     valid"]),
-        ("THREE publish", 0, &["✓ Published \"Is på Lillån\"", "To mend"]),
+        ("THREE publish", 0, &["✓ Published \"Is på Lillån\"", "To fix"]),
         ("ONE search lillån", 0, &["Is- och farledsverket"]),
         ("havsviks-kommun.ttl --dry-run", 0, &["nothing would change"]),
         ("import testnet/samples/havsviks-kommun.ttl", 0, &["nothing has changed"]),
@@ -332,22 +332,22 @@ fn three_colleagues_found_a_federation_word_for_word() {
 /// Returns what the commands of the colleagues do, in their order.
 fn decided(number: usize) -> Expected {
     let all: [Expected; 17] = [
-        (0, &["Havsviks kommun", "1 of 1 seats admit", "has a seat"]),
+        (0, &["Havsviks kommun", "1 of 1 votes to admit", "has a seat"]),
         (0, &["✓ Imported"]),
-        (1, &["nothing is found"]),
+        (1, &["no results"]),
         (0, &["amend the charter", "passed"]),
         (0, &["dela:", "norr"]),
-        (0, &["✓ the node belongs to"]),
-        (0, &["✓ the node belongs to"]),
-        (0, &["Öppna data i norr", "Tallmarkstrafiken", "Is- och farledsverket", "APPLIES"]),
+        (0, &["✓ the node now belongs to"]),
+        (0, &["✓ the node now belongs to"]),
+        (0, &["Öppna data i norr", "Tallmarkstrafiken", "Is- och farledsverket", "APPLICANT"]),
         (0, &["admit Tallmarkstrafiken: passed"]),
         (0, &["admit Is- och farledsverket: passed"]),
         (0, &["Stops and quays", "Tallmarkstrafiken"]),
         (0, &["Stops and quays", "Tallmarkstrafiken"]),
-        (0, &["waits"]),
+        (0, &["waiting for votes"]),
         (0, &["MOTION"]),
         (0, &["passed"]),
-        (0, &["charter       number 3", "2 of 3 seats admit", "has a seat"]),
+        (0, &["charter       number 3", "2 of 3 votes to admit", "has a seat"]),
         (0, &["Vi har talat med dem", "Tallmarkstrafiken"]),
     ];
     all[number]

@@ -88,7 +88,7 @@ fn founded(cluster: &mut Cluster) -> String {
     }
     found.extend(cards.iter().map(String::as_str));
     let told = dela(cluster, 0, &found);
-    assert!(told.contains("belongs to Öppna data i norr now"), "{told}");
+    assert!(told.contains("now belongs to Öppna data i norr"), "{told}");
     let invited: InvitationText = read(cluster, 0, &["federation", "invite"]);
     assert_eq!((&*invited.name, invited.peers.len()), ("Öppna data i norr", 1));
     invited.invitation
@@ -112,7 +112,7 @@ fn never_emptied(cluster: &mut Cluster, index: usize, before: u64) {
 
 pub(crate) fn join(cluster: &Cluster, index: usize, invitation: &str) {
     let told = dela(cluster, index, &["federation", "join", invitation]);
-    assert!(told.contains("the node belongs to"), "{told}");
+    assert!(told.contains("the node now belongs to"), "{told}");
 }
 
 /// Waits until every running node's count is as wanted.
@@ -283,7 +283,7 @@ fn admitted() -> (Cluster, String, u64) {
 fn who_leaves_leaves_nothing_with_the_others_and_comes_back_by_a_new_card() {
     let (mut cluster, _, held) = admitted();
     let told = dela(&cluster, 0, &["leave", "--yes"]);
-    assert!(told.contains("withdrawn") && told.contains("is no member any more"), "{told}");
+    assert!(told.contains("withdrawn") && told.contains("is no longer a member"), "{told}");
     let has_left = |report: &CouncilReport| {
         report.members.iter().any(|member| member.standing == StandingView::Resigned)
     };
@@ -300,7 +300,7 @@ fn who_leaves_leaves_nothing_with_the_others_and_comes_back_by_a_new_card() {
     up::import(&cluster.members[0].client, catalogue).unwrap();
     let first = name(&cluster, 0);
     let (is_done, _, beside) = typed(&cluster, 1, &["federation", "admit", &first]);
-    assert!(!is_done && beside.contains("new card"), "{beside}");
+    assert!(!is_done && beside.contains("new agency card"), "{beside}");
     datasets(&mut cluster, &[1], 0);
     let card = cluster.members[1].data.join("card");
     fs::write(&card, dela(&cluster, 0, &["federation", "card"])).unwrap();

@@ -30,7 +30,7 @@ fn unknown_variables_are_named_in_a_warning_and_stop_nothing() {
     cluster.wait_for(0, "the node to answer", |_| true).unwrap();
     let node = &cluster.members[0];
     let names = KUBERNETES.map(|variable| variable.split_once('=').unwrap().0).join(", ");
-    let warning = format!("ignoring environment variables that name no setting: {names}\n");
+    let warning = format!("ignoring environment variables that match no setting: {names}\n");
     let log = fs::read_to_string(node.log()).unwrap();
     assert!(log.contains(&warning), "{log}");
 

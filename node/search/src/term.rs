@@ -142,7 +142,7 @@ pub const fn kind_words(kind: DatasetKind, language: Language) -> &'static str {
         DatasetKind::DataService => words("Datatjänst", "Data service"),
         DatasetKind::DatasetSeries => words("Datamängdsserie", "Dataset series"),
         DatasetKind::Catalogue => words("Katalog", "Catalogue"),
-        DatasetKind::Note => words("Erfarenhet", "Experience"),
+        DatasetKind::Note => words("Inlägg", "Note"),
     };
     both.text(language)
 }

@@ -210,13 +210,13 @@ async fn a_seat_is_asked_before_it_votes_for_what_it_may_not_mean() {
     let vote = |motion: MotionId, rest: &str| format!(r#"{{"motion": "{motion}", {rest}}}"#);
     refused(VOTES, vote(amended, r#""for": true"#), "admit Ekby").await;
     let against = r#"{"motion": "charter", "for": false}"#.to_owned();
-    refused(VOTES, against, "signed or not").await;
-    refused(VOTES, vote(admitted, r#""for": false"#), "not taken back").await;
+    refused(VOTES, against, "cannot be voted against").await;
+    refused(VOTES, vote(admitted, r#""for": false"#), "cannot be retracted").await;
 
     // Another amendment, and then none beside it.
     let amend = |rest: &str| format!(r#"{{"kind": "amend", "name": "Provet igen"{rest}}}"#);
     assert_eq!(post(&node, MOTIONS, &amend("")).await.0, StatusCode::CREATED);
-    refused(MOTIONS, amend(""), "has voted for the amendment").await;
+    refused(MOTIONS, amend(""), "already voted for the amendment").await;
     let anyway = amend(r#", "anyway": true"#);
     assert_eq!(post(&node, MOTIONS, &anyway).await.0, StatusCode::CREATED);
     let body = vote(amended, r#""for": true, "anyway": true"#);
@@ -256,7 +256,7 @@ async fn what_cannot_be_moved_says_why() {
     let ours = told(&node).await.own.agency;
     for (body, status, said) in [
         (format!(r#"{{"kind": "admit", "card": "{elsewhere}"}}"#), 422, "another federation"),
-        (r#"{"kind": "admit", "card": "ett kort"}"#.to_owned(), 422, "is no card"),
+        (r#"{"kind": "admit", "card": "ett kort"}"#.to_owned(), 422, "is not an agency card"),
         (r#"{"kind": "suspend", "agency": "ab"}"#.to_owned(), 404, "no member has an id"),
         (r#"{"kind": "suspend", "agency": ""}"#.to_owned(), 404, "no member has an id"),
         (
@@ -337,7 +337,7 @@ async fn an_invitation_says_where_to_go_and_moving_is_asked_for_once() {
         (invited.invitation.as_str(), StatusCode::CONFLICT, "already"),
         // It has a peer, and so needs no others.
         ("dela:test?peer=/ip4/192.0.2.99/tcp/4801", StatusCode::CONFLICT, "already"),
-        ("nothing", StatusCode::UNPROCESSABLE_ENTITY, "is no invitation"),
+        ("nothing", StatusCode::UNPROCESSABLE_ENTITY, "is not an invitation"),
         ("dela:x?peer=nowhere", StatusCode::UNPROCESSABLE_ENTITY, "nowhere is not the address"),
     ];
     for (invitation, wanted, word) in refused {
@@ -372,7 +372,7 @@ async fn a_node_that_has_come_from_elsewhere_answers_when_it_has_all_that_it_bro
     let node = node();
     let refused = "60000 records, where the agency may have at most 50000";
     let arrivals = [
-        (Arrival::Waiting, "come here from another federation"),
+        (Arrival::Waiting, "moved from another federation"),
         (Arrival::Refused(refused.to_owned()), refused),
     ];
     for (arrival, why) in arrivals {
@@ -398,7 +398,7 @@ async fn a_key_that_cannot_be_replaced_yet_stays_and_who_asked_is_told_when() {
     assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
     assert!(answer.headers.contains_key(RETRY_AFTER));
     let problem: Problem = answer.json();
-    assert!(problem.detail.starts_with("not yet: "), "{}", problem.detail);
+    assert!(problem.detail.starts_with("not possible yet: "), "{}", problem.detail);
     assert!(problem.hint.unwrap().contains("/api/v1/status"));
     assert_eq!(node.files(), before, "nothing of the new key is left");
 }

@@ -126,5 +126,5 @@ async fn a_dataset_with_a_thousand_forms_has_a_page_all_the_same() {
     let (view, page) = entry_and_page(&node, "urn:x:many").await;
     assert_eq!(view.resource.distribution.len(), 1_000);
     assert!(page.len() < 100_000, "{}", page.len());
-    assert!(page.contains("filer och tjänster till"), "{page}");
+    assert!(page.contains("till finns i den fullständiga"), "{page}");
 }

@@ -82,7 +82,7 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let mut fields = cycles();
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
-    assert!(without.contains("+20 Download address"), "{without}");
+    assert!(without.contains("+20 Download URL"), "{without}");
 
     let sent = browser.begin_with_file("", "a.csv", SAMPLES).await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
@@ -91,7 +91,7 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     for page in [checked, browser.follow(&sent).await.text()] {
         assert!(
-            page.contains("class=\"score\"") && !page.contains("+20 Download address"),
+            page.contains("class=\"score\"") && !page.contains("+20 Download URL"),
             "{page}"
         );
     }

@@ -189,7 +189,7 @@ async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() 
     let view = format!("/api/v1/datasets/{id}");
     let sent = browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
     let page = browser.follow(&sent).await.text();
-    assert!(page.contains("not shared yet") && page.contains("Look at this before"), "{page}");
+    assert!(page.contains("not been shared yet") && page.contains("Check this before"), "{page}");
     let give_up = [("dataset", id.as_str()), ("do", "give-up")];
     let done = browser.post("/share/files/share?lang=en", &give_up).await;
     assert!(browser.follow(&done).await.text().contains("Nobody else has seen it"));
@@ -198,10 +198,10 @@ async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() 
     browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
     let fields = [("dataset", id.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/files/share?lang=en", &fields[..1]).await;
-    assert!(browser.follow(&unsaid).await.text().contains("Tick that it is meant"));
+    assert!(browser.follow(&unsaid).await.text().contains("Tick the box to confirm"));
     assert!(get(&node, &view).await.json::<DatasetView>().files.is_empty());
     let done = browser.post("/share/files/share?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file is shared."));
+    assert!(browser.follow(&done).await.text().contains("The file has been shared."));
     assert_eq!(get(&node, &view).await.json::<DatasetView>().files.len(), 1);
     // On its own page, too, who is signed in can send one, and nobody else.
     let path = format!("/dataset/{id}?lang=en");
@@ -211,7 +211,7 @@ async fn a_file_from_the_page_is_seen_before_it_is_shared_and_can_be_given_up() 
     assert!(!get(&node, &path).await.text().contains("/share/files/send"));
     let fields = [("dataset", id.as_str()), ("name", "a.csv")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file is taken back."));
+    assert!(browser.follow(&done).await.text().contains("The file has been removed."));
     assert_eq!(node.files_in("files"), 0);
 }
 

@@ -28,13 +28,13 @@ async fn nobody_governs_without_the_secret_of_a_session_and_errors_say_why() {
     assert_eq!(refused.status, StatusCode::CONFLICT);
     assert!(refused.text().contains("has no council"), "{}", refused.text());
     let asked = browser.get("/share/federation/join?lang=en&invitation=dela:annan").await.text();
-    assert!(asked.contains("Move the node?") && asked.contains("come along"), "{asked}");
+    assert!(asked.contains("Move the node?") && asked.contains("move with you"), "{asked}");
     let moving = browser.post("/share/federation/join?lang=en", &[("invitation", "dela:annan")]);
     let moving = moving.await;
     assert_eq!(moving.status, StatusCode::ACCEPTED);
     assert!(moving.text().contains("The node is moving"), "{}", moving.text());
     let open = get(&node, "/federation/council?lang=en").await.text();
-    assert!(open.contains("This federation is open") && open.contains("dela:test"), "{open}");
+    assert!(open.contains("This is an open federation") && open.contains("dela:test"), "{open}");
 }
 
 #[tokio::test]
@@ -50,7 +50,7 @@ async fn who_expels_reads_what_follows_and_types_the_name() {
     let agency = node.other.to_string();
     let path = "/share/federation/revoke?lang=en";
     let asked = browser.get(&format!("{path}&agency={agency}&records=purge")).await.text();
-    let count = format!("Datasets that are deleted</dt><dd><strong>{datasets}</strong>");
+    let count = format!("Datasets that will be deleted</dt><dd><strong>{datasets}</strong>");
     for said in ["Expel Ekby?", &count, "Nobody else has to vote", "cannot be undone"] {
         assert!(asked.contains(said), "{said}: {asked}");
     }
@@ -63,7 +63,7 @@ async fn who_expels_reads_what_follows_and_types_the_name() {
     let fields = [("agency", agency.as_str()), ("records", "purge"), ("typed", "Ekby stad")];
     let wrong = browser.post(path, &fields).await;
     let again = browser.follow(&wrong).await.text();
-    assert!(again.contains("not the same name") && again.contains("Expel Ekby?"), "{again}");
+    assert!(again.contains("name does not match") && again.contains("Expel Ekby?"), "{again}");
     assert_eq!(standing().await, StandingView::Member);
     let fields = [("agency", agency.as_str()), ("records", "purge"), ("typed", "ekby ")];
     let done = browser.post(path, &fields).await;
@@ -102,7 +102,7 @@ async fn who_applies_is_refused_with_a_reason_and_can_be_admitted_all_the_same()
     let fields = [("agency", agency.as_str()), ("reason", "Ni är ingen myndighet")];
     let done = browser.post("/share/federation/refuse?lang=en", &fields).await;
     let page = browser.follow(&done).await.text();
-    assert!(page.contains("Ekby is not admitted"), "{page}");
+    assert!(page.contains("Ekby has not been admitted"), "{page}");
     let report = told(&node).await;
     assert_eq!(report.applications[0].refused.as_deref(), Some("Ni är ingen myndighet"));
     assert_eq!(report.members.len(), 1, "only the founder is a member");
@@ -127,7 +127,7 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
     let browser = Browser::sign_in(&node).await;
     let path = "/share/federation/resign?lang=en";
     let asked = browser.get(path).await.text();
-    let count = format!("Datasets that are deleted</dt><dd><strong>{datasets}</strong>");
+    let count = format!("Datasets that will be deleted</dt><dd><strong>{datasets}</strong>");
     for said in ["Leave the federation?", &count, "Norrlunda", "cannot be undone"] {
         assert!(asked.contains(said), "{said}: {asked}");
     }
@@ -146,7 +146,7 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
     let admit = format!(r#"{{"kind": "admit", "agency": "{}"}}"#, node.own);
     let (status, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert!(answer.text().contains("new card"), "{}", answer.text());
+    assert!(answer.text().contains("new agency card"), "{}", answer.text());
 }
 
 #[tokio::test]
@@ -154,13 +154,13 @@ async fn who_alone_could_decide_leaves_only_if_that_is_meant() {
     let (node, id) = governed();
     let (status, answer) = post(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert!(answer.text().contains("nobody else belongs"), "{}", answer.text());
+    assert!(answer.text().contains("no other members"), "{}", answer.text());
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
     assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);
     let (status, answer) = post(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert!(answer.text().contains("nobody else sits"), "{}", answer.text());
+    assert!(answer.text().contains("the only council seat"), "{}", answer.text());
     let (status, answer) = post(&node, RESIGNATION, r#"{"anyway": true}"#).await;
     assert_eq!(status, StatusCode::CREATED);
     assert_eq!(answer.json::<Resignation>().amendment, None);

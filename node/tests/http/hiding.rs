@@ -76,13 +76,13 @@ async fn a_dataset_is_hidden_from_the_page_by_the_address_of_its_page() {
     let fields = [("dataset", address.as_str()), ("reason", REASON)];
     let asked = format!("/share/federation/hide?lang=en&reason=x&dataset={address}");
     let asked = browser.get(asked.trim_end_matches("?lang=sv"));
-    assert!(asked.await.text().contains("Other nodes show it as before"));
+    assert!(asked.await.text().contains("Other nodes will still show it"));
     assert_eq!(found(&node).await.datasets[0].id, one.id, "it was only asked for");
     let done = browser.post("/share/federation/hide?lang=en", &fields).await;
     let page = browser.follow(&done).await.text();
     assert!(page.contains("no longer shows the dataset") && page.contains(REASON), "{page}");
     let id = one.id.to_string();
     let again = browser.post("/share/federation/show?lang=en", &[("dataset", &id)]).await;
-    assert!(browser.follow(&again).await.text().contains("is shown again"));
+    assert!(browser.follow(&again).await.text().contains("is visible again"));
     assert_eq!(found(&node).await.datasets[0].id, one.id);
 }

@@ -210,15 +210,15 @@ async fn the_page_of_an_agency_says_how_fresh_it_is_and_hides_what_is_technical(
     let node = node();
     let own = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
     assert!(own.contains("<h1>Sjöviks kommun</h1>"), "{own}");
-    assert!(own.contains("Det här är organisationens egen nod."));
+    assert!(own.contains("Den här webbplatsen körs på organisationens egen server."));
     assert!(own.contains("Organisationen bekräftade katalogen senast:"));
     assert!(own.contains("1 januari 2026"), "{own}");
-    assert!(own.contains("Den här noden har inte hunnit räkna ändringar än."));
+    assert!(own.contains("Den här webbplatsen har inte hunnit räkna ändringar än."));
     let technical = own.find("Tekniska uppgifter").unwrap();
     assert!(own.find(&format!("<code class=\"id\">{}", node.own)).unwrap() > technical);
     let other = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(other.contains("Next confirmation was due by:") && other.contains("2 January 2026"));
-    assert!(other.contains("Unknown. This node knows of no node"));
+    assert!(other.contains("Unknown. This site does not know of a server"));
     keep(&node, "2026-05-01");
     let counted = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(counted.contains("no changes"), "{counted}");

@@ -97,7 +97,7 @@ async fn notes_are_found_by_what_they_are_and_what_they_are_about() {
     let everything: SearchPage = get(&node, "/api/v1/datasets").await.json();
     assert_eq!(everything.total, 5);
     let page = get(&node, "/search?q=badappen&lang=sv").await.text();
-    assert!(page.contains("1 erfarenhet om det här"), "{page}");
+    assert!(page.contains("1 inlägg om det här"), "{page}");
     for (path, title) in [
         (format!("/dataset/{bathing}?lang=sv"), "Badappen"),
         (format!("/agency/{}?lang=sv", node.other), "Varför saknas juli?"),

@@ -380,7 +380,7 @@ async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
     let edition = hidden_field(&page, "edition");
     let fields = [("dataset", dataset.as_str()), ("name", "prover.csv"), ("edition", &edition)];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The edition is deleted."));
+    assert!(browser.follow(&done).await.text().contains("The edition has been deleted."));
     let gone = download(&node, &format!("?edition={}", hash(PERSONAL))).await;
     assert_eq!(gone.status, StatusCode::GONE);
     assert!(!stored(&node, PERSONAL).exists());

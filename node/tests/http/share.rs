@@ -342,7 +342,7 @@ async fn what_was_typed_is_kept_beside_what_is_wrong_with_it() {
     assert!(sent.header("location").ends_with("#errors"), "{}", sent.header("location"));
     let page = browser.follow(&sent).await.text();
     assert!(page.contains("<title>Error: New dataset"), "{page}");
-    assert!(page.contains("href=\"#title_en\">Write a title</a>"), "{page}");
+    assert!(page.contains("href=\"#title_en\">Enter a title</a>"), "{page}");
     assert!(page.contains("aria-describedby=\"title_en-hint title_en-error\""), "{page}");
     assert!(page.contains("href=\"#d0.access_url\""), "{page}");
     assert!(page.contains("value=\"javascript:alert(1)\""), "{page}");
@@ -675,21 +675,21 @@ async fn a_catalogue_that_shrinks_needs_a_tick_and_one_that_moved_is_shown_again
     browser.follow(&browser.upload(&secret, "m.ttl", &many).await).await;
     browser.post("/share/import/do", &[]).await;
     let sent = browser.upload(&secret, "m.ttl", &dataset(1)).await;
-    assert!(browser.follow(&sent).await.text().contains("A lot would be withdrawn"));
+    assert!(browser.follow(&sent).await.text().contains("withdraw a large part"));
     let refused = browser.post("/share/import/do?lang=en", &[]).await;
-    assert!(browser.follow(&refused).await.text().contains("Tick the box to say"));
+    assert!(browser.follow(&refused).await.text().contains("Tick the box to confirm"));
     let total = async || get(&node, "/api/v1/datasets").await.json::<SearchPage>().total;
     assert_eq!(total().await, 10);
     // Added to what there is, nothing is withdrawn.
     let sent = browser.upload(&secret, "m.ttl", &dataset(70)).await;
-    assert!(browser.follow(&sent).await.text().contains("withdraw nothing"));
+    assert!(browser.follow(&sent).await.text().contains("without withdrawing anything"));
     browser.post("/share/import/do?lang=en", &[("keep", "yes")]).await;
     assert_eq!(total().await, 11);
     browser.upload(&secret, "m.ttl", &dataset(1)).await;
     // Meanwhile somebody publishes something else.
     super::write(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset(77)).await;
     let moved = browser.post("/share/import/do?lang=en", &[("allow_shrink", "yes")]).await;
-    assert!(browser.follow(&moved).await.text().contains("Something else has changed"));
+    assert!(browser.follow(&moved).await.text().contains("Your catalogue has changed since"));
     assert_eq!(total().await, 12);
     browser.post("/share/import/do?lang=en", &[("allow_shrink", "yes")]).await;
     assert_eq!(total().await, 1);

@@ -140,7 +140,7 @@ async fn while_the_node_may_not_publish_no_source_is_asked_and_none_is_blamed() 
     node.keeper.start();
     let report = run(&node, &id).await;
     assert_eq!(report.run.outcome, Outcome::Failed);
-    assert!(report.run.error.unwrap().reason.contains("waits for its own catalogue"));
+    assert!(report.run.error.unwrap().reason.contains("recovered its own catalogue"));
     assert_eq!(site.asked("/dcat"), 0);
 }
 
@@ -337,7 +337,7 @@ async fn the_page_tells_how_sources_are_in_two_languages() {
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
     let page = get(&node, "/sources?lang=en").await.text();
-    assert!(page.contains("✓ In step") && page.contains("1,200"), "{page}");
+    assert!(page.contains("✓ Up to date") && page.contains("1,200"), "{page}");
     site.serve("/dcat", TURTLE, catalogue(0..100));
     run(&node, &id).await;
     let page = get(&node, "/sources").await.text();
@@ -518,7 +518,7 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
     assert_eq!(report.run.outcome, Outcome::Failed);
     assert_eq!((report.source.state, report.source.failures), (SourceState::Refused, 1));
     let error = report.source.error.clone().unwrap();
-    assert!(error.reason.contains("the check finds"), "{}", error.reason);
+    assert!(error.reason.contains("validation found"), "{}", error.reason);
     let found: Vec<&str> = error.findings.iter().map(|finding| &*finding.rule).collect();
     assert_eq!(found, ["dataset-description", "dataset-publisher"]);
     assert_eq!(error.findings[0].line, Some(1));

@@ -65,7 +65,7 @@ async fn a_refusal_lists_the_first_errors_in_the_language_asked() {
     // The rules of Europe demand less.
     let path = "/api/v1/imports?strict=true&profile=dcat-ap";
     let problem = refused(&node, &post(&node, path, TURTLE, &many).await);
-    assert!(problem.detail.contains("40 errors by the rules of dcat-ap"), "{}", problem.detail);
+    assert!(problem.detail.contains("40 errors against dcat-ap"), "{}", problem.detail);
 }
 
 #[tokio::test]

@@ -151,12 +151,12 @@ pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
 fn bad_frames() -> Vec<(Vec<u8>, &'static str)> {
     let bomb = zstd::bulk::compress(&vec![0; 64 * 1024 * 1024], 1).unwrap();
     vec![
-        (frame(1, &bomb, 1024), "does not unpack"),
-        (frame(1, b"not packed at all", 1024), "does not unpack"),
-        (frame(0, b"", MESSAGE_BYTES_MAX + 1), "at most"),
+        (frame(1, &bomb, 1024), "does not decompress"),
+        (frame(1, b"not packed at all", 1024), "does not decompress"),
+        (frame(0, b"", MESSAGE_BYTES_MAX + 1), "exceeds the limit"),
         (frame(9, b"", 0), "unknown kind"),
-        (frame(0, b"", 0), "cannot be read"),
-        (frame(0, &[200, 1, 2, 3], 4), "cannot be read"),
+        (frame(0, b"", 0), "cannot be decoded"),
+        (frame(0, &[200, 1, 2, 3], 4), "cannot be decoded"),
         (noise_bytes(4096), "frame"),
     ]
 }
@@ -206,7 +206,7 @@ async fn requests_that_break_the_rules_are_blamed_on_who_sent_them() {
     let peer = *hostile.connected_peers().next().unwrap();
     let sender = node_of(hostile.local_peer_id());
     let mut bad = bad_frames();
-    bad.push((frame(0, b"", 1024 * 1024), "at most"));
+    bad.push((frame(0, b"", 1024 * 1024), "exceeds the limit"));
     for (bytes, blame) in bad {
         hostile.behaviour_mut().send_request(&peer, bytes);
         let reason = run_against(&mut network, &mut hostile, &[], |event| match event {

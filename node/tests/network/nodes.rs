@@ -354,9 +354,9 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
         (records(vec![changed]), "the signature does not match"),
         (records(vec![made_up(2, "other", Duration::ZERO).bytes().to_vec()]), "does not match"),
         (records(vec![vec![0xd2; 1025 + 1]]), "at most 1024"),
-        (records(vec![good.bytes().to_vec(); 257]), "longer than its limit"),
-        (frame(0, &[], 1024 * 1024), "at most"),
-        (framed(&NodesResponse::Same), "another question"),
+        (records(vec![good.bytes().to_vec(); 257]), "exceeds its length limit"),
+        (frame(0, &[], 1024 * 1024), "exceeds the limit"),
+        (framed(&NodesResponse::Same), "does not match the request"),
     ];
     let (mut network, address) = start(quick(1)).await;
     let mut hostile = hostile_in(&mut network, &address, PROTOCOL).await;

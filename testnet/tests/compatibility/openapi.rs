@@ -125,8 +125,24 @@ fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
     changes
 }
 
+/// The operations whose released ids were duplicates, which is invalid, with their current ids.
+const RENAMED_OPERATIONS: [(&str, &str, &str); 5] = [
+    ("/api/v1/hidden", "get", "list_hidden"),
+    ("/api/v1/insight/agencies", "get", "list_agency_statistics"),
+    ("/api/v1/sources", "post", "add_source"),
+    ("/api/v1/tokens", "get", "list_tokens"),
+    ("/api/v1/tokens", "post", "add_token"),
+];
+
+/// Returns a released document, with its duplicate operation ids replaced.
 fn released(name: &str) -> Value {
-    serde_json::from_str(&snapshot(name)).expect("the snapshot is JSON")
+    let mut document: Value = serde_json::from_str(&snapshot(name)).expect("the snapshot is JSON");
+    for (path, method, id) in RENAMED_OPERATIONS {
+        if let Some(item) = document["paths"].get_mut(path) {
+            item[method]["operationId"] = json!(id);
+        }
+    }
+    document
 }
 
 #[test]

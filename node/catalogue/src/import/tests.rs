@@ -150,7 +150,7 @@ fn an_entity_that_is_too_large_is_named_and_nothing_is_imported() {
         + "\" .";
     let error = import(&text).unwrap_err();
     assert!(
-        error.to_string().starts_with("https://example.org/large: a description of"),
+        error.to_string().starts_with("https://example.org/large: the description is"),
         "{error}"
     );
 }
@@ -188,7 +188,7 @@ fn what_is_relative_is_named_as_it_stands() {
     let rest = import(":d a dcat:Dataset . <x> a <#y> .").unwrap().not_carried.subjects;
     assert_eq!(rest, ["x: of type y that nothing in the catalogue refers to"]);
     let large = import(&format!("<d> a dcat:Dataset ; :p \"{}\" .", "x".repeat(600_000)));
-    assert!(large.unwrap_err().to_string().starts_with("d: a description of"));
+    assert!(large.unwrap_err().to_string().starts_with("d: the description is"));
 }
 
 #[test]
