@@ -1,40 +1,33 @@
 //! A seeded random number generator (RNG) for scenarios, for example to choose which node to kill
-//! and when. It wraps `oorandom`.
+//! and when. It is not taken from a library because its released `const` functions rule that out.
 //!
 //! Invariant: the same seed gives the same choices. Their effect on the processes depends on the
 //! machine and differs from run to run.
 
 use std::time::Duration;
 
-use oorandom::Rand64;
-
-/// A seeded random number generator.
+/// A source of random numbers (`SplitMix64`).
 #[derive(Debug, Clone)]
-pub struct Chance {
-    seed: u64,
-    /// Created on first use, because [`Chance::new`] is `const` and `Rand64::new` is not.
-    generator: Option<Rand64>,
-}
+pub struct Chance(u64);
 
 impl Chance {
-    /// Creates a generator from a seed.
+    /// Begins at a seed.
     pub const fn new(seed: u64) -> Self {
-        Self { seed, generator: None }
+        Self(seed)
     }
 
-    fn generator(&mut self) -> &mut Rand64 {
-        let seed = u128::from(self.seed);
-        self.generator.get_or_insert_with(|| Rand64::new(seed))
+    /// Returns any number.
+    pub const fn number(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut mixed = self.0;
+        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ (mixed >> 31)
     }
 
-    /// Returns a random number.
-    pub fn number(&mut self) -> u64 {
-        self.generator().rand_u64()
-    }
-
-    /// Returns a number below `bound`, or 0 if `bound` is 0.
+    /// Returns a number below `bound`; 0 where that is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
-        if bound == 0 { 0 } else { self.generator().rand_range(0..bound) }
+        self.number().checked_rem(bound).unwrap_or(0)
     }
 
     /// Returns an index into a list of that length.
