@@ -23,6 +23,9 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
+mod log_filter;
+mod moved_modules;
+
 /// The media type of [`Metrics::encode`].
 pub const METRICS_MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -52,10 +55,9 @@ pub enum LogError {
     Begun(#[from] TryInitError),
 }
 
-/// Begins to log to stderr what `filter` lets through: `info`, or
-/// `info,dela_node::network=debug`.
+/// Starts logging to stderr with a filter such as `info` or `info,dela_p2p=debug`.
 pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
-    let parsed = EnvFilter::try_new(filter)
+    let parsed = EnvFilter::try_new(log_filter::with_current_paths(filter))
         .map_err(|source| LogError::Filter { filter: filter.to_owned(), source })?;
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let log = tracing_subscriber::fmt()
@@ -96,7 +98,7 @@ struct Path {
     path: String,
 }
 
-/// In what way data were used; see [`Way`](crate::counting::Way).
+/// In what way data were used; see [`UsageKind`](crate::usage::UsageKind).
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Used {
     way: &'static str,

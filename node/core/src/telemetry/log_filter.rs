@@ -1,0 +1,97 @@
+//! Keeps log filters working that name modules of release 0.1.0, such as `dela_node::network=debug`.
+//!
+//! A directive matches every module whose path starts with its target, and the longest target
+//! wins. Each moved module therefore gets the directive that won for it at its old path.
+
+use super::moved_modules::{CRATES, MOVED_MODULES};
+
+/// Returns `filter` with additional directives for the current paths of the modules that it names.
+pub(super) fn with_current_paths(filter: &str) -> String {
+    // The target, and the rest: a span, a level or nothing.
+    let mut directives: Vec<(&str, &str)> = filter
+        .split(',')
+        .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
+        .filter(|(target, _)| target.starts_with("dela_n"))
+        .collect();
+    // Of two directives with the same target, the later one wins.
+    directives.sort_by_key(|(target, _)| target.len());
+    let mut added = Vec::new();
+    for (target, rest) in directives {
+        if "dela_node::".starts_with(target) {
+            added.extend(CRATES.map(|name| format!("{name}{rest}")));
+        } else if let Some(path) = target.strip_prefix("dela_node::") {
+            added.extend(current_paths(path).map(|path| format!("{path}{rest}")));
+        }
+    }
+    // The filter comes last, so that a directive with a current path wins.
+    added.push(filter.to_owned());
+    added.join(",")
+}
+
+/// Returns the current paths of the modules whose released path starts with `prefix`.
+fn current_paths(prefix: &str) -> impl Iterator<Item = String> {
+    let listed = MOVED_MODULES.iter().filter(move |(old, _)| old.starts_with(prefix));
+    let is_listed = MOVED_MODULES.iter().any(|(old, _)| *old == prefix);
+    let with_parent = MOVED_MODULES
+        .iter()
+        .filter_map(|(old, new)| Some((new, prefix.strip_prefix(old)?.strip_prefix("::")?)))
+        .min_by_key(|(_, child)| child.len())
+        .filter(|_| !is_listed)
+        .map(|(new, child)| format!("{new}::{child}"));
+    listed.map(|(_, new)| (*new).to_owned()).chain(with_parent)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use tracing::Level;
+    use tracing_subscriber::filter::Targets;
+
+    use super::*;
+
+    fn logs_debug(filter: &str, module: &str) -> bool {
+        let targets: Targets = with_current_paths(filter).parse().unwrap();
+        targets.would_enable(module, &Level::DEBUG)
+    }
+
+    #[test]
+    fn a_released_module_path_selects_the_moved_module() {
+        for (old, selected, other) in [
+            ("network", "dela_p2p::dialler", "dela_store"),
+            ("network::hush", "dela_p2p::mute", "dela_p2p::dialler"),
+            ("network::book::file", "dela_p2p::address_book::file", "dela_p2p::address_book"),
+            ("stor", "dela_store::commit", "dela_search"),
+            ("links", "dela_core::harvest::link_checker", "dela_core::harvest::source"),
+            ("http::page", "dela_http::ui::admin::auth", "dela_http::api::rows"),
+            ("daemon", "dela_node::daemon::backup", "dela_core::driver"),
+        ] {
+            let filter = format!("info,dela_node::{old}=debug");
+            assert!(logs_debug(&filter, selected), "{filter} must select {selected}");
+            assert!(!logs_debug(&filter, other), "{filter} must not select {other}");
+        }
+    }
+
+    #[test]
+    fn the_crate_name_selects_every_crate_and_a_longer_target_wins() {
+        for filter in
+            ["dela_node=debug,dela_node::network=warn", "dela_node::network=warn,dela_node=debug"]
+        {
+            assert!(logs_debug(filter, "dela_core::driver"), "{filter}");
+            assert!(!logs_debug(filter, "dela_p2p::dialler"), "{filter}");
+        }
+        assert!(!logs_debug("dela_node=debug,dela_store=warn", "dela_store::commit"));
+        assert_eq!(with_current_paths("info,libp2p_swarm=warn"), "info,libp2p_swarm=warn");
+    }
+
+    #[test]
+    fn every_current_path_is_a_module() {
+        let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        for (old, new) in MOVED_MODULES {
+            let (name, module) = new.split_once("::").unwrap_or((new, "lib"));
+            let folder = name.trim_start_matches("dela_").replace("node", ".");
+            let file = node.join(folder).join("src").join(module.replace("::", "/") + ".rs");
+            assert!(file.is_file(), "{old} has moved again: {new} does not exist");
+        }
+    }
+}
