@@ -1,4 +1,4 @@
-"""Follows docs/how-to/ask-with-sparql.md to the letter.
+"""Follows docs/how-to/query-with-sparql.md to the letter.
 
     interop_sparql.py ADDRESS FOLDER    copy the index of the node at ADDRESS, which has
                                         the sample catalogues, and ask every question
@@ -20,7 +20,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-PAGE = Path(__file__).parent.parent / "docs/how-to/ask-with-sparql.md"
+PAGE = Path(__file__).parent.parent / "docs/how-to/query-with-sparql.md"
 NODE, ENGINE = "http://127.0.0.1:4800", "127.0.0.1:7878"
 QUESTIONS = 10
 PATIENCE_SECONDS = 30

@@ -30,30 +30,14 @@ macro_rules! seeds {
     };
 }
 
-// 1,000 seeds of 12 replicas, four of them dishonest, with everything that goes
-// wrong.
+// 200 seeds of 12 replicas, four of them dishonest, with every kind of fault.
+// scripts/pre-release runs 1,000.
 seeds! {
     Faults::default();
     a_third_dishonest_0000_to_0049: 0,
     a_third_dishonest_0050_to_0099: 50,
     a_third_dishonest_0100_to_0149: 100,
     a_third_dishonest_0150_to_0199: 150,
-    a_third_dishonest_0200_to_0249: 200,
-    a_third_dishonest_0250_to_0299: 250,
-    a_third_dishonest_0300_to_0349: 300,
-    a_third_dishonest_0350_to_0399: 350,
-    a_third_dishonest_0400_to_0449: 400,
-    a_third_dishonest_0450_to_0499: 450,
-    a_third_dishonest_0500_to_0549: 500,
-    a_third_dishonest_0550_to_0599: 550,
-    a_third_dishonest_0600_to_0649: 600,
-    a_third_dishonest_0650_to_0699: 650,
-    a_third_dishonest_0700_to_0749: 700,
-    a_third_dishonest_0750_to_0799: 750,
-    a_third_dishonest_0800_to_0849: 800,
-    a_third_dishonest_0850_to_0899: 850,
-    a_third_dishonest_0900_to_0949: 900,
-    a_third_dishonest_0950_to_0999: 950,
 }
 
 // 100 seeds with the same faults and nobody dishonest.

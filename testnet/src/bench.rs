@@ -62,7 +62,7 @@ pub struct Arguments {
     #[arg(long, conflicts_with_all = ["large", "records"])]
     quick: bool,
     /// Read real catalogues from this folder; fictional ones are used if it has none
-    #[arg(long, value_name = "DIR", default_value = "../shared/corpus")]
+    #[arg(long, value_name = "DIR", default_value = "corpus")]
     corpus: PathBuf,
     /// Print the results as one JSON object
     #[arg(long)]
