@@ -13,6 +13,7 @@ mod docs;
 mod downloads;
 mod governing;
 #[cfg(unix)]
+mod layers;
 mod operating;
 mod proxied;
 mod questions;

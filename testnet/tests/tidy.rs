@@ -1,7 +1,7 @@
-//! The rules of this repository that no linter knows.
+//! Repository rules that no linter checks.
 //!
-//! Invariant: every failure says the file, the line and what to do. Only files
-//! that git tracks are read, so a build or an editor's leavings break nothing.
+//! Every failure names the file, the line and the fix. Only files tracked by git are read, so build
+//! output and editor files cannot break these tests.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -67,41 +67,21 @@ const PROTOCOL_DEPENDENCIES: &[&str] = &[
 /// What the libraries of catalogues and of tables must never link: whatever reads a disk,
 /// a socket or an event loop.
 const NOT_IN_LIBRARIES: &[&str] =
-    &["axum", "dela-node", "libp2p", "mimalloc", "sled", "tantivy", "tokio", "tracing", "ureq"];
+    &["axum", "dela-os", "libp2p", "mimalloc", "sled", "tantivy", "tokio", "tracing", "ureq"];
 
 /// What the client must never link.
-const NOT_IN_CLI: &[&str] = &["libp2p", "sled", "tantivy", "axum", "tokio", "dela-node"];
-
-/// Which module of the node alone uses a library, so that its types go no further.
-const WALLS: &[(&str, &str)] = &[
-    ("axum", "http"),
-    ("hickory_resolver", "domain"),
-    ("libp2p", "network"),
-    ("pkcs8", "key_file"),
-    ("sled", "storage"),
-    ("soketto", "http/websocket"),
-    ("tantivy", "search"),
-    ("ureq", "fetch"),
-];
-
-/// Modules of the node that know nothing of each other: `http` alone may name what can
-/// be searched for.
-const APART: &[(&str, &[&str])] = &[
-    ("http", &["network", "storage"]),
-    ("network", &["http", "search", "storage"]),
-    ("search", &["http", "network", "storage"]),
-    ("storage", &["http", "network", "search"]),
-];
+const NOT_IN_CLI: &[&str] =
+    &["libp2p", "sled", "tantivy", "axum", "tokio", "dela-core", "dela-node"];
 
 /// File names that say nothing about what is inside.
 const EMPTY_NAMES: &[&str] = &["utils", "util", "helpers", "common", "types", "misc", "prelude"];
 
 /// A tracked file.
-struct File {
+pub(crate) struct File {
     /// Relative to the root of the repository, with forward slashes.
-    path: String,
+    pub(crate) path: String,
     /// What it holds; empty for what is not text.
-    text: String,
+    pub(crate) text: String,
 }
 
 impl File {
@@ -131,19 +111,19 @@ impl File {
 
 /// What was found wrong.
 #[derive(Default)]
-struct Findings(String);
+pub(crate) struct Findings(String);
 
 impl Findings {
-    fn add(&mut self, path: &str, line: usize, remedy: impl core::fmt::Display) {
+    pub(crate) fn add(&mut self, path: &str, line: usize, remedy: impl core::fmt::Display) {
         writeln!(self.0, "{path}:{line}: {remedy}").expect("writing to a string works");
     }
 
-    fn none(self) {
+    pub(crate) fn none(self) {
         assert!(self.0.is_empty(), "\n{}", self.0);
     }
 }
 
-fn root() -> PathBuf {
+pub(crate) fn root() -> PathBuf {
     let crate_folder = Path::new(env!("CARGO_MANIFEST_DIR"));
     crate_folder.parent().expect("the crate lies in the repository").to_owned()
 }
@@ -190,7 +170,7 @@ fn files() -> Vec<File> {
         .collect()
 }
 
-fn rust_files() -> impl Iterator<Item = File> {
+pub(crate) fn rust_files() -> impl Iterator<Item = File> {
     files().into_iter().filter(|file| file.is("rs"))
 }
 
@@ -198,7 +178,7 @@ fn markdown_files() -> impl Iterator<Item = File> {
     files().into_iter().filter(|file| file.is("md"))
 }
 
-fn read(path: &str) -> File {
+pub(crate) fn read(path: &str) -> File {
     let text = fs::read_to_string(root().join(path));
     let text = text.unwrap_or_else(|error| panic!("{path}: cannot be read: {error}"));
     File { path: path.to_owned(), text }
@@ -271,7 +251,7 @@ fn no_test_is_ignored() {
     let ignore = concat!("#[", "ignore");
     for file in rust_files() {
         for (line, text) in file.lines().filter(|(_, text)| text.trim().starts_with(ignore)) {
-            findings.add(&file.path, line, format!("mend or delete the test: {}", text.trim()));
+            findings.add(&file.path, line, format!("fix or delete the test: {}", text.trim()));
         }
     }
     findings.none();
@@ -358,43 +338,6 @@ fn the_libraries_of_catalogues_and_tables_know_no_node() {
     findings.none();
 }
 
-/// Returns whether a path of Rust begins with `name` somewhere in a line of code.
-fn names_module(line: &str, name: &str) -> bool {
-    let code = line.split("//").next().unwrap_or_default();
-    code.match_indices(&format!("{name}::")).any(|(at, _)| {
-        let before = code[..at].chars().next_back();
-        !before.is_some_and(|c| c.is_alphanumeric() || c == '_' || c == ':')
-    })
-}
-
-#[test]
-fn walls_inside_the_node_hold() {
-    let within = |path: &str, module: &str| {
-        let inside = path.strip_prefix("node/src/").and_then(|rest| rest.strip_prefix(module));
-        inside.is_some_and(|rest| rest.starts_with('/') || rest == ".rs")
-    };
-    let mut findings = Findings::default();
-    for file in rust_files().filter(|file| file.path.starts_with("node/src/")) {
-        for (line, text) in file.lines() {
-            for (library, home) in WALLS {
-                if names_module(text, library) && !within(&file.path, home) {
-                    let remedy = format!("only {home} uses {library}: give it a type of its own");
-                    findings.add(&file.path, line, remedy);
-                }
-            }
-            for (module, others) in APART {
-                for other in others.iter().filter(|_| within(&file.path, module)) {
-                    if names_module(text, &format!("crate::{other}")) {
-                        let remedy = format!("{module} knows nothing of {other}: go by the index");
-                        findings.add(&file.path, line, remedy);
-                    }
-                }
-            }
-        }
-    }
-    findings.none();
-}
-
 /// The paths in the tables of ARCHITECTURE.md, so that whoever looks there is led right.
 #[test]
 fn every_file_named_in_the_architecture_exists() {
@@ -407,7 +350,7 @@ fn every_file_named_in_the_architecture_exists() {
             if is_path && begins.iter().any(|root| named.starts_with(root)) {
                 let is_there = root().join(named).exists();
                 if !is_there {
-                    findings.add(&page.path, line, format!("{named} does not exist: mend it"));
+                    findings.add(&page.path, line, format!("{named} does not exist: fix it"));
                 }
             }
         }
@@ -481,11 +424,11 @@ fn every_relative_link_leads_somewhere() {
                 let target =
                     if path.is_empty() { root().join(&file.path) } else { folder.join(path) };
                 if !target.exists() {
-                    findings.add(&file.path, line, format!("{link} leads nowhere: mend the link"));
+                    findings.add(&file.path, line, format!("{link} does not exist: fix the link"));
                 } else if !heading.is_empty() {
                     let text = fs::read_to_string(&target).unwrap_or_default();
                     if !has_anchor(&File { path: link.to_owned(), text }, heading) {
-                        findings.add(&file.path, line, format!("no heading for {link}: mend it"));
+                        findings.add(&file.path, line, format!("no heading for {link}: fix it"));
                     }
                 }
             }
@@ -506,7 +449,7 @@ fn every_page_named_in_code_exists() {
                 let page = rest[..end.unwrap_or(rest.len())].trim_end_matches('.');
                 let is_page = Path::new(page).extension().is_some_and(|found| found == "md");
                 if !inside && is_page && !root().join(page).is_file() {
-                    findings.add(&file.path, line, format!("{page} does not exist: mend the name"));
+                    findings.add(&file.path, line, format!("{page} does not exist: fix the name"));
                 }
             }
         }
@@ -523,7 +466,7 @@ fn every_row_of_the_threat_model_names_tests_that_exist() {
     let mut rows = 0;
     for (line, text) in page.prose().filter(|(_, text)| text.starts_with("| ")) {
         let last = text.trim_end_matches([' ', '|']).rsplit(" | ").next().unwrap_or_default();
-        if text.starts_with("| ---") || last == "and no further, as shown by" {
+        if text.starts_with("| ---") || last == "Tests" {
             continue;
         }
         rows += 1;
@@ -747,7 +690,7 @@ fn every_limit_has_a_reason_and_the_page_about_them_is_current() {
     let limits = limits(&mut findings);
     let mut page = String::from(
         "# Limits\n\n\
-         Every bound of the protocol, with its reason. This page is made from\n\
+         Every limit of the protocol, with its reason. This page is generated from\n\
          `protocol/src/limits.rs`; a test fails when the two differ.\n\n\
          | limit | value | reason |\n| --- | --- | --- |\n",
     );

@@ -1,0 +1,157 @@
+//! Imports run one way: between the crates, and between the subsystems inside a crate.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::process::Command;
+
+use regex::Regex;
+
+use crate::tidy::{Findings, read, root, rust_files};
+
+/// Each crate below `node/`, and the workspace crates that it may depend on.
+const CRATES: &[(&str, &[&str])] = &[
+    ("catalogue", &["protocol"]),
+    ("tables", &[]),
+    ("os", &["protocol"]),
+    ("files", &["protocol", "tables", "os"]),
+    ("store", &["protocol", "os"]),
+    ("search", &["protocol", "catalogue"]),
+    ("p2p", &["protocol", "os", "files"]),
+    ("core", &["protocol", "catalogue", "tables", "os", "files", "store", "search", "p2p"]),
+    ("http", &["protocol", "catalogue", "tables", "os", "files", "search", "p2p", "core"]),
+];
+
+/// The subsystems of `dela-core`. Each may import only those before it.
+const CORE: &str = "telemetry control policy identity fetch sandbox membership links query files \
+                    publish harvest site ops config usage federation driver reports lib";
+
+/// The top-level modules of `dela-http`. Each may import only those before it.
+const HTTP: &str = "error url limits connection request response session app public_url \
+                    middleware api compat feeds ui router fuzz lib";
+
+/// Libraries that only one part of the node may use, so that their types go no further.
+const CONFINED: &[(&str, &str)] = &[
+    ("axum", "node/http/"),
+    ("hickory_resolver", "node/core/src/federation/domain"),
+    ("libp2p", "node/p2p/"),
+    ("pkcs8", "node/core/src/identity/key_file"),
+    ("sled", "node/store/"),
+    ("soketto", "node/http/src/middleware/websocket"),
+    ("tantivy", "node/search/"),
+    ("ureq", "node/core/src/fetch"),
+];
+
+/// Returns source code without its comments and inline tests.
+fn code(text: &str) -> String {
+    let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    text.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
+}
+
+/// Returns the first segment of each path that starts with `prefix`, also inside braces.
+fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
+    let paths = Regex::new(&format!(r"(?:^|[^:\w]){prefix}(\w+|\{{[^;]*\}};)")).unwrap();
+    let segments = Regex::new(r"(?:^|[{,])\s*(\w+)").unwrap();
+    let nested = Regex::new(r"::\{[^{}]*\}").unwrap();
+    let mut names = BTreeSet::new();
+    for path in paths.captures_iter(code) {
+        let flat = nested.replace_all(&path[1], "");
+        names.extend(segments.captures_iter(&flat).map(|segment| segment[1].to_owned()));
+    }
+    names
+}
+
+fn check_layers(folder: &str, order: &str) {
+    let order: Vec<&str> = order.split_whitespace().collect();
+    let rank = |name: &str| order.iter().position(|layer| *layer == name);
+    let mut findings = Findings::default();
+    let mut seen = BTreeSet::new();
+    for file in rust_files().filter(|file| !file.path.ends_with("/tests.rs")) {
+        let Some(inside) = file.path.strip_prefix(folder) else { continue };
+        let layer = inside.split(['/', '.']).next().unwrap_or_default();
+        let Some(own) = rank(layer) else {
+            findings.add(&file.path, 1, format!("add {layer} to the order in {}", file!()));
+            continue;
+        };
+        seen.insert(own);
+        let code = code(&file.text);
+        let mut names = imported(&code, "crate::");
+        names.extend(imported(&code, &"super::".repeat(inside.split('/').count())));
+        // An item of the crate root counts as part of `lib`.
+        for name in names.iter().filter(|name| rank(name).unwrap_or(order.len() - 1) > own) {
+            findings.add(&file.path, 1, format!("{layer} must not import {name}, which is higher"));
+        }
+    }
+    findings.none();
+    assert_eq!(seen.len(), order.len(), "a layer in {order:?} does not exist in {folder}");
+}
+
+#[test]
+fn imports_are_found_in_every_form() {
+    let code = "use crate::a::b;\nuse crate::{c::{x, y},\n d};\nfn f() { crate::e::g(other::h) }";
+    assert_eq!(Vec::from_iter(imported(code, "crate::")), ["a", "c", "d", "e"]);
+}
+
+#[test]
+fn imports_in_the_core_run_one_way() {
+    check_layers("node/core/src/", CORE);
+}
+
+#[test]
+fn imports_in_the_http_server_run_one_way() {
+    check_layers("node/http/src/", HTTP);
+}
+
+#[test]
+fn crates_depend_only_on_those_below_them() {
+    let mut findings = Findings::default();
+    for (name, allowed) in CRATES {
+        let manifest = read(&format!("node/{name}/Cargo.toml"));
+        let lines = manifest.text.lines().filter_map(|line| line.strip_prefix("dela-"));
+        for dependency in lines.filter_map(|line| line.split(['.', ' ']).next()) {
+            if !allowed.contains(&dependency) {
+                findings.add(&manifest.path, 1, format!("must not depend on dela-{dependency}"));
+            }
+        }
+    }
+    findings.none();
+}
+
+#[test]
+fn large_libraries_stay_in_one_place() {
+    let mut findings = Findings::default();
+    let is_source = |path: &str| path.starts_with("node/") && path.contains("/src/");
+    let sources: Vec<_> = rust_files().filter(|file| is_source(&file.path)).collect();
+    for (library, home) in CONFINED {
+        let usage = Regex::new(&format!(r"(?:^|[^:\w]){library}::")).unwrap();
+        let candidates = sources.iter().filter(|file| file.text.contains(library));
+        let users: Vec<_> = candidates.filter(|file| usage.is_match(&code(&file.text))).collect();
+        assert!(!users.is_empty(), "nothing uses {library}");
+        for file in users.iter().filter(|file| !file.path.starts_with(home)) {
+            findings.add(&file.path, 1, format!("only {home} may use {library}"));
+        }
+    }
+    findings.none();
+}
+
+/// Returns each package of a build with its features.
+fn packages(arguments: &[&str]) -> BTreeSet<String> {
+    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        .args(["tree", "--workspace", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
+        .args(arguments)
+        .current_dir(root())
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let text = String::from_utf8_lossy(&output.stdout);
+    text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// Otherwise the tests would compile the package, and everything above it, a second time.
+#[test]
+fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
+    let plain = packages(&["-e", "normal,build"]);
+    let tests = packages(&["-e", "normal,build,dev", "--all-features"]);
+    assert!(plain.len() > 100, "cargo tree listed only {} packages", plain.len());
+    let differing: Vec<_> = plain.difference(&tests).collect();
+    assert!(differing.is_empty(), "these get more features in test builds: {differing:#?}");
+}
