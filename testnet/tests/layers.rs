@@ -26,8 +26,8 @@ const CORE: &str = "telemetry control policy identity fetch sandbox membership l
                     publish harvest site ops config usage federation driver reports lib";
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
-const HTTP: &str = "error url limits connection request response session app public_url \
-                    middleware api compat feeds ui router fuzz lib";
+const HTTP: &str = "error url paths limits connection request response session access app \
+                    public_url middleware api compat feeds ui router fuzz lib";
 
 /// Libraries that only one part of the node may use, so that their types go no further.
 const CONFINED: &[(&str, &str)] = &[
