@@ -18,6 +18,7 @@ mod operating;
 mod proxied;
 mod questions;
 mod recovering;
+mod references;
 mod scenarios;
 mod smoke;
 mod tidy;
