@@ -410,7 +410,7 @@ async fn run_and_move(
         tracing::info!(begins_anew, "stopping");
         match node.stop().await {
             Ok(ExitReason::SetBack) => {
-                tracing::warn!("the clock was set back; restarting the node")
+                tracing::warn!("the clock was set back; restarting the node");
             }
             Ok(ExitReason::Stopped) if begins_anew => {}
             Ok(ExitReason::Stopped) => return Ok(()),

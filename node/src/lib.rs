@@ -1,4 +1,4 @@
-//! The Dela node: the `delad` daemon, and the facade of the crates that it is made of.
+//! The Dela node: the `delad` daemon, and the facade over the crates that it is built from.
 //!
 //! [`Node::start`] wires the record store, the search index, the network, the core services and
 //! the HTTP server together and returns a handle. `delad` and the testnet both use it.

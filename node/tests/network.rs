@@ -76,15 +76,8 @@ fn status() -> Request {
 
 /// Bytes that do not compress.
 fn noise_bytes(length: usize) -> Vec<u8> {
-    let mut state = 0x9e37_79b9_7f4a_7c15_u64;
-    let mut bytes = Vec::with_capacity(length);
-    while bytes.len() < length {
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        bytes.push(state.to_be_bytes()[0]);
-    }
-    bytes
+    let mut random = oorandom::Rand32::new(1);
+    (0..length).map(|_| random.rand_u32().to_be_bytes()[0]).collect()
 }
 
 /// Asks `b` something through `a`, answers it, and checks the answer.

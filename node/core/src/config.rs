@@ -85,7 +85,7 @@ pub struct Config {
     pub count_uses: bool,
     /// How many bytes of the store are kept in memory.
     pub cache_bytes: u64,
-    /// What is logged: `info`, or `info,dela_node::network=debug`.
+    /// What is logged: `info`, or `info,dela_p2p=debug`.
     pub log: String,
     /// How log lines are written: `text` or `json`.
     pub log_format: LogFormat,
@@ -176,7 +176,7 @@ pub struct Flags {
     #[arg(long, global = true, value_name = "ID|NAME")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub federation: Option<String>,
-    /// Set the log level or filter, such as `debug` or `info,dela_node::network=debug`
+    /// Set the log level or filter, such as `debug` or `info,dela_p2p=debug`
     #[arg(long, global = true, value_name = "FILTER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<String>,

@@ -92,14 +92,14 @@ pub enum ExitReason {
 }
 
 /// Why a command was not carried out.
-enum Failure {
+enum CommandFailure {
     /// It was refused, and nothing changed.
     Refused(CommandRefused),
     /// The store failed, and with it the node.
     Store(StoreError),
 }
 
-impl Failure {
+impl CommandFailure {
     fn refused(error: impl std::error::Error) -> Self {
         Self::Refused(CommandRefused::Refused(error.to_string()))
     }
@@ -287,16 +287,16 @@ impl Driver {
                     // it has not, and the next start finishes what is on the disk.
                     Err(ChangeKeyError::Store(error)) => return Err(error),
                     Err(error @ (ChangeKeyError::Recovering | ChangeKeyError::Unconfirmed)) => {
-                        Err(Failure::Refused(CommandRefused::NotYet(error.to_string())))
+                        Err(CommandFailure::Refused(CommandRefused::NotYet(error.to_string())))
                     }
-                    done => done.map_err(Failure::refused),
+                    done => done.map_err(CommandFailure::refused),
                 };
                 self.answer(done, reply)
             }
             Command::Policy { policy, reply } => {
                 let done = match self.replica.set_policy(policy, now) {
-                    Err(PolicyError::Store(error)) => Err(Failure::Store(error)),
-                    done => done.map_err(Failure::refused),
+                    Err(PolicyError::Store(error)) => Err(CommandFailure::Store(error)),
+                    done => done.map_err(CommandFailure::refused),
                 };
                 self.policy = Arc::new(self.replica.policy().clone());
                 self.answer(done, reply)
@@ -312,7 +312,7 @@ impl Driver {
             }
             Command::Act { acts, reply } => {
                 let (taken, outputs) = self.replica.take_acts(&acts, now)?;
-                let refused = taken.err().map(Failure::refused);
+                let refused = taken.err().map(CommandFailure::refused);
                 // What stood before the act that is none was taken.
                 self.carry_out(outputs);
                 self.answer(refused.map_or(Ok(Vec::new()), Err), reply)
@@ -324,7 +324,7 @@ impl Driver {
     /// shows it: who has voted looks next how the motion stands.
     fn answer(
         &mut self,
-        done: Result<Vec<Output>, Failure>,
+        done: Result<Vec<Output>, CommandFailure>,
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     ) -> Result<(), StoreError> {
         let (answer, failed) = match done {
@@ -333,11 +333,11 @@ impl Driver {
                 self.tell()?;
                 (Ok(()), Ok(()))
             }
-            Err(Failure::Refused(reason)) => {
+            Err(CommandFailure::Refused(reason)) => {
                 self.tell()?;
                 (Err(reason), Ok(()))
             }
-            Err(Failure::Store(error)) => {
+            Err(CommandFailure::Store(error)) => {
                 (Err(CommandRefused::Refused(error.to_string())), Err(error))
             }
         };

@@ -15,5 +15,5 @@ pub use web::{Limits, Web};
 /// Refuses an address that is none of the web's, or has a secret in it; whether
 /// it leads inside is known when it is asked.
 pub fn check_address(address: &str) -> Result<(), FetchError> {
-    url_check::Address::read(address).map(drop)
+    url_check::CheckedUrl::read(address).map(drop)
 }

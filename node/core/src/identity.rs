@@ -8,7 +8,7 @@
 //! - `council.key` signs the agency's votes if it has a seat on the federation's council.
 //! - `token` gives API clients write access.
 //!
-//! The keys that sign for the agency can be encrypted ([`crate::key_file`]). `node.key` is
+//! The keys that sign for the agency can be encrypted ([`key_file`]). `node.key` is
 //! replaceable and is never encrypted.
 //!
 //! Invariant: a file is overwritten only by the same key in another encoding, and secrets are

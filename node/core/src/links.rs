@@ -1,8 +1,9 @@
 //! Link checking: fetches the URLs in the distributions of this agency's datasets, and shares the
 //! files found there.
 //!
-//! [`Links`] stores the results, and [`LinkReader`] makes the requests. [`dela_catalogue::links`]
-//! defines the name of a fetched file, so that all nodes agree on it.
+//! [`Links`] stores the results, and [`LinkChecker`](crate::harvest::link_checker::LinkChecker)
+//! makes the requests. [`dela_catalogue::links`] defines the name of a fetched file, so that all
+//! nodes agree on it.
 //!
 //! Invariants:
 //! - No link is fetched until the publisher enables link checking. A fetched file is shared while
@@ -29,7 +30,7 @@ pub(crate) mod entry;
 #[cfg(test)]
 mod tests;
 
-use entry::{Entry, Wanted};
+use entry::{DeclaredLink, Entry};
 
 /// The most links that are read: five times those of Sweden's largest catalogue. Each has a
 /// file of half a kilobyte, and is asked once a day.
@@ -75,7 +76,7 @@ struct State {
 
 /// Of how many distributions it is known whether their addresses answer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Tested {
+pub(crate) struct CheckedCounts {
     /// Those whose access address answers, and those whose does not.
     pub(crate) access: (u64, u64),
     /// The same of download addresses.
@@ -169,8 +170,8 @@ impl Links {
     }
 
     /// Returns of how many distributions it is known whether they can be had.
-    pub(crate) fn tested(&self) -> Tested {
-        let mut tested = Tested::default();
+    pub(crate) fn tested(&self) -> CheckedCounts {
+        let mut tested = CheckedCounts::default();
         for entry in self.state().entries.values() {
             let Some(answers) = entry.answers() else { continue };
             let add = |(met, missed): &mut (u64, u64), count| {
@@ -190,14 +191,14 @@ impl Links {
 
     /// Takes over which links there are, and returns those that are no more. A new one is written
     /// down once something is known of it.
-    pub(crate) fn follow(&self, wanted: Vec<Wanted>, now: Timestamp) -> Vec<Entry> {
+    pub(crate) fn follow(&self, wanted: Vec<DeclaredLink>, now: Timestamp) -> Vec<Entry> {
         if wanted.len() > LINKS_MAX {
             tracing::warn!(
                 links = wanted.len(),
                 "too many links; only the first {LINKS_MAX} are checked"
             );
         }
-        let mut wanted: BTreeMap<String, Wanted> =
+        let mut wanted: BTreeMap<String, DeclaredLink> =
             wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();
         let mut state = self.state();
         let mut gone = Vec::new();

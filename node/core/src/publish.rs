@@ -61,7 +61,7 @@ pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
 pub use shares::Shares;
 pub use strict::refuse_errors;
-pub(crate) use transaction::Turn;
+pub(crate) use transaction::PublishGuard;
 pub use trash::{RecoverRequest, TrashError};
 
 /// The most findings and changes a report lists; its counts are of all.
@@ -312,7 +312,7 @@ impl Publisher {
 
     async fn import_in(
         &self,
-        turn: Turn,
+        turn: PublishGuard,
         reading: Arc<Reading>,
         request: &ImportRequest,
         uploads: UploadPolicy,

@@ -98,17 +98,17 @@ pub struct IndexParts {
 #[derive(Debug, Clone)]
 pub struct Index {
     parts: Arc<IndexParts>,
-    seen: Arc<Mutex<Seen>>,
-    newest: Arc<Mutex<feed::Newest>>,
-    news: Arc<Mutex<Option<start_page::Kept>>>,
+    seen: Arc<Mutex<IndexingProgress>>,
+    newest: Arc<Mutex<feed::LatestChanges>>,
+    news: Arc<Mutex<Option<start_page::CachedNews>>>,
     profiles: Arc<agencies::Profiles>,
-    added: Arc<Mutex<usage::Added>>,
-    sought: Arc<Mutex<usage::KeptSearches>>,
+    added: Arc<Mutex<usage::CachedTotals>>,
+    sought: Arc<Mutex<usage::CachedSearches>>,
 }
 
 /// What was seen of the search's progress.
 #[derive(Debug, Default)]
-struct Seen {
+struct IndexingProgress {
     /// The number of the last change that the search had taken in.
     indexed: u64,
     /// How far it has to be for the node to be ready: where the store was when
@@ -279,7 +279,7 @@ impl Index {
     }
 
     /// Says why there is nothing of that name, where the reason is that it is hidden.
-    fn demand_shown(&self, name: &DatasetName) -> Result<(), IndexError> {
+    fn ensure_visible(&self, name: &DatasetName) -> Result<(), IndexError> {
         match self.hidden().named(name).into_iter().next() {
             Some(HiddenEntry { iri, at, reason, .. }) => {
                 Err(IndexError::Hidden { iri, at, reason })
@@ -339,7 +339,7 @@ impl Index {
     /// Refuses while the index is not whole: lost and not yet back from the
     /// peers, or the search being built anew.
     pub fn demand_ready(&self) -> Result<(), IndexError> {
-        self.demand_recovered()?;
+        self.ensure_recovered()?;
         if self.is_ready()? {
             return Ok(());
         }
@@ -358,7 +358,7 @@ impl Index {
 
     /// Refuses while what the node lost has not come back: what is not there
     /// may only not be there yet.
-    pub(crate) fn demand_recovered(&self) -> Result<(), IndexError> {
+    pub(crate) fn ensure_recovered(&self) -> Result<(), IndexError> {
         let live = self.parts.live.borrow();
         match live.lacks_its_own() {
             Some(reason) => Err(IndexError::Recovering { reason }),

@@ -1,7 +1,7 @@
 //! The sandbox for untrusted input: each document, or all documents from one URL, is parsed in a
 //! separate worker process with no network, no file access and limited memory.
 //!
-//! This module is the node's side. The worker is in `serve` and uses only
+//! This module is the node's side. The worker is in `worker` and uses only
 //! [`dela_catalogue::reading`]. It requests further documents from the node and returns its results
 //! in frames.
 //!
@@ -31,8 +31,8 @@ mod worker;
 
 pub use contents::serve_contents;
 pub use dela_files::Contents;
-use frame::{Answered, Kind, Wanted};
-pub use statistics::{Said, serve_statistics};
+use frame::{FetchRequest, FetchResponse, FrameKind};
+pub use statistics::{StatisticsTask, serve_statistics};
 pub use worker::serve;
 
 /// The memory of a reader. A catalogue of 60 MB takes 300 to 750 MB, by its form,
@@ -135,7 +135,7 @@ impl Sandbox {
         command.kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().map_err(ReadError::NotStarted)?;
-        let mut talk = Talk::with(&mut child, web)?;
+        let mut talk = WorkerPipe::with(&mut child, web)?;
         let said = said(&mut child);
         let (heard, said) = tokio::join!(
             async {
@@ -210,7 +210,7 @@ fn died(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
 }
 
 /// The node's end of the pipes.
-struct Talk {
+struct WorkerPipe {
     to: ChildStdin,
     from: BufReader<ChildStdout>,
     web: Web,
@@ -218,7 +218,7 @@ struct Talk {
     statement_bytes: usize,
 }
 
-impl Talk {
+impl WorkerPipe {
     fn with(child: &mut Child, web: Web) -> Result<Self, ReadError> {
         let none =
             || ReadError::NotStarted(io::Error::other("the process has no stdin or stdout pipe"));
@@ -234,34 +234,34 @@ impl Talk {
         task: &Task,
         file: &[u8],
     ) -> io::Result<Result<Option<Reading>, Unreadable>> {
-        self.send(Kind::Task, &serde_json::to_vec(task)?).await?;
+        self.send(FrameKind::Task, &serde_json::to_vec(task)?).await?;
         if matches!(task.place, Place::File { .. }) {
-            self.send(Kind::Body, file).await?;
+            self.send(FrameKind::Body, file).await?;
         }
         loop {
             let (kind, body) = self.hear().await?;
             match kind {
-                Kind::Statement => self.take(&body)?,
-                Kind::Want => self.answer(serde_json::from_slice(&body)?).await?,
-                Kind::Unchanged => return Ok(Ok(None)),
-                Kind::Unreadable => return Ok(Err(serde_json::from_slice(&body)?)),
-                Kind::Done => {
+                FrameKind::Statement => self.take(&body)?,
+                FrameKind::Want => self.answer(serde_json::from_slice(&body)?).await?,
+                FrameKind::Unchanged => return Ok(Ok(None)),
+                FrameKind::Unreadable => return Ok(Err(serde_json::from_slice(&body)?)),
+                FrameKind::Done => {
                     let account: Account = serde_json::from_slice(&body)?;
                     let statements = core::mem::take(&mut self.statements);
                     return Ok(Ok(Some(Reading { statements, account })));
                 }
-                Kind::Task | Kind::Body | Kind::Answer => return Err(unexpected()),
+                FrameKind::Task | FrameKind::Body | FrameKind::Answer => return Err(unexpected()),
             }
         }
     }
 
-    async fn send(&mut self, kind: Kind, body: &[u8]) -> io::Result<()> {
+    async fn send(&mut self, kind: FrameKind, body: &[u8]) -> io::Result<()> {
         self.to.write_all(&frame::header(kind, body)).await?;
         self.to.write_all(body).await?;
         self.to.flush().await
     }
 
-    async fn hear(&mut self) -> io::Result<(Kind, Vec<u8>)> {
+    async fn hear(&mut self) -> io::Result<(FrameKind, Vec<u8>)> {
         let mut header = [0; frame::HEADER_BYTES];
         self.from.read_exact(&mut header).await?;
         let (kind, length) = frame::read_header(header).ok_or_else(unexpected)?;
@@ -291,10 +291,10 @@ impl Talk {
     }
 
     /// Gets a document for the reader.
-    async fn answer(&mut self, wanted: Wanted) -> io::Result<()> {
+    async fn answer(&mut self, wanted: FetchRequest) -> io::Result<()> {
         let web = Arc::clone(&self.web);
         let answer = on_thread(move || {
-            let Wanted { address, accept, bytes_max, known } = &wanted;
+            let FetchRequest { address, accept, bytes_max, known } = &wanted;
             web.get_with_links(&Request {
                 address,
                 accept,
@@ -304,16 +304,16 @@ impl Talk {
         });
         let answer = answer.await.ok_or_else(unexpected)?;
         let (answered, body) = match answer {
-            Ok((Answer::NotModified, _)) => (Answered::NotModified, None),
+            Ok((Answer::NotModified, _)) => (FetchResponse::NotModified, None),
             Ok((Answer::Found(mut document), links)) => {
                 let body = core::mem::take(&mut document.body);
-                (Answered::Found(document, links), Some(body))
+                (FetchResponse::Found(document, links), Some(body))
             }
-            Err(error) => (Answered::Failed(error), None),
+            Err(error) => (FetchResponse::Failed(error), None),
         };
-        self.send(Kind::Answer, &serde_json::to_vec(&answered)?).await?;
+        self.send(FrameKind::Answer, &serde_json::to_vec(&answered)?).await?;
         match body {
-            Some(body) => self.send(Kind::Body, &body).await,
+            Some(body) => self.send(FrameKind::Body, &body).await,
             None => Ok(()),
         }
     }

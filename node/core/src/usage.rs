@@ -5,7 +5,7 @@
 //! ([`Publisher::put_counts`](crate::publish::Publisher)) and they are removed from the file.
 //!
 //! Invariants:
-//! - Only totals, and search terms used by several people (`searches`), are written to disk.
+//! - Only totals, and search terms used by several people (`failed_searches`), are written to disk.
 //!   Nothing that identifies a visitor is written; the data for deduplication stays in memory for
 //!   one day (`visitors`).
 //! - A repeated request from a visitor counts once a day, so that one person cannot make a dataset
@@ -38,7 +38,7 @@ use crate::query::months::month_of;
 mod failed_searches;
 mod visitors;
 
-use failed_searches::Searches;
+use failed_searches::FailedSearches;
 use visitors::Visitors;
 
 /// What the file begins with.
@@ -113,15 +113,15 @@ struct Inner {
 
 #[derive(Debug, Default)]
 struct State {
-    kept: Kept,
-    today: Option<Today>,
+    kept: StoredUsage,
+    today: Option<DailyVisitors>,
     /// Whether the file has to be written.
     is_changed: bool,
 }
 
 /// Who was counted today.
 #[derive(Debug)]
-struct Today {
+struct DailyVisitors {
     day: Day,
     users: Visitors,
     searchers: Visitors,
@@ -129,19 +129,19 @@ struct Today {
 
 /// All that is written.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Kept {
+struct StoredUsage {
     /// All uses, by day.
     days: Vec<DayUses>,
     /// What is not signed yet, by month.
-    months: BTreeMap<String, Month>,
+    months: BTreeMap<String, MonthUsage>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Month {
+struct MonthUsage {
     datasets: BTreeMap<EntityId, Uses>,
     /// Uses of datasets beyond those that are counted by name.
     others: Uses,
-    searches: Searches,
+    searches: FailedSearches,
 }
 
 impl UsageCounter {
@@ -151,11 +151,11 @@ impl UsageCounter {
         let kept = match state_file::read(&file, FORM) {
             Ok(kept) => kept,
             Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-                Kept::default()
+                StoredUsage::default()
             }
             Err(error) => {
                 tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
-                Kept::default()
+                StoredUsage::default()
             }
         };
         let state = Mutex::new(State { kept, ..State::default() });
@@ -281,18 +281,18 @@ impl UsageCounter {
 
 impl State {
     /// Returns who was counted today; `None` where the system gives no chance for a new key.
-    fn today(&mut self, now: Timestamp) -> Option<&mut Today> {
+    fn today(&mut self, now: Timestamp) -> Option<&mut DailyVisitors> {
         let day = Day::of(now);
         if self.today.as_ref().is_none_or(|today| today.day != day) {
             let users = Visitors::new(USES_EACH_MAX).ok()?;
             let searchers = Visitors::new(SEARCHES_EACH_MAX).ok()?;
-            self.today = Some(Today { day, users, searchers });
+            self.today = Some(DailyVisitors { day, users, searchers });
         }
         self.today.as_mut()
     }
 }
 
-impl Kept {
+impl StoredUsage {
     /// Returns the counts of a day.
     fn of(&mut self, day: Day) -> &mut DayUses {
         let date = day.to_string();
@@ -307,7 +307,7 @@ impl Kept {
     }
 
     /// Returns the counts of the month of a day.
-    fn month(&mut self, day: Day) -> &mut Month {
+    fn month(&mut self, day: Day) -> &mut MonthUsage {
         let name = month_of(day);
         if self.months.len() >= MONTHS_KEPT && !self.months.contains_key(&name) {
             self.months.pop_first();
@@ -316,7 +316,7 @@ impl Kept {
     }
 }
 
-impl Month {
+impl MonthUsage {
     /// Returns what is signed of it: the datasets used most by name.
     fn counts(&self, month: &str) -> Counts {
         let used = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));

@@ -64,13 +64,13 @@ const READY_FOR: Duration = Duration::from_secs(60);
 pub struct Files {
     folder: Arc<PathBuf>,
     drafts: Arc<AtomicU64>,
-    ready: Arc<Mutex<Vec<Ready>>>,
+    ready: Arc<Mutex<Vec<CachedTable>>>,
     verdicts: Arc<Verdicts>,
 }
 
 /// A table in memory.
 #[derive(Debug)]
-struct Ready {
+struct CachedTable {
     file: FileId,
     index: usize,
     bytes: usize,
@@ -351,7 +351,7 @@ impl Files {
         }
     }
 
-    fn ready(&self) -> std::sync::MutexGuard<'_, Vec<Ready>> {
+    fn ready(&self) -> std::sync::MutexGuard<'_, Vec<CachedTable>> {
         let mut ready = self.ready.lock().unwrap_or_else(PoisonError::into_inner);
         ready.retain(|one| one.asked_at.elapsed() < READY_FOR);
         ready
@@ -390,7 +390,7 @@ impl Files {
         packed.take(length).read_to_end(&mut bytes)?;
         let table = Table::decode(&bytes).map_err(io::Error::other)?;
         let table = Arc::new(table);
-        self.have_ready(Ready {
+        self.have_ready(CachedTable {
             file: *file,
             index,
             // In memory each cell has the number of its value.
@@ -401,7 +401,7 @@ impl Files {
         Ok(Some(table))
     }
 
-    fn have_ready(&self, new: Ready) {
+    fn have_ready(&self, new: CachedTable) {
         let mut ready = self.ready();
         ready.push(new);
         ready.sort_by_key(|one| one.asked_at);

@@ -86,12 +86,12 @@ enum Source {
 
 /// A record, and from how far away its node can be reached.
 #[derive(Debug, Clone)]
-struct Signed {
+struct SignedRecord {
     record: NodeRecord,
     reach: Reach,
 }
 
-impl Signed {
+impl SignedRecord {
     fn new(record: NodeRecord, addresses: &[Multiaddr]) -> Self {
         Self { record, reach: address::reach_of_all(addresses) }
     }
@@ -100,7 +100,7 @@ impl Signed {
 /// What is known of one node.
 #[derive(Debug)]
 pub(crate) struct Entry {
-    record: Option<Signed>,
+    record: Option<SignedRecord>,
     /// The addresses of the record that our transport dials.
     claimed: Vec<Multiaddr>,
     /// Where we met it, the last first.
@@ -165,7 +165,7 @@ impl Entry {
 
 /// What came of a record that was told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Learnt {
+pub(crate) enum LearnOutcome {
     /// A node we did not know, or that has moved.
     News,
     /// The same as before, signed again.
@@ -178,16 +178,16 @@ pub(crate) enum Learnt {
 
 /// The nodes we know.
 #[derive(Debug)]
-pub(crate) struct Book {
+pub(crate) struct AddressBook {
     own: PeerId,
     kind: TransportKind,
-    own_record: Option<Signed>,
+    own_record: Option<SignedRecord>,
     entries: BTreeMap<PeerId, Entry>,
     /// Counts the changes, so that others see that there was one.
     revision: u64,
 }
 
-impl Book {
+impl AddressBook {
     pub(crate) fn new(own: PeerId, kind: TransportKind) -> Self {
         Self { own, kind, own_record: None, entries: BTreeMap::new(), revision: 0 }
     }
@@ -205,7 +205,7 @@ impl Book {
     /// Sets the record by which others know us.
     pub(crate) fn introduce(&mut self, record: NodeRecord) {
         let addresses = address::read(record.addresses());
-        self.own_record = Some(Signed::new(record, &addresses));
+        self.own_record = Some(SignedRecord::new(record, &addresses));
         self.revision += 1;
     }
 
@@ -222,32 +222,36 @@ impl Book {
         (teller, place): (PeerId, &Multiaddr),
         keep: impl Fn(&PeerId) -> bool,
         now: Now,
-    ) -> Learnt {
-        let Some(peer) = address::peer_of(&record.node()) else { return Learnt::Nothing };
+    ) -> LearnOutcome {
+        let Some(peer) = address::peer_of(&record.node()) else { return LearnOutcome::Nothing };
         let addresses = address::read(record.addresses());
         let reaches = address::reach(place) <= address::reach_of_all(&addresses);
         if record.check_time(now.wall).is_err() || !reaches {
-            return Learnt::Nothing;
+            return LearnOutcome::Nothing;
         }
         if peer == self.own {
             let newer = self.own_record().is_none_or(|own| own.rank() < record.rank());
-            return if newer { Learnt::Ours(record.issued_at()) } else { Learnt::Nothing };
+            return if newer {
+                LearnOutcome::Ours(record.issued_at())
+            } else {
+                LearnOutcome::Nothing
+            };
         }
         if !self.entries.contains_key(&peer) {
             let source = address::group(place).map_or(Source::Peer(teller), Source::Group);
             if !self.make_room(&source, keep, now.wall) {
-                return Learnt::Nothing;
+                return LearnOutcome::Nothing;
             }
             self.entries.insert(peer, Entry::new(source));
         }
         let held = self.entries.get(&peer).and_then(Entry::record);
         if held.is_some_and(|held| held.rank() >= record.rank()) {
-            return Learnt::Nothing;
+            return LearnOutcome::Nothing;
         }
         let same = held.is_some_and(|held| held.addresses() == record.addresses());
         self.revision += 1;
         self.set_record(peer, record, &addresses);
-        if same { Learnt::Renewed } else { Learnt::News }
+        if same { LearnOutcome::Renewed } else { LearnOutcome::News }
     }
 
     fn set_record(&mut self, peer: PeerId, record: NodeRecord, addresses: &[Multiaddr]) {
@@ -263,7 +267,7 @@ impl Book {
             entry.claimed = claimed;
             entry.relocate();
         }
-        entry.record = Some(Signed::new(record, addresses));
+        entry.record = Some(SignedRecord::new(record, addresses));
     }
 
     /// Remembers a place of a node that multicast told.
@@ -457,19 +461,19 @@ impl Book {
     }
 
     /// Returns all nodes, with what is known of them.
-    pub(crate) fn nodes(&self) -> impl Iterator<Item = Known<'_>> {
-        self.entries.iter().map(|(peer, entry)| Known { peer: *peer, entry })
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = BookEntryView<'_>> {
+        self.entries.iter().map(|(peer, entry)| BookEntryView { peer: *peer, entry })
     }
 }
 
 /// One node of the book, to be shown.
 #[derive(Debug)]
-pub(crate) struct Known<'a> {
+pub(crate) struct BookEntryView<'a> {
     pub(crate) peer: PeerId,
     entry: &'a Entry,
 }
 
-impl Known<'_> {
+impl BookEntryView<'_> {
     /// Shows it, with what the book does not know: whether it is a seed and
     /// whether it is connected.
     pub(crate) fn show(&self, configured: bool, connected: bool, now: Now) -> KnownNode {

@@ -343,16 +343,9 @@ mod tests {
 
     #[test]
     fn garbage_never_passes_for_a_message() {
-        let mut random = 0x2545_f491_4f6c_dd1d_u64;
+        let mut random = oorandom::Rand32::new(1);
         for _ in 0..500 {
-            let frame: Vec<u8> = (0..64)
-                .map(|_| {
-                    random ^= random << 13;
-                    random ^= random >> 7;
-                    random ^= random << 17;
-                    random.to_be_bytes()[0]
-                })
-                .collect();
+            let frame: Vec<u8> = (0..64).map(|_| random.rand_u32().to_be_bytes()[0]).collect();
             assert!(read(&frame).is_err());
         }
     }

@@ -17,7 +17,7 @@ use libp2p::swarm::dial_opts::DialOpts;
 use tokio::task::JoinHandle;
 
 use crate::Network;
-use crate::address_book::{Book, Now};
+use crate::address_book::{AddressBook, Now};
 
 /// Connections below which more are made: gossip keeps a mesh of six, and as
 /// many again can die before anyone notices.
@@ -56,9 +56,9 @@ pub(crate) struct BookDial {
 
 /// Notices when time jumped between two ticks.
 #[derive(Debug, Default)]
-pub(crate) struct Pulse(Option<Now>);
+pub(crate) struct ClockJumpDetector(Option<Now>);
 
-impl Pulse {
+impl ClockJumpDetector {
     /// Notes a tick and returns how long after the last it came: by the clock
     /// on the wall where that says more, since the other one stands still while
     /// the machine sleeps.
@@ -80,7 +80,11 @@ pub(crate) struct BookFile {
 impl BookFile {
     /// Reads the book at `path`. One that cannot be read is no reason not to
     /// start: the others will tell again.
-    pub(crate) fn open(path: Option<PathBuf>, book: &mut Book, federation: &FederationId) -> Self {
+    pub(crate) fn open(
+        path: Option<PathBuf>,
+        book: &mut AddressBook,
+        federation: &FederationId,
+    ) -> Self {
         if let Some(path) = &path
             && let Err(error) = book.load(path, federation)
         {
@@ -94,7 +98,7 @@ impl BookFile {
     }
 
     /// Writes the book where it has changed and the last time is `every` ago.
-    fn save(&mut self, book: &Book, every: Duration, now: Instant) {
+    fn save(&mut self, book: &AddressBook, every: Duration, now: Instant) {
         let busy = self.writing.as_ref().is_some_and(|writing| !writing.is_finished());
         if busy || book.revision() == self.revision || now.duration_since(self.at) < every {
             return;
@@ -110,7 +114,7 @@ impl BookFile {
     }
 
     /// Writes the book for the last time and waits until it is written.
-    pub(crate) async fn close(mut self, book: &Book) {
+    pub(crate) async fn close(mut self, book: &AddressBook) {
         for _ in 0..2 {
             if let Some(writing) = self.writing.take() {
                 // A write that panicked has said so.
@@ -296,7 +300,7 @@ mod tests {
             instant: start.instant + Duration::from_secs(instant),
         };
         let gap = |now: Now| {
-            let mut pulse = Pulse::default();
+            let mut pulse = ClockJumpDetector::default();
             assert_eq!(pulse.beat(start), Duration::ZERO, "the first tick is never late");
             pulse.beat(now)
         };

@@ -17,7 +17,7 @@ use crate::behaviour::BehaviourEvent;
 use crate::codec::{Malformed, SyncCodec};
 use crate::connection_manager::BookDial;
 use crate::files::MayRead;
-use crate::pending::{Pushed, Waiting};
+use crate::pending::{PendingAnnouncement, PushOutcome};
 use crate::{Link, Network, NetworkEvent, address, codec};
 
 /// Why an address of our own is not dialled.
@@ -198,7 +198,7 @@ impl Network {
     fn on_gossip(&mut self, event: gossipsub::Event) {
         match event {
             gossipsub::Event::Message { propagation_source, message_id, message } => {
-                let waiting = Waiting { message: message_id, from: propagation_source };
+                let waiting = PendingAnnouncement { message: message_id, from: propagation_source };
                 let Some(from) = self.node_of(&propagation_source) else {
                     self.report(&waiting, MessageAcceptance::Ignore);
                     return;
@@ -231,12 +231,12 @@ impl Network {
                 let Some(node) = self.node_of(&peer) else { return };
                 match request {
                     Ok(request) => match self.questions.push(request_id, peer, request, channel) {
-                        Pushed::Ask(token, request) => {
+                        PushOutcome::Ask(token, request) => {
                             let event = NetworkEvent::Requested { from: node, token, request };
                             self.events.push_back(event);
                         }
-                        Pushed::Held => {}
-                        Pushed::Dropped => self.dropped.questions += 1,
+                        PushOutcome::Held => {}
+                        PushOutcome::Dropped => self.dropped.questions += 1,
                     },
                     Err(malformed) => self.misbehaved(&peer, &malformed),
                 }

@@ -1,4 +1,4 @@
-//! Fuzz targets for the bytes received on network streams. See [`crate::fuzz`].
+//! Fuzz targets for the bytes received on network streams. See `dela_node::fuzz`.
 
 use std::io;
 

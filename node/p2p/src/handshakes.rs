@@ -20,11 +20,11 @@ use crate::address;
 /// A transport whose incoming connections are bounded while they are made.
 pub(crate) struct Handshakes<T> {
     inner: Boxed<T>,
-    making: Making,
+    making: PendingHandshakes,
 }
 
 /// The connections in the making, the oldest first.
-struct Making {
+struct PendingHandshakes {
     all: VecDeque<Handshake>,
     count_max: usize,
 }
@@ -39,14 +39,18 @@ struct Handshake {
 impl<T> Handshakes<T> {
     /// Bounds the connections that are made through a transport.
     pub(crate) fn bounded(inner: Boxed<T>, count_max: usize) -> Self {
-        Self { inner, making: Making { all: VecDeque::new(), count_max } }
+        Self { inner, making: PendingHandshakes { all: VecDeque::new(), count_max } }
     }
 }
 
-impl Making {
+impl PendingHandshakes {
     /// Takes one in that comes from a network, and has another give way if there are
     /// too many.
-    fn begin<F: Future>(&mut self, network: Option<u64>, handshake: F) -> Abortable<Kept<F>> {
+    fn begin<F: Future>(
+        &mut self,
+        network: Option<u64>,
+        handshake: F,
+    ) -> Abortable<HandshakeGuard<F>> {
         self.all.retain(|one| one.alive.strong_count() > 0);
         if self.all.len() >= self.count_max {
             self.give_way();
@@ -54,7 +58,10 @@ impl Making {
         let alive = Arc::new(());
         let (abort, registration) = AbortHandle::new_pair();
         self.all.push_back(Handshake { network, abort, alive: Arc::downgrade(&alive) });
-        Abortable::new(Kept { handshake: Box::pin(handshake), _alive: alive }, registration)
+        Abortable::new(
+            HandshakeGuard { handshake: Box::pin(handshake), _alive: alive },
+            registration,
+        )
     }
 
     fn give_way(&mut self) {
@@ -71,12 +78,12 @@ impl Making {
 }
 
 /// A handshake that is known to go on as long as this is there.
-struct Kept<F> {
+struct HandshakeGuard<F> {
     handshake: Pin<Box<F>>,
     _alive: Arc<()>,
 }
 
-impl<F: Future> Future for Kept<F> {
+impl<F: Future> Future for HandshakeGuard<F> {
     type Output = F::Output;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
@@ -137,8 +144,8 @@ mod tests {
 
     #[test]
     fn the_oldest_of_the_largest_network_gives_way() {
-        let mut making = Making { all: VecDeque::new(), count_max: 3 };
-        let begin = |making: &mut Making, network| {
+        let mut making = PendingHandshakes { all: VecDeque::new(), count_max: 3 };
+        let begin = |making: &mut PendingHandshakes, network| {
             making.begin(Some(network), futures::future::pending::<()>())
         };
         let alone = begin(&mut making, 1);

@@ -14,7 +14,7 @@ use crate::Network;
 
 /// What was shown last.
 #[derive(Debug, Default)]
-pub(crate) struct Shown {
+pub(crate) struct KnownNodesPublisher {
     sender: watch::Sender<Arc<Vec<KnownNode>>>,
     seen: Option<(u64, BTreeSet<PeerId>)>,
 }

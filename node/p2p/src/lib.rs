@@ -7,7 +7,7 @@
 //!
 //! # Invariants
 //!
-//! - No libp2p type is exposed outside this module.
+//! - No libp2p type is exposed outside this crate.
 //! - Each connected node produces one [`NetworkEvent::Connected`] and later one
 //!   [`NetworkEvent::Disconnected`], however many connections it has.
 //! - Each [`Network::request`] is followed by exactly one [`NetworkEvent::Answered`] or
@@ -46,10 +46,10 @@ use std::time::{Duration, Instant};
 
 use address::Purpose;
 pub use address::{check_peer_address, stays_on_this_machine, widest_first};
-use address_book::Book;
+use address_book::AddressBook;
 use behaviour::Behaviour;
 pub use config::{Limits, NetworkConfig, NetworkError, Pace, TransportKind};
-use connection_manager::{BookDial, BookFile, Pulse};
+use connection_manager::{BookDial, BookFile, ClockJumpDetector};
 use dela_protocol::id::{AgencyId, FederationId, NodeId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::replica::Verdict;
@@ -57,14 +57,14 @@ use dela_protocol::wire::{Request, Response};
 use dialler::Dialler;
 use files::Pieces;
 use futures::StreamExt as _;
-use known_nodes::Shown;
+use known_nodes::KnownNodesPublisher;
 use libp2p::core::transport::ListenerId;
 use libp2p::gossipsub::{IdentTopic, MessageAcceptance};
 use libp2p::swarm::{ConnectionId, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, identity};
-use mute::Hush;
+use mute::MutedPeers;
 use peer_exchange::Exchange;
-use pending::{Announcements, Blocked, Questions};
+use pending::{Announcements, BlockList, PendingRequests};
 use presence::Presences;
 pub use presence::Reflection;
 use rng::Rng;
@@ -245,22 +245,22 @@ pub struct Network {
     events: VecDeque<NetworkEvent>,
     links: BTreeMap<PeerId, Link>,
     announcements: Announcements,
-    questions: Questions,
+    questions: PendingRequests,
     traffic: Traffic,
-    hush: Hush,
+    hush: MutedPeers,
     dropped: Dropped,
     requests: HashMap<libp2p::request_response::OutboundRequestId, u64>,
-    blocked: Blocked,
+    blocked: BlockList,
     dialler: Dialler,
-    book: Book,
+    book: AddressBook,
     book_dials: HashMap<ConnectionId, BookDial>,
     dials_in_tick: usize,
     book_file: BookFile,
     exchange: Exchange,
     presences: Presences,
     pieces: Pieces,
-    shown: Shown,
-    pulse: Pulse,
+    shown: KnownNodesPublisher,
+    pulse: ClockJumpDetector,
     rotate_at: Option<Instant>,
     chance: Rng,
     tick: Interval,
@@ -359,7 +359,7 @@ impl Network {
         for place in external {
             swarm.add_external_address(address::split(place).0);
         }
-        let mut book = Book::new(peer, kind);
+        let mut book = AddressBook::new(peer, kind);
         let book_file = BookFile::open(config.book.clone(), &mut book, &config.federation);
         let mut network = Self {
             swarm: Box::new(swarm),
@@ -377,12 +377,12 @@ impl Network {
             events: VecDeque::new(),
             links: BTreeMap::new(),
             announcements: Announcements::default(),
-            questions: Questions::default(),
+            questions: PendingRequests::default(),
             traffic,
-            hush: Hush::default(),
+            hush: MutedPeers::default(),
             dropped: Dropped::default(),
             requests: HashMap::new(),
-            blocked: Blocked::default(),
+            blocked: BlockList::default(),
             dialler: Dialler::default(),
             book,
             book_dials: HashMap::new(),
@@ -391,8 +391,8 @@ impl Network {
             exchange: Exchange::default(),
             presences: Presences::begin(),
             pieces: Pieces::default(),
-            shown: Shown::default(),
-            pulse: Pulse::default(),
+            shown: KnownNodesPublisher::default(),
+            pulse: ClockJumpDetector::default(),
             rotate_at: None,
             chance: Rng::new(),
             tick: ticking(config.pace.tick),
@@ -452,7 +452,7 @@ impl Network {
         }
     }
 
-    fn report(&mut self, waiting: &pending::Waiting, acceptance: MessageAcceptance) {
+    fn report(&mut self, waiting: &pending::PendingAnnouncement, acceptance: MessageAcceptance) {
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         gossip.report_message_validation_result(&waiting.message, &waiting.from, acceptance);
     }

@@ -23,16 +23,16 @@ const STUBBORN_BYTES: u64 = 128 * 1024 * 1024;
 pub(crate) const SCORE: f64 = -1_000.0;
 
 #[derive(Debug, Clone, Copy)]
-struct Hushed {
+struct MutedPeer {
     until: Instant,
     bytes_before: u64,
 }
 
 /// Peers that are hushed.
 #[derive(Debug, Default)]
-pub(crate) struct Hush(BTreeMap<PeerId, Hushed>);
+pub(crate) struct MutedPeers(BTreeMap<PeerId, MutedPeer>);
 
-impl Hush {
+impl MutedPeers {
     /// Hushes a peer that has sent so many bytes up to now. Returns whether it
     /// was not hushed before, and is now.
     pub(crate) fn begin(
@@ -50,7 +50,7 @@ impl Hush {
         if self.0.len() >= HUSHED_MAX {
             return false;
         }
-        self.0.insert(peer, Hushed { until, bytes_before });
+        self.0.insert(peer, MutedPeer { until, bytes_before });
         true
     }
 
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn hushing_is_bounded_and_ends() {
-        let mut hush = Hush::default();
+        let mut hush = MutedPeers::default();
         let (now, second) = (Instant::now(), Duration::from_secs(1));
         let peer = PeerId::random();
         assert!(hush.begin(peer, second, 0, now));
@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn only_who_goes_on_sending_is_stubborn() {
-        let mut hush = Hush::default();
+        let mut hush = MutedPeers::default();
         let (quiet, loud) = (PeerId::random(), PeerId::random());
         let now = Instant::now();
         hush.begin(quiet, Duration::from_secs(1), 5_000, now);

@@ -18,7 +18,7 @@ use dela_protocol::time::Timestamp;
 use libp2p::PeerId;
 use libp2p::request_response::{self, Message, OutboundFailure, OutboundRequestId};
 
-use crate::address_book::Learnt;
+use crate::address_book::LearnOutcome;
 use crate::codec::{Malformed, PeersCodec};
 use crate::events::EventOf;
 use crate::{Network, address, codec};
@@ -40,7 +40,7 @@ const PAGES_MAX: u32 = 16;
 
 /// A question that waits for its answer.
 #[derive(Debug)]
-struct Asked {
+struct PendingExchange {
     /// The buckets asked for; none where the question is whether they differ.
     buckets: Vec<u8>,
     pages: u32,
@@ -49,7 +49,7 @@ struct Asked {
 /// What is going on with the peers.
 #[derive(Debug, Default)]
 pub(crate) struct Exchange {
-    asked: HashMap<OutboundRequestId, Asked>,
+    asked: HashMap<OutboundRequestId, PendingExchange>,
     begun: BTreeMap<PeerId, Instant>,
     served: BTreeMap<PeerId, (Instant, u32)>,
     /// When a round was last begun with anybody.
@@ -91,7 +91,7 @@ impl Network {
         self.exchange.begun.insert(peer, now.instant);
         self.exchange.last = Some(now.instant);
         let request = self.book.compare(&link.place, now.wall);
-        self.ask_nodes(peer, request, Asked { buckets: Vec::new(), pages: 0 });
+        self.ask_nodes(peer, request, PendingExchange { buckets: Vec::new(), pages: 0 });
     }
 
     /// Begins a round with a random peer when it is time.
@@ -123,7 +123,7 @@ impl Network {
         self.exchange.forget(peer, now);
     }
 
-    fn ask_nodes(&mut self, peer: PeerId, request: NodesRequest, asked: Asked) {
+    fn ask_nodes(&mut self, peer: PeerId, request: NodesRequest, asked: PendingExchange) {
         let id = self.swarm.behaviour_mut().peers.send_request(&peer, Ok(request));
         self.exchange.asked.insert(id, asked);
     }
@@ -177,7 +177,7 @@ impl Network {
         }
     }
 
-    fn take_nodes(&mut self, peer: PeerId, asked: Asked, response: NodesResponse) {
+    fn take_nodes(&mut self, peer: PeerId, asked: PendingExchange, response: NodesResponse) {
         let now = self.now();
         let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
         match (response, asked.pages) {
@@ -186,14 +186,18 @@ impl Network {
                 let buckets = self.book.differing(&theirs, &place, now.wall);
                 if !buckets.is_empty() {
                     let request = self.book.ask_newer(buckets.clone());
-                    self.ask_nodes(peer, request, Asked { buckets, pages: 1 });
+                    self.ask_nodes(peer, request, PendingExchange { buckets, pages: 1 });
                 }
             }
             (NodesResponse::Records { records, more }, 1..) => {
                 let learnt = self.learn_nodes(peer, records);
                 if learnt && more && asked.pages < PAGES_MAX {
                     let request = self.book.ask_newer(asked.buckets.clone());
-                    self.ask_nodes(peer, request, Asked { pages: asked.pages + 1, ..asked });
+                    self.ask_nodes(
+                        peer,
+                        request,
+                        PendingExchange { pages: asked.pages + 1, ..asked },
+                    );
                 }
             }
             (
@@ -216,15 +220,15 @@ impl Network {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
             let keep = |peer: &PeerId| self.links.contains_key(peer) || self.dialler.wants(peer);
             match self.book.learn(record, (teller, &link.place), keep, now) {
-                Learnt::News => {
+                LearnOutcome::News => {
                     self.exchange.has_news = true;
                     new = true;
                 }
-                Learnt::Renewed => new = true,
-                Learnt::Ours(at) => {
+                LearnOutcome::Renewed => new = true,
+                LearnOutcome::Ours(at) => {
                     self.exchange.newer_than = self.exchange.newer_than.max(at);
                 }
-                Learnt::Nothing => {}
+                LearnOutcome::Nothing => {}
             }
         }
         self.seek();

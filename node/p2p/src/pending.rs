@@ -42,7 +42,7 @@ const BLOCKED_MAX: usize = 1_000;
 
 /// An announcement as gossip knows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Waiting {
+pub(crate) struct PendingAnnouncement {
     pub(crate) message: MessageId,
     pub(crate) from: PeerId,
 }
@@ -51,7 +51,7 @@ pub(crate) struct Waiting {
 #[derive(Debug, Default)]
 pub(crate) struct Announcements {
     token_last: u64,
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: BTreeMap<u64, PendingAnnouncement>,
     by_peer: BTreeMap<PeerId, VecDeque<u64>>,
 }
 
@@ -59,7 +59,10 @@ impl Announcements {
     /// Takes one in and returns its token, and the one that had to make room:
     /// the oldest of its peer, or of the peer that has most of them. It is to
     /// be ignored, not rejected.
-    pub(crate) fn push(&mut self, waiting: Waiting) -> (u64, Option<Waiting>) {
+    pub(crate) fn push(
+        &mut self,
+        waiting: PendingAnnouncement,
+    ) -> (u64, Option<PendingAnnouncement>) {
         self.token_last += 1;
         let peer = waiting.from;
         self.waiting.insert(self.token_last, waiting);
@@ -77,7 +80,7 @@ impl Announcements {
     }
 
     /// Takes one out.
-    pub(crate) fn take(&mut self, token: u64) -> Option<Waiting> {
+    pub(crate) fn take(&mut self, token: u64) -> Option<PendingAnnouncement> {
         let waiting = self.waiting.remove(&token)?;
         if let Some(tokens) = self.by_peer.get_mut(&waiting.from) {
             tokens.retain(|known| *known != token);
@@ -91,7 +94,7 @@ impl Announcements {
 
 /// What becomes of a question.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Pushed {
+pub(crate) enum PushOutcome {
     /// The driver is to answer it, under this token.
     Ask(u64, Request),
     /// It waits until pages of its peer are sent.
@@ -101,7 +104,7 @@ pub(crate) enum Pushed {
 }
 
 #[derive(Debug)]
-struct Question<I, C> {
+struct PendingRequest<I, C> {
     id: I,
     peer: PeerId,
     channel: C,
@@ -113,41 +116,47 @@ struct Question<I, C> {
 /// Questions for pages are passed to the driver only while few pages are on
 /// their way to the peer.
 #[derive(Debug)]
-pub(crate) struct Questions<I = InboundRequestId, C = ResponseChannel<Response>> {
+pub(crate) struct PendingRequests<I = InboundRequestId, C = ResponseChannel<Response>> {
     token_last: u64,
-    waiting: BTreeMap<u64, Question<I, C>>,
-    held: VecDeque<(Question<I, C>, Request)>,
+    waiting: BTreeMap<u64, PendingRequest<I, C>>,
+    held: VecDeque<(PendingRequest<I, C>, Request)>,
     /// Pages that are made or written.
     pages: HashMap<I, PeerId>,
 }
 
-impl<I, C> Default for Questions<I, C> {
+impl<I, C> Default for PendingRequests<I, C> {
     fn default() -> Self {
         let (waiting, held) = (BTreeMap::new(), VecDeque::new());
         Self { token_last: 0, waiting, held, pages: HashMap::new() }
     }
 }
 
-impl<I: Copy + Eq + Hash, C> Questions<I, C> {
+impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
     /// Takes one in.
-    pub(crate) fn push(&mut self, id: I, peer: PeerId, request: Request, channel: C) -> Pushed {
+    pub(crate) fn push(
+        &mut self,
+        id: I,
+        peer: PeerId,
+        request: Request,
+        channel: C,
+    ) -> PushOutcome {
         let waiting = self.waiting.values();
         let of_peer = waiting.filter(|question| question.peer == peer).count()
             + self.held.iter().filter(|(question, _)| question.peer == peer).count();
         let all = self.waiting.len() + self.held.len();
         if of_peer >= QUESTIONS_PER_PEER_MAX || all >= QUESTIONS_MAX {
-            return Pushed::Dropped;
+            return PushOutcome::Dropped;
         }
-        let question = Question { id, peer, channel };
+        let question = PendingRequest { id, peer, channel };
         if !is_for_page(&request) {
-            return Pushed::Ask(self.wait(question), request);
+            return PushOutcome::Ask(self.wait(question), request);
         }
         if !self.has_room_for_page(&peer) {
             self.held.push_back((question, request));
-            return Pushed::Held;
+            return PushOutcome::Held;
         }
         self.pages.insert(id, peer);
-        Pushed::Ask(self.wait(question), request)
+        PushOutcome::Ask(self.wait(question), request)
     }
 
     /// Takes one out, to be answered.
@@ -173,7 +182,7 @@ impl<I: Copy + Eq + Hash, C> Questions<I, C> {
         Some((peer, self.wait(question), request))
     }
 
-    fn wait(&mut self, question: Question<I, C>) -> u64 {
+    fn wait(&mut self, question: PendingRequest<I, C>) -> u64 {
         self.token_last += 1;
         self.waiting.insert(self.token_last, question);
         self.token_last
@@ -198,9 +207,9 @@ fn is_for_page(request: &Request) -> bool {
 
 /// Blocked nodes, the oldest first.
 #[derive(Debug, Default)]
-pub(crate) struct Blocked(VecDeque<PeerId>);
+pub(crate) struct BlockList(VecDeque<PeerId>);
 
-impl Blocked {
+impl BlockList {
     /// Takes one in and returns whom that pardons.
     pub(crate) fn push(&mut self, peer: PeerId) -> Option<PeerId> {
         if !self.0.contains(&peer) {
@@ -217,8 +226,8 @@ mod tests {
 
     use super::*;
 
-    fn waiting(n: usize, from: PeerId) -> Waiting {
-        Waiting { message: MessageId::new(&n.to_be_bytes()), from }
+    fn waiting(n: usize, from: PeerId) -> PendingAnnouncement {
+        PendingAnnouncement { message: MessageId::new(&n.to_be_bytes()), from }
     }
 
     #[test]
@@ -263,14 +272,14 @@ mod tests {
 
     #[test]
     fn a_peer_that_floods_with_questions_leaves_room_for_others() {
-        let mut table: Questions<u32, ()> = Questions::default();
+        let mut table: PendingRequests<u32, ()> = PendingRequests::default();
         let (loud, other) = (PeerId::random(), PeerId::random());
         for id in 0..100 {
             let pushed = table.push(id, loud, status(), ());
             let fits = usize::try_from(id).unwrap() < QUESTIONS_PER_PEER_MAX;
-            assert_eq!(pushed != Pushed::Dropped, fits, "{id}");
+            assert_eq!(pushed != PushOutcome::Dropped, fits, "{id}");
         }
-        let Pushed::Ask(token, request) = table.push(100, other, status(), ()) else {
+        let PushOutcome::Ask(token, request) = table.push(100, other, status(), ()) else {
             panic!("no room for the other")
         };
         assert_eq!(request, status());
@@ -279,18 +288,20 @@ mod tests {
 
     #[test]
     fn two_pages_at_once_go_to_a_peer_and_the_next_when_one_is_sent() {
-        let mut table: Questions<u32, ()> = Questions::default();
+        let mut table: PendingRequests<u32, ()> = PendingRequests::default();
         let (slow, other) = (PeerId::random(), PeerId::random());
         let mut tokens = Vec::new();
         for id in 0..2 {
-            let Pushed::Ask(token, _) = table.push(id, slow, since(), ()) else { panic!("held") };
+            let PushOutcome::Ask(token, _) = table.push(id, slow, since(), ()) else {
+                panic!("held")
+            };
             tokens.push(token);
         }
         for id in 2..5 {
-            assert_eq!(table.push(id, slow, since(), ()), Pushed::Held);
+            assert_eq!(table.push(id, slow, since(), ()), PushOutcome::Held);
         }
-        assert!(matches!(table.push(9, slow, status(), ()), Pushed::Ask(..)), "no page");
-        assert!(matches!(table.push(10, other, since(), ()), Pushed::Ask(..)));
+        assert!(matches!(table.push(9, slow, status(), ()), PushOutcome::Ask(..)), "no page");
+        assert!(matches!(table.push(10, other, since(), ()), PushOutcome::Ask(..)));
         assert_eq!(table.take(tokens[0]), Some(()), "answered, and not sent yet");
         assert_eq!(table.next_held(), None);
         table.ended(0);
@@ -309,18 +320,18 @@ mod tests {
 
     #[test]
     fn all_slow_readers_together_hold_a_bounded_number_of_pages() {
-        let mut table: Questions<usize, ()> = Questions::default();
+        let mut table: PendingRequests<usize, ()> = PendingRequests::default();
         for id in 0..PAGES_MAX {
-            assert!(matches!(table.push(id, PeerId::random(), since(), ()), Pushed::Ask(..)));
+            assert!(matches!(table.push(id, PeerId::random(), since(), ()), PushOutcome::Ask(..)));
         }
-        assert_eq!(table.push(PAGES_MAX, PeerId::random(), since(), ()), Pushed::Held);
+        assert_eq!(table.push(PAGES_MAX, PeerId::random(), since(), ()), PushOutcome::Held);
         table.ended(7);
         assert!(table.next_held().is_some());
     }
 
     #[test]
     fn the_list_of_blocked_nodes_is_bounded() {
-        let mut blocked = Blocked::default();
+        let mut blocked = BlockList::default();
         let first = PeerId::random();
         assert_eq!(blocked.push(first), None);
         assert_eq!(blocked.push(first), None);

@@ -47,7 +47,7 @@ pub(crate) struct Presences {
     life: u64,
     lives: Lives,
     asked: HashMap<OutboundRequestId, OpenRequest>,
-    said: BTreeMap<PeerId, Said>,
+    said: BTreeMap<PeerId, LastPresence>,
 }
 
 /// A request that has no response yet.
@@ -62,7 +62,7 @@ struct OpenRequest {
 
 /// What a peer said last.
 #[derive(Debug)]
-struct Said {
+struct LastPresence {
     asked_at: Instant,
     of_us: Reflection,
     /// The life in its last request.
@@ -114,7 +114,8 @@ impl Network {
         let id = self.swarm.behaviour_mut().presence.send_request(&peer, Ok(own));
         self.presences.asked.insert(id, OpenRequest { peer, sent_at: now, is_probe });
         let said = self.presences.said.entry(peer);
-        let unknown = Said { asked_at: now.instant, of_us: Reflection::default(), life: None };
+        let unknown =
+            LastPresence { asked_at: now.instant, of_us: Reflection::default(), life: None };
         said.or_insert(unknown).asked_at = now.instant;
     }
 

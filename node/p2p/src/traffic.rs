@@ -51,13 +51,16 @@ pub(crate) struct Traffic {
 
 impl Traffic {
     /// Counts what passes through a connection with `peer`.
-    pub(crate) fn count<M>(&self, peer: PeerId, inner: M) -> Counted<M> {
+    pub(crate) fn count<M>(&self, peer: PeerId, inner: M) -> MeteredIo<M> {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.retain(|_, counters| counters.strong_count() > 0);
         let known = peers.get(&peer).and_then(Weak::upgrade);
         let counters = known.unwrap_or_default();
         peers.insert(peer, Arc::downgrade(&counters));
-        Counted { inner, counters: Both { peer: counters, total: Arc::clone(&self.total) } }
+        MeteredIo {
+            inner,
+            counters: StreamCounters { peer: counters, total: Arc::clone(&self.total) },
+        }
     }
 
     /// Returns what passed between us and a peer since it connected.
@@ -73,12 +76,12 @@ impl Traffic {
 }
 
 #[derive(Debug, Clone)]
-struct Both {
+struct StreamCounters {
     peer: Arc<Counters>,
     total: Arc<Counters>,
 }
 
-impl Both {
+impl StreamCounters {
     fn received(&self, bytes: usize) {
         for counters in [&self.peer, &self.total] {
             counters.received.fetch_add(count(bytes), Ordering::Relaxed);
@@ -98,17 +101,17 @@ fn count(bytes: usize) -> u64 {
 
 /// A connection, or a stream of one, whose bytes are counted.
 #[derive(Debug)]
-pub(crate) struct Counted<T> {
+pub(crate) struct MeteredIo<T> {
     inner: T,
-    counters: Both,
+    counters: StreamCounters,
 }
 
-impl<M> StreamMuxer for Counted<M>
+impl<M> StreamMuxer for MeteredIo<M>
 where
     M: StreamMuxer + Unpin,
     M::Substream: Unpin,
 {
-    type Substream = Counted<M::Substream>;
+    type Substream = MeteredIo<M::Substream>;
     type Error = M::Error;
 
     fn poll_inbound(
@@ -117,7 +120,7 @@ where
     ) -> Poll<Result<Self::Substream, Self::Error>> {
         let counters = self.counters.clone();
         let stream = Pin::new(&mut self.inner).poll_inbound(cx);
-        stream.map_ok(|inner| Counted { inner, counters })
+        stream.map_ok(|inner| MeteredIo { inner, counters })
     }
 
     fn poll_outbound(
@@ -126,7 +129,7 @@ where
     ) -> Poll<Result<Self::Substream, Self::Error>> {
         let counters = self.counters.clone();
         let stream = Pin::new(&mut self.inner).poll_outbound(cx);
-        stream.map_ok(|inner| Counted { inner, counters })
+        stream.map_ok(|inner| MeteredIo { inner, counters })
     }
 
     fn poll_close(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
@@ -141,7 +144,7 @@ where
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for MeteredIo<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -155,7 +158,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Counted<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for MeteredIo<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

@@ -14,7 +14,7 @@ use crate::handshakes::Handshakes;
 use crate::http_proxy::Tunnel;
 use crate::traffic::Traffic;
 use crate::ws_inbound::{Call, MESSAGE_BYTES_MAX};
-use crate::ws_transport::Called;
+use crate::ws_transport::InboundWsTransport;
 use crate::{NetworkConfig, NetworkError, TransportKind, tls, ws_inbound};
 
 /// How long a connection may take to be encrypted and multiplexed.
@@ -25,7 +25,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const STREAMS_MAX: usize = 64;
 
 /// How long a connection that no part uses is kept. Which connections to keep is
-/// decided in upkeep.rs, and dead ones are found by pings; in an hour each peer
+/// decided in `connection_manager`, and dead ones are found by pings; in an hour each peer
 /// is asked something with a probability of 95 %, so an hour would be too short.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -39,7 +39,7 @@ pub(crate) fn swarm(
     let (caller, calls) = ws_inbound::channel();
     let transport = match config.transport {
         TransportKind::Tcp => {
-            let called = secured(Called::by(calls), key, traffic)?;
+            let called = secured(InboundWsTransport::by(calls), key, traffic)?;
             // Plain TCP would take the address of a WebSocket for one of its own.
             either(either(over_websocket(config, key, traffic)?, over_tcp(key, traffic)?), called)
         }

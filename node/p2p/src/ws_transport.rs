@@ -20,12 +20,12 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 use crate::ws_inbound::Call;
 
 /// The transport.
-pub(crate) struct Called {
+pub(crate) struct InboundWsTransport {
     calls: mpsc::Receiver<Call>,
     listener: ListenerId,
 }
 
-impl Called {
+impl InboundWsTransport {
     /// Takes the calls that come there.
     pub(crate) fn by(calls: mpsc::Receiver<Call>) -> Self {
         Self { calls, listener: ListenerId::next() }
@@ -37,7 +37,7 @@ fn place(ip: IpAddr) -> Multiaddr {
     Multiaddr::from(ip).with(Protocol::Ws("/".into()))
 }
 
-impl Transport for Called {
+impl Transport for InboundWsTransport {
     type Output = Compat<DuplexStream>;
     type Error = io::Error;
     type ListenerUpgrade = Ready<io::Result<Self::Output>>;

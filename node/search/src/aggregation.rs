@@ -101,7 +101,7 @@ impl Tallies {
 
 /// The sums as they were last made, and of which state of the index.
 #[derive(Debug, Default)]
-pub(crate) struct Kept(Mutex<Option<(u64, Arc<Tallies>)>>);
+pub(crate) struct CachedTallies(Mutex<Option<(u64, Arc<Tallies>)>>);
 
 impl Search {
     /// Adds up the datasets of each agency, unless nothing has changed since that
@@ -117,16 +117,17 @@ impl Search {
         {
             return Ok(Arc::clone(tallies));
         }
-        let tallies = Arc::new(self.inner.check_damage(searcher.search(&AllQuery, &Tallying))?);
+        let tallies =
+            Arc::new(self.inner.check_damage(searcher.search(&AllQuery, &TallyCollector))?);
         *kept = Some((generation, Arc::clone(&tallies)));
         Ok(tallies)
     }
 }
 
 /// Adds up whatever the query finds.
-struct Tallying;
+struct TallyCollector;
 
-impl Collector for Tallying {
+impl Collector for TallyCollector {
     type Fruit = Tallies;
     type Child = TallyOfSegment;
 

@@ -10,7 +10,7 @@ use tantivy::collector::{Count, TopDocs};
 use tantivy::query::QueryParser;
 use tantivy::{IndexReader, TantivyDocument};
 
-use crate::schema::Filler;
+use crate::schema::DocumentBuilder;
 use crate::writer::MEMORY_BYTES;
 use crate::{Document, Search, SearchError, Term, analysis};
 
@@ -79,7 +79,7 @@ impl Baseline {
 
     /// Makes documents ready for the engine.
     pub fn prepare(&self, documents: &[Document]) -> Prepared {
-        let mut filler = Filler::verbatim(self.search.inner.fields);
+        let mut filler = DocumentBuilder::verbatim(self.search.inner.fields);
         Prepared(documents.iter().map(|document| filler.fill(document)).collect())
     }
 

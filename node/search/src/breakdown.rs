@@ -40,11 +40,11 @@ pub struct Division {
 
 /// The counts as they were last made, and of which state of the index.
 #[derive(Debug, Default)]
-pub(crate) struct Kept(Mutex<Made>);
+pub(crate) struct BreakdownCache(Mutex<CachedBreakdowns>);
 
 /// The counts of agencies, and of all, made of one state of the index.
 #[derive(Debug, Default)]
-struct Made {
+struct CachedBreakdowns {
     of: u64,
     divisions: BTreeMap<Option<String>, Arc<Division>>,
 }
@@ -58,7 +58,7 @@ impl Search {
         {
             let mut kept = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
             if kept.of != generation {
-                *kept = Made { of: generation, divisions: BTreeMap::new() };
+                *kept = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
             }
             if let Some(division) = kept.divisions.get(&whose) {
                 return Ok(Arc::clone(division));

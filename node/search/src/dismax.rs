@@ -23,7 +23,7 @@ const BLOCK: usize = 128;
 
 /// One way to find a word.
 #[derive(Debug)]
-pub(crate) enum Way {
+pub(crate) enum Alternative {
     /// As a term of a field that has frequencies: by BM25, times this.
     Term(Term, Score),
     /// As the beginning of terms, which all count this.
@@ -32,7 +32,7 @@ pub(crate) enum Way {
     Scored(Box<dyn Query>),
 }
 
-impl Way {
+impl Alternative {
     pub(crate) fn term(field: Field, text: &str, boost: Score) -> Self {
         Self::Term(Term::from_field_text(field, text), boost)
     }
@@ -41,7 +41,7 @@ impl Way {
         Self::Beginning(Term::from_field_text(field, text), score)
     }
 
-    fn weighed(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Weighed> {
+    fn weighed(&self, scoring: EnableScoring<'_>) -> tantivy::Result<AlternativeWeight> {
         Ok(match self {
             Self::Term(term, boost) => {
                 let bm25 = match scoring {
@@ -51,23 +51,23 @@ impl Way {
                     // Nobody looks at them, so any will do.
                     EnableScoring::Disabled { .. } => Bm25Weight::for_one_term(1, 1, 1.0),
                 };
-                Weighed::Term(term.clone(), bm25, *boost)
+                AlternativeWeight::Term(term.clone(), bm25, *boost)
             }
-            Self::Beginning(term, score) => Weighed::Beginning(term.clone(), *score),
-            Self::Scored(query) => Weighed::Scored(query.weight(scoring)?),
+            Self::Beginning(term, score) => AlternativeWeight::Beginning(term.clone(), *score),
+            Self::Scored(query) => AlternativeWeight::Scored(query.weight(scoring)?),
         })
     }
 }
 
 /// Finds what any of some ways finds.
 #[derive(Debug, Clone)]
-pub(crate) struct Best {
-    ways: Arc<[Way]>,
+pub(crate) struct BlockDisMax {
+    ways: Arc<[Alternative]>,
     bonus: Score,
 }
 
-impl Best {
-    pub(crate) fn of(ways: impl IntoIterator<Item = Way>) -> Self {
+impl BlockDisMax {
+    pub(crate) fn of(ways: impl IntoIterator<Item = Alternative>) -> Self {
         Self { ways: ways.into_iter().collect(), bonus: 0.0 }
     }
 
@@ -77,35 +77,42 @@ impl Best {
     }
 }
 
-impl Query for Best {
+impl Query for BlockDisMax {
     fn weight(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {
         let ways = self.ways.iter().map(|way| way.weighed(scoring));
-        Ok(Box::new(BestWeight { ways: ways.collect::<tantivy::Result<_>>()?, bonus: self.bonus }))
+        Ok(Box::new(BlockDisMaxWeight {
+            ways: ways.collect::<tantivy::Result<_>>()?,
+            bonus: self.bonus,
+        }))
     }
 }
 
-/// A [`Way`] in one state of the index.
-enum Weighed {
+/// An [`Alternative`] in one state of the index.
+enum AlternativeWeight {
     Term(Term, Bm25Weight, Score),
     Beginning(Term, Score),
     Scored(Box<dyn Weight>),
 }
 
-impl Weighed {
-    fn open(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Option<Source>> {
+impl AlternativeWeight {
+    fn open(
+        &self,
+        segment: &SegmentReader,
+        boost: Score,
+    ) -> tantivy::Result<Option<AlternativeScorer>> {
         Ok(Some(match self {
             Self::Term(term, bm25, times) => {
                 let index = segment.inverted_index(term.field())?;
                 let postings = index.read_block_postings(term, IndexRecordOption::WithFreqs)?;
                 let Some(postings) = postings else { return Ok(None) };
                 let lengths = segment.get_fieldnorms_reader(term.field())?;
-                Source::Term(Box::new(postings), lengths, bm25.boost_by(boost * times))
+                AlternativeScorer::Term(Box::new(postings), lengths, bm25.boost_by(boost * times))
             }
             Self::Beginning(term, score) => {
                 let Some(found) = begun(term, segment)? else { return Ok(None) };
-                Source::Beginning(found, boost * score)
+                AlternativeScorer::Beginning(found, boost * score)
             }
-            Self::Scored(weight) => Source::Scored(weight.scorer(segment, boost)?),
+            Self::Scored(weight) => AlternativeScorer::Scored(weight.scorer(segment, boost)?),
         }))
     }
 }
@@ -158,12 +165,12 @@ impl Bits {
     }
 }
 
-struct BestWeight {
-    ways: Vec<Weighed>,
+struct BlockDisMaxWeight {
+    ways: Vec<AlternativeWeight>,
     bonus: Score,
 }
 
-impl Weight for BestWeight {
+impl Weight for BlockDisMaxWeight {
     fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
         let mut sources = Vec::new();
         for way in &self.ways {
@@ -172,7 +179,7 @@ impl Weight for BestWeight {
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
             return Ok(Box::new(EmptyScorer));
         };
-        let mut scorer = BestScorer {
+        let mut scorer = BlockDisMaxScorer {
             sources,
             size,
             bonus: boost * self.bonus,
@@ -194,8 +201,8 @@ impl Weight for BestWeight {
     }
 }
 
-/// A [`Way`] in one segment.
-enum Source {
+/// An [`Alternative`] in one segment.
+enum AlternativeScorer {
     Term(Box<BlockSegmentPostings>, FieldNormReader, Bm25Weight),
     Beginning(Bits, Score),
     Scored(Box<dyn Scorer>),
@@ -204,7 +211,7 @@ enum Source {
 /// The hits that were last read of a source, in their order; the first may be in the window already.
 type Block = Vec<(DocId, Score)>;
 
-impl Source {
+impl AlternativeScorer {
     fn size(&self) -> u32 {
         match self {
             Self::Term(postings, ..) => postings.doc_freq(),
@@ -239,8 +246,8 @@ impl Source {
     }
 }
 
-struct BestScorer {
-    sources: Vec<(Source, Block)>,
+struct BlockDisMaxScorer {
+    sources: Vec<(AlternativeScorer, Block)>,
     size: u32,
     bonus: Score,
     /// Where the window begins.
@@ -252,7 +259,7 @@ struct BestScorer {
     doc: DocId,
 }
 
-impl BestScorer {
+impl BlockDisMaxScorer {
     /// Goes to the first hit from `target` on, and scores the window that begins with it.
     fn move_window(&mut self, target: DocId) {
         self.sources.retain_mut(|(source, block)| {
@@ -285,7 +292,7 @@ impl BestScorer {
     }
 }
 
-impl DocSet for BestScorer {
+impl DocSet for BlockDisMaxScorer {
     fn advance(&mut self) -> DocId {
         self.seek((self.doc + 1).min(TERMINATED))
     }
@@ -311,7 +318,7 @@ impl DocSet for BestScorer {
     }
 }
 
-impl Scorer for BestScorer {
+impl Scorer for BlockDisMaxScorer {
     fn score(&mut self) -> Score {
         let scores = self.scores.get((self.doc - self.first) as usize);
         scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER + self.bonus)
@@ -331,17 +338,17 @@ mod tests {
     /// at the edges of windows and far apart.
     const DIVISORS: [DocId; 8] = [1, 3, 17, 64, 701, WINDOW - 1, WINDOW, 2 * WINDOW + 1];
 
-    fn as_the_engine_has_it(way: &Way) -> Box<dyn Query> {
+    fn as_the_engine_has_it(way: &Alternative) -> Box<dyn Query> {
         match way {
-            Way::Term(term, boost) => {
+            Alternative::Term(term, boost) => {
                 let term = TermQuery::new(term.clone(), IndexRecordOption::WithFreqs);
                 Box::new(BoostQuery::new(Box::new(term), *boost))
             }
-            Way::Beginning(term, score) => Box::new(ConstScoreQuery::new(
+            Alternative::Beginning(term, score) => Box::new(ConstScoreQuery::new(
                 beginning_with(term.field(), term.value().as_str().unwrap()),
                 *score,
             )),
-            Way::Scored(query) => query.box_clone(),
+            Alternative::Scored(query) => query.box_clone(),
         }
     }
 
@@ -366,11 +373,13 @@ mod tests {
         let words = [&[0; 4], &DIVISORS[..], &[0; 4]].concat();
         let words: Vec<String> = words.iter().map(DocId::to_string).collect();
         for words in words.windows(4) {
-            let best = Best::of([
-                Way::term(field, &words[0], 4.0),
-                Way::beginning(field, &words[1][..1], 1.5),
-                Way::Scored(as_the_engine_has_it(&Way::term(field, &words[2], 2.0))),
-                Way::term(field, &words[3], 0.3),
+            let best = BlockDisMax::of([
+                Alternative::term(field, &words[0], 4.0),
+                Alternative::beginning(field, &words[1][..1], 1.5),
+                Alternative::Scored(as_the_engine_has_it(&Alternative::term(
+                    field, &words[2], 2.0,
+                ))),
+                Alternative::term(field, &words[3], 0.3),
             ])
             .plus(2.0);
             let ways = best.ways.iter().map(as_the_engine_has_it).collect();

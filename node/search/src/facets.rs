@@ -46,7 +46,11 @@ pub(crate) struct Numbering {
 }
 
 impl Numbering {
-    fn of(term: Term, searcher: &Searcher, combined: &mut Combined) -> tantivy::Result<Self> {
+    fn of(
+        term: Term,
+        searcher: &Searcher,
+        combined: &mut CombinationCache,
+    ) -> tantivy::Result<Self> {
         let readers = searcher.segment_readers();
         let columns = readers.iter().map(|segment| segment.fast_fields().str(term.name()));
         let columns: Vec<Option<StrColumn>> = columns.collect::<tantivy::Result<_>>()?;
@@ -126,19 +130,19 @@ impl Numbering {
 /// The numberings as they were last made, and of which state of the index. To compare the values
 /// of all segments anew for each query took a third of its time.
 #[derive(Debug, Default)]
-pub(crate) struct Kept(Mutex<State>);
+pub(crate) struct NumberingCache(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     generation: u64,
     numberings: BTreeMap<Term, Arc<Numbering>>,
-    combined: Combined,
+    combined: CombinationCache,
 }
 
 /// What is read once of a segment, and kept as long as it is there.
-type Combined = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
+type CombinationCache = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
 
-impl Kept {
+impl NumberingCache {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -170,7 +174,7 @@ impl<'a> Facets<'a> {
     /// Counts in what `searcher` shows.
     pub(crate) fn new(
         terms: impl IntoIterator<Item = (Term, &'a [String])>,
-        kept: &Kept,
+        kept: &NumberingCache,
         searcher: &Searcher,
     ) -> tantivy::Result<Self> {
         let terms = terms.into_iter();
@@ -193,11 +197,11 @@ impl<'a> Facets<'a> {
 /// removed. Their hits are as many as the index is large; a segment never changes otherwise, so
 /// only what came since is counted.
 #[derive(Debug, Default)]
-pub(crate) struct Browsed(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
+pub(crate) struct BrowseCountCache(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
 
 type BySegment = BTreeMap<(SegmentId, u32), Counts>;
 
-impl Browsed {
+impl BrowseCountCache {
     /// Counts [`Term::FACETS`] in what `query` finds, which follows from `filters` alone.
     pub(crate) fn count(
         &self,
@@ -240,7 +244,7 @@ impl Collector for Facets<'_> {
         let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
         let mut columns = Vec::new();
         for (filter, numbering) in &self.terms {
-            columns.push(Counted::of(numbering, segment, filter)?);
+            columns.push(FacetCounter::of(numbering, segment, filter)?);
         }
         let is_narrowed = columns.iter().any(|column| column.allowed.is_some());
         Ok(FacetsOfSegment { ordinal, columns, is_narrowed, hits: Vec::new() })
@@ -250,7 +254,7 @@ impl Collector for Facets<'_> {
         false
     }
 
-    fn merge_fruits(&self, segments: Vec<OfSegment>) -> tantivy::Result<Counts> {
+    fn merge_fruits(&self, segments: Vec<SegmentCounts>) -> tantivy::Result<Counts> {
         let numberings = || self.terms.iter().map(|(_, numbering)| numbering);
         let mut all: Counts =
             numberings().map(|numbering| vec![0; numbering.values.len()]).collect();
@@ -270,14 +274,14 @@ impl Collector for Facets<'_> {
 }
 
 /// Counts by the numbers that values have in a segment, for each term.
-type OfSegment = (SegmentOrdinal, Counts);
+type SegmentCounts = (SegmentOrdinal, Counts);
 
 /// One facet in one segment.
-struct Counted {
+struct FacetCounter {
     column: Option<Column<u64>>,
     combinations: Arc<Combinations>,
     /// `None` without a filter.
-    allowed: Option<Allowed>,
+    allowed: Option<AllowedValues>,
     /// The hits whose combination has a number, by that.
     by_combination: Vec<u64>,
     /// The others, by their values.
@@ -285,12 +289,12 @@ struct Counted {
 }
 
 /// What a filter lets through, by the numbers of a segment.
-struct Allowed {
+struct AllowedValues {
     values: BTreeSet<u64>,
     combinations: Vec<bool>,
 }
 
-impl Allowed {
+impl AllowedValues {
     fn of(
         filter: &[String],
         column: Option<&StrColumn>,
@@ -308,11 +312,12 @@ impl Allowed {
     }
 }
 
-impl Counted {
+impl FacetCounter {
     fn of(numbering: &Numbering, segment: usize, filter: &[String]) -> tantivy::Result<Self> {
         let column = numbering.column(segment);
         let combinations = numbering.combinations.get(segment).cloned().unwrap_or_default();
-        let allowed = (!filter.is_empty()).then(|| Allowed::of(filter, column, &combinations));
+        let allowed =
+            (!filter.is_empty()).then(|| AllowedValues::of(filter, column, &combinations));
         Ok(Self {
             column: column.map(|column| column.ords().clone()),
             allowed: allowed.transpose()?,
@@ -378,7 +383,7 @@ fn add(counts: &mut [u64], values: &[u64], hits: u64) {
 /// All facets in one segment.
 pub(crate) struct FacetsOfSegment {
     ordinal: SegmentOrdinal,
-    columns: Vec<Counted>,
+    columns: Vec<FacetCounter>,
     is_narrowed: bool,
     /// Those that are not counted yet.
     hits: Vec<DocId>,
@@ -403,7 +408,7 @@ impl FacetsOfSegment {
 }
 
 impl SegmentCollector for FacetsOfSegment {
-    type Fruit = OfSegment;
+    type Fruit = SegmentCounts;
 
     fn collect(&mut self, doc: DocId, _: Score) {
         self.hits.push(doc);
@@ -414,7 +419,7 @@ impl SegmentCollector for FacetsOfSegment {
 
     fn harvest(mut self) -> Self::Fruit {
         self.count();
-        (self.ordinal, self.columns.into_iter().map(Counted::into_counts).collect())
+        (self.ordinal, self.columns.into_iter().map(FacetCounter::into_counts).collect())
     }
 }
 

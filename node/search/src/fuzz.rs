@@ -1,4 +1,4 @@
-//! Fuzz targets for search queries and indexed documents. See [`crate::fuzz`].
+//! Fuzz targets for search queries and indexed documents. See `dela_node::fuzz`.
 
 use data_encoding::BASE64URL_NOPAD;
 use dela_protocol::api::DatasetKind;
@@ -6,8 +6,8 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::time::Timestamp;
 
-use crate::pagination::Place;
-use crate::schema::Filler;
+use crate::pagination::SortPosition;
+use crate::schema::DocumentBuilder;
 use crate::{Document, analysis, query_parser, schema};
 
 /// What somebody typed, and the cursor of a page: as text, and as the bytes in
@@ -36,9 +36,9 @@ fn cursor(text: &str, bytes: &[u8]) {
     let Some(fingerprint) = rest.first_chunk().map(|bytes| u64::from_be_bytes(*bytes)) else {
         return;
     };
-    if let Ok(place) = Place::read(text, fingerprint) {
+    if let Ok(place) = SortPosition::read(text, fingerprint) {
         assert_eq!(place.cursor(fingerprint, usize::from(required)), text);
-        assert!(Place::read(text, fingerprint ^ 1).is_err(), "a cursor of another query");
+        assert!(SortPosition::read(text, fingerprint ^ 1).is_err(), "a cursor of another query");
     }
 }
 
@@ -57,5 +57,5 @@ pub fn search_document(resource: Resource) {
         tables: Vec::new(),
         note: None,
     };
-    Filler::new(fields).fill(&document);
+    DocumentBuilder::new(fields).fill(&document);
 }

@@ -1,4 +1,4 @@
-//! Full-text search over the catalogues. This is the only module that uses tantivy.
+//! Full-text search over the catalogues. This is the only crate that uses tantivy.
 //!
 //! Invariant: the search index is derived from the store and can be rebuilt from it. An index that
 //! is damaged or has another version is therefore emptied instead of repaired, and the indexer
@@ -52,8 +52,8 @@ use dela_catalogue::quality::Marks;
 use facets::Facets;
 pub use highlight::Highlighter;
 pub use listing::{Listing, Part};
-use pagination::{Found, Page, Place};
-use query_expansion::{ENOUGH, Question};
+use pagination::{CollectedPage, Page, SortPosition};
+use query_expansion::{ENOUGH, ExpandedQuery};
 use schema::Fields;
 pub use schema::{kind_name, publishers_of};
 pub use selection::{Key, Order, Selected, Selection};
@@ -79,13 +79,13 @@ struct Inner {
     reader: IndexReader,
     fields: Fields,
     /// What there is, added up.
-    tallies: aggregation::Kept,
+    tallies: aggregation::CachedTallies,
     /// How it divides.
-    divisions: breakdown::Kept,
+    divisions: breakdown::BreakdownCache,
     /// Which values there are to count.
-    numberings: facets::Kept,
+    numberings: facets::NumberingCache,
     /// How they were counted without words.
-    browsed: facets::Browsed,
+    browsed: facets::BrowseCountCache,
 }
 
 /// Why a search was refused or failed.
@@ -278,7 +278,7 @@ impl Search {
     fn leniently(&self, query: &Query) -> Result<Hits, SearchError> {
         let inner = &self.inner;
         let searcher = inner.reader.searcher();
-        let question = Question::read(&query.words, &searcher, &inner.fields)?;
+        let question = ExpandedQuery::read(&query.words, &searcher, &inner.fields)?;
         let Some(question) = question else { return self.page_of(query, None, 0) };
         let page = |required: usize| {
             self.page_of(query, Some(Box::new(question.with(required))), required)
@@ -286,7 +286,7 @@ impl Search {
         let all = question.len();
         if let Some(before) = query.after.as_deref() {
             // As on the page before, whatever has come since.
-            let found = page(Place::required(before)?.clamp(1, all))?;
+            let found = page(SortPosition::required(before)?.clamp(1, all))?;
             let with_all = filtered(&question.with(all), &query.filters, &inner.fields);
             let with_all = inner.check_damage(searcher.search(&with_all, &Count))?;
             let with_all_words = u64::try_from(with_all).unwrap_or(u64::MAX);
@@ -339,7 +339,7 @@ impl Search {
             sort => sort,
         };
         let fingerprint = query.fingerprint();
-        let after = query.after.as_deref().map(|cursor| Place::read(cursor, fingerprint));
+        let after = query.after.as_deref().map(|cursor| SortPosition::read(cursor, fingerprint));
         let limit = query.limit.min(LIMIT_MAX);
         let page = Page { sort, after: after.transpose()?, limit: limit + 1 };
         let has_words = found.is_some();
@@ -382,16 +382,16 @@ impl Search {
 /// Returns the page, which was asked for with one hit too many to see whether
 /// there is another.
 fn hits_of(
-    found: Found,
+    found: CollectedPage,
     limit: usize,
     (fingerprint, required): (u64, usize),
     facets: Vec<Facet>,
 ) -> Hits {
-    let Found { total, mut places } = found;
+    let CollectedPage { total, mut places } = found;
     let more = places.len() > limit;
     places.truncate(limit);
     let next = places.last().filter(|_| more).map(|place| place.cursor(fingerprint, required));
-    let ids = places.iter().map(Place::entity).collect();
+    let ids = places.iter().map(SortPosition::entity).collect();
     Hits { total, with_all_words: total, ids, facets, next, corrected: None }
 }
 
@@ -533,10 +533,10 @@ impl Search {
             index,
             reader,
             fields,
-            tallies: aggregation::Kept::default(),
-            divisions: breakdown::Kept::default(),
-            numberings: facets::Kept::default(),
-            browsed: facets::Browsed::default(),
+            tallies: aggregation::CachedTallies::default(),
+            divisions: breakdown::BreakdownCache::default(),
+            numberings: facets::NumberingCache::default(),
+            browsed: facets::BrowseCountCache::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
     }

@@ -22,13 +22,13 @@ const VERSION: u8 = 2;
 
 /// A place in the order of hits.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place {
+pub(crate) struct SortPosition {
     /// What hits are sorted by, as bytes that sort in the order of the hits.
     key: Vec<u8>,
     id: (u64, u64),
 }
 
-impl Place {
+impl SortPosition {
     /// Returns the cursor that stands for this place in the hits of the query
     /// with this fingerprint, which have so many of its words.
     pub(crate) fn cursor(&self, fingerprint: u64, required: usize) -> String {
@@ -82,21 +82,21 @@ fn decoded(cursor: &str) -> Result<Vec<u8>, SearchError> {
 /// Collects the hits that come next after a place, and counts all.
 pub(crate) struct Page {
     pub(crate) sort: Sort,
-    pub(crate) after: Option<Place>,
+    pub(crate) after: Option<SortPosition>,
     /// How many hits to return.
     pub(crate) limit: usize,
 }
 
 /// What was found.
-pub(crate) struct Found {
+pub(crate) struct CollectedPage {
     /// How many hits there are in all, also before the place.
     pub(crate) total: u64,
     /// The hits of the page, in order.
-    pub(crate) places: Vec<Place>,
+    pub(crate) places: Vec<SortPosition>,
 }
 
 impl Collector for Page {
-    type Fruit = Found;
+    type Fruit = CollectedPage;
     type Child = PageOfSegment;
 
     fn for_segment(
@@ -125,8 +125,11 @@ impl Collector for Page {
         self.sort == Sort::Relevance
     }
 
-    fn merge_fruits(&self, segments: Vec<tantivy::Result<Found>>) -> tantivy::Result<Found> {
-        let mut all = Found { total: 0, places: Vec::new() };
+    fn merge_fruits(
+        &self,
+        segments: Vec<tantivy::Result<CollectedPage>>,
+    ) -> tantivy::Result<CollectedPage> {
+        let mut all = CollectedPage { total: 0, places: Vec::new() };
         for segment in segments {
             let segment = segment?;
             all.total += segment.total;
@@ -159,7 +162,7 @@ impl Order {
     }
 
     /// Returns the least key and id that come after a place.
-    fn threshold(&self, place: &Place) -> tantivy::Result<(u64, Option<(u64, u64)>)> {
+    fn threshold(&self, place: &SortPosition) -> tantivy::Result<(u64, Option<(u64, u64)>)> {
         let Self::Title(column) = self else {
             // A cursor that was tampered with leads to some page, to no error.
             let key = place.key.as_slice().try_into().map_or(u64::MAX, u64::from_be_bytes);
@@ -219,7 +222,7 @@ impl PageOfSegment {
 }
 
 impl SegmentCollector for PageOfSegment {
-    type Fruit = tantivy::Result<Found>;
+    type Fruit = tantivy::Result<CollectedPage>;
 
     fn collect(&mut self, doc: DocId, score: Score) {
         self.total += 1;
@@ -248,8 +251,8 @@ impl SegmentCollector for PageOfSegment {
         let places = self
             .best
             .into_iter()
-            .map(|(key, id)| self.order.bytes(key).map(|key| Place { key, id }));
-        Ok(Found { total: self.total, places: places.collect::<tantivy::Result<_>>()? })
+            .map(|(key, id)| self.order.bytes(key).map(|key| SortPosition { key, id }));
+        Ok(CollectedPage { total: self.total, places: places.collect::<tantivy::Result<_>>()? })
     }
 }
 
@@ -260,14 +263,14 @@ mod tests {
     #[test]
     fn a_cursor_comes_back_for_its_own_query_only() {
         let id = EntityId::from_bytes([7; 16]);
-        let place = Place::of(b"luftkvalitet", &id);
+        let place = SortPosition::of(b"luftkvalitet", &id);
         let cursor = place.cursor(5, 3);
-        assert_eq!(Place::read(&cursor, 5).unwrap(), place);
+        assert_eq!(SortPosition::read(&cursor, 5).unwrap(), place);
         assert_eq!(place.entity(), id);
         for (cursor, fingerprint) in
             [(cursor.as_str(), 6), ("", 5), ("AQ", 5), ("å", 5), (&"A".repeat(600), 5)]
         {
-            assert!(matches!(Place::read(cursor, fingerprint), Err(SearchError::BadCursor)));
+            assert!(matches!(SortPosition::read(cursor, fingerprint), Err(SearchError::BadCursor)));
         }
     }
 }

@@ -5,7 +5,7 @@
 //! match all the words, those that match most of them follow.
 //!
 //! Invariant: entries that match more words rank first, and words as typed rank above their
-//! alternatives. Queries from programs use [`words::query`], which requires every word.
+//! alternatives. Queries from programs use [`query_parser::query`], which requires every word.
 
 use tantivy::collector::Count;
 use tantivy::query::{BooleanQuery, BoostQuery, Occur, Query, TermQuery};
@@ -13,10 +13,10 @@ use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{Searcher, Term};
 
 use crate::analysis::Analysis;
-use crate::dismax::{Best, Way};
+use crate::dismax::{Alternative, BlockDisMax};
 use crate::query_parser::{Builder, KEYWORD_BOOST, TITLE_BOOST};
 use crate::schema::Fields;
-use crate::synonyms::{Forms, Meant, Synonyms};
+use crate::synonyms::{Forms, Synonym, Synonyms};
 use crate::{SearchError, analysis, query_parser, spelling};
 
 /// With so many hits nobody misses those that lack a word.
@@ -48,13 +48,13 @@ const PART_CHARS_MIN: usize = 3;
 type Clause = Box<dyn Query>;
 
 /// A question, word by word.
-pub(crate) struct Question {
+pub(crate) struct ExpandedQuery {
     words: Vec<Clause>,
     /// What was searched for, where a word was misspelt.
     pub(crate) corrected: Option<String>,
 }
 
-impl Question {
+impl ExpandedQuery {
     /// Takes a question apart; `None` if it has no words.
     pub(crate) fn read(
         typed: &str,
@@ -65,7 +65,7 @@ impl Question {
         if query_parser::query(typed, fields)?.is_none() {
             return Ok(None);
         }
-        let mut reader = Reader { searcher, fields, analysis: Analysis::new() };
+        let mut reader = QueryExpander { searcher, fields, analysis: Analysis::new() };
         reader.question(typed).map(Some).map_err(|error| SearchError::Engine(error.to_string()))
     }
 
@@ -81,14 +81,14 @@ impl Question {
     }
 }
 
-struct Reader<'a> {
+struct QueryExpander<'a> {
     searcher: &'a Searcher,
     fields: &'a Fields,
     analysis: Analysis,
 }
 
-impl Reader<'_> {
-    fn question(&mut self, typed: &str) -> tantivy::Result<Question> {
+impl QueryExpander<'_> {
+    fn question(&mut self, typed: &str) -> tantivy::Result<ExpandedQuery> {
         let chunks: Vec<Vec<String>> = analysis::composed(typed)
             .split_whitespace()
             .map(|chunk| self.analysis.words(chunk))
@@ -128,7 +128,7 @@ impl Reader<'_> {
             }
             words.extend(all_parts);
         }
-        Ok(Question { words, corrected: is_corrected.then(|| said.join(" ")) })
+        Ok(ExpandedQuery { words, corrected: is_corrected.then(|| said.join(" ")) })
     }
 
     /// Returns whether a word only asks (`hur`, `many`) or joins others. Some English ones
@@ -171,7 +171,7 @@ impl Reader<'_> {
 
     /// Returns the query for one word: as it stands, by other names, and by its parts. That
     /// it is `there` counts the same for all words.
-    fn word(&mut self, word: &str, meant: &[&Meant], there: f32) -> tantivy::Result<Clause> {
+    fn word(&mut self, word: &str, meant: &[&Synonym], there: f32) -> tantivy::Result<Clause> {
         let mut builder = Builder::new(self.fields);
         let mut ways = builder.ways(word);
         let is_title_word = self.is_in_titles(word)?;
@@ -186,15 +186,15 @@ impl Reader<'_> {
         if is_place {
             for table in ["region", "kommun", "län"] {
                 let stem = self.analysis.swedish(table).unwrap_or_default();
-                ways.push(Way::term(self.fields.title.swedish, &stem, PER_REGION));
+                ways.push(Alternative::term(self.fields.title.swedish, &stem, PER_REGION));
             }
         }
         let boost = if is_place { PLACE } else { 1.0 };
-        Ok(Box::new(BoostQuery::new(Box::new(Best::of(ways).plus(there / boost)), boost)))
+        Ok(Box::new(BoostQuery::new(Box::new(BlockDisMax::of(ways).plus(there / boost)), boost)))
     }
 
     /// Adds the ways to find what a word may be called as well.
-    fn other_name(&mut self, other: &Meant, is_title_word: bool, ways: &mut Vec<Way>) {
+    fn other_name(&mut self, other: &Synonym, is_title_word: bool, ways: &mut Vec<Alternative>) {
         let weight = match (other.is_same, is_title_word) {
             (true, _) => MEANT_SAME,
             (false, true) => MEANT_BESIDE,
@@ -219,7 +219,7 @@ impl Reader<'_> {
         if let [only] = swedish.as_slice()
             && only.chars().count() >= query_parser::ENDING_CHARS_MIN
         {
-            ways.push(Way::beginning(title_words, only, weight));
+            ways.push(Alternative::beginning(title_words, only, weight));
         }
     }
 
@@ -240,7 +240,7 @@ impl Reader<'_> {
 
     /// Swedish words lose a vowel when they are inflected: `vattnet` is `vatten`, `cyklar`
     /// is `cykel`.
-    fn with_its_vowel(&self, word: &str) -> Option<Way> {
+    fn with_its_vowel(&self, word: &str) -> Option<Alternative> {
         const ENDINGS: [&str; 8] = ["arna", "erna", "ets", "et", "en", "ar", "er", "or"];
         let bare = ENDINGS.iter().find_map(|ending| word.strip_suffix(ending))?;
         let last = bare.chars().next_back().filter(|last| "nrl".contains(*last))?;
@@ -248,13 +248,17 @@ impl Reader<'_> {
         let is_lost = begin.chars().next_back().is_some_and(|before| !"aeiouyåäö".contains(before));
         let is_long = begin.chars().count() >= PART_CHARS_MIN;
         (is_lost && is_long).then(|| {
-            Way::beginning(self.fields.title_words, &format!("{begin}e{last}"), MEANT_INSTEAD)
+            Alternative::beginning(
+                self.fields.title_words,
+                &format!("{begin}e{last}"),
+                MEANT_INSTEAD,
+            )
         })
     }
 
     /// Takes a compound apart that no title has, by words that titles have: the last part
     /// says what it is, the first of what.
-    fn parts(&mut self, word: &str) -> tantivy::Result<Option<Way>> {
+    fn parts(&mut self, word: &str) -> tantivy::Result<Option<Alternative>> {
         if word.chars().count() < COMPOUND_CHARS_MIN {
             return Ok(None);
         }
@@ -272,21 +276,21 @@ impl Reader<'_> {
                 let stem = self.analysis.swedish(part)?;
                 Some(boosted(self.fields.title.swedish, &stem, TITLE_BOOST * weight))
             });
-            return Ok(Some(Way::Scored(Box::new(BooleanQuery::union(parts.collect())))));
+            return Ok(Some(Alternative::Scored(Box::new(BooleanQuery::union(parts.collect())))));
         }
         Ok(None)
     }
 }
 
 /// Returns the way to stems that stand in one field; `None` where there are none.
-fn together(field: Field, stems: &[String], boost: f32) -> Option<Way> {
+fn together(field: Field, stems: &[String], boost: f32) -> Option<Alternative> {
     let count = u16::try_from(stems.len()).ok()?;
     let each = boost / f32::from(count.max(1));
     let all = stems.iter().map(|stem| boosted(field, stem, each));
     match stems {
         [] => None,
-        [only] => Some(Way::term(field, only, each)),
-        _ => Some(Way::Scored(Box::new(BooleanQuery::intersection(all.collect())))),
+        [only] => Some(Alternative::term(field, only, each)),
+        _ => Some(Alternative::Scored(Box::new(BooleanQuery::intersection(all.collect())))),
     }
 }
 

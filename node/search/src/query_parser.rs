@@ -24,7 +24,7 @@ use tantivy::query::{
 use tantivy::schema::{Field, IndexRecordOption};
 
 use crate::analysis::Analysis;
-use crate::dismax::{Best, Way};
+use crate::dismax::{Alternative, BlockDisMax};
 use crate::schema::{Fields, exact_key};
 use crate::{SearchError, analysis};
 
@@ -109,8 +109,11 @@ pub(crate) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clau
         let terms = words.iter().map(|word| Term::from_field_text(field, word)).collect();
         Some(match words.as_slice() {
             [] => return None,
-            [word] => Way::term(field, word, boost),
-            _ => Way::Scored(Box::new(BoostQuery::new(Box::new(PhraseQuery::new(terms)), boost))),
+            [word] => Alternative::term(field, word, boost),
+            _ => Alternative::Scored(Box::new(BoostQuery::new(
+                Box::new(PhraseQuery::new(terms)),
+                boost,
+            ))),
         })
     })))
 }
@@ -128,7 +131,8 @@ pub(crate) fn beginning(
     for word in &words {
         all.push(phrase(word, in_title, fields)?);
     }
-    let ways = places(in_title, fields).map(|(field, boost)| Way::beginning(field, &last, boost));
+    let ways =
+        places(in_title, fields).map(|(field, boost)| Alternative::beginning(field, &last, boost));
     all.push(best(ways));
     Ok(Box::new(BooleanQuery::intersection(all)))
 }
@@ -163,12 +167,16 @@ impl<'a> Builder<'a> {
     /// written.
     fn title_word(&mut self, word: &str) -> Clause {
         let Fields { title, title_words, .. } = *self.fields;
-        let mut ways = vec![Way::term(title_words, word, 1.0)];
-        ways.extend(self.analysis.swedish(word).map(|stem| Way::term(title.swedish, &stem, 1.0)));
-        ways.extend(self.analysis.english(word).map(|stem| Way::term(title.english, &stem, 1.0)));
+        let mut ways = vec![Alternative::term(title_words, word, 1.0)];
+        ways.extend(
+            self.analysis.swedish(word).map(|stem| Alternative::term(title.swedish, &stem, 1.0)),
+        );
+        ways.extend(
+            self.analysis.english(word).map(|stem| Alternative::term(title.english, &stem, 1.0)),
+        );
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
-            ways.push(Way::term(title_words, &folded, FOLDED_BOOST));
+            ways.push(Alternative::term(title_words, &folded, FOLDED_BOOST));
         }
         best(ways)
     }
@@ -186,59 +194,63 @@ impl<'a> Builder<'a> {
             self.ways(only)
         } else {
             let words = parts.iter().map(|word| best(self.ways(word))).collect();
-            vec![Way::Scored(Box::new(BooleanQuery::intersection(words)))]
+            vec![Alternative::Scored(Box::new(BooleanQuery::intersection(words)))]
         };
         let mut names = vec![Term::from_field_bytes(self.fields.exact, &exact_key(chunk))];
         let id = chunk.parse::<EntityId>();
         names.extend(id.map(|id| Term::from_field_bytes(self.fields.id, id.as_bytes())));
         let exact = Box::new(BooleanQuery::new_multiterms_query(names));
-        ways.push(Way::Scored(Box::new(ConstScoreQuery::new(exact, EXACT_BOOST))));
+        ways.push(Alternative::Scored(Box::new(ConstScoreQuery::new(exact, EXACT_BOOST))));
         Some(best(ways))
     }
 
     /// Returns the ways to find one word, by where it stands and how.
-    pub(crate) fn ways(&mut self, word: &str) -> Vec<Way> {
+    pub(crate) fn ways(&mut self, word: &str) -> Vec<Alternative> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
         let mut ways = Vec::new();
         let swedish = self.analysis.swedish(word);
         if let Some(stem) = &swedish {
-            ways.push(Way::term(title.swedish, stem, TITLE_BOOST));
-            ways.push(Way::term(keyword.swedish, stem, KEYWORD_BOOST));
-            ways.push(Way::term(body.swedish, stem, 1.0));
+            ways.push(Alternative::term(title.swedish, stem, TITLE_BOOST));
+            ways.push(Alternative::term(keyword.swedish, stem, KEYWORD_BOOST));
+            ways.push(Alternative::term(body.swedish, stem, 1.0));
         }
         if let Some(stem) = self.analysis.english(word) {
-            ways.push(Way::term(title.english, &stem, TITLE_BOOST));
-            ways.push(Way::term(keyword.english, &stem, KEYWORD_BOOST));
-            ways.push(Way::term(body.english, &stem, 1.0));
+            ways.push(Alternative::term(title.english, &stem, TITLE_BOOST));
+            ways.push(Alternative::term(keyword.english, &stem, KEYWORD_BOOST));
+            ways.push(Alternative::term(body.english, &stem, 1.0));
         }
-        ways.push(Way::term(name_words, word, NAME_BOOST));
+        ways.push(Alternative::term(name_words, word, NAME_BOOST));
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
-            ways.push(Way::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
-            ways.push(Way::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
-            ways.push(Way::term(body_words, &folded, FOLDED_BOOST));
+            ways.push(Alternative::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
+            ways.push(Alternative::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
+            ways.push(Alternative::term(body_words, &folded, FOLDED_BOOST));
         }
         let beginning = match &swedish {
             Some(stem) if word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN => stem,
             Some(_) | None => word,
         };
         if beginning.chars().count() >= PREFIX_CHARS_MIN {
-            ways.push(Way::beginning(title_words, beginning, TITLE_PREFIX));
-            ways.push(Way::beginning(name_words, beginning, NAME_PREFIX));
-            ways.push(Way::beginning(body_words, beginning, BODY_PREFIX));
+            ways.push(Alternative::beginning(title_words, beginning, TITLE_PREFIX));
+            ways.push(Alternative::beginning(name_words, beginning, NAME_PREFIX));
+            ways.push(Alternative::beginning(body_words, beginning, BODY_PREFIX));
         } else {
-            ways.push(Way::term(title_words, word, 1.0));
-            ways.push(Way::term(body_words, word, 1.0));
+            ways.push(Alternative::term(title_words, word, 1.0));
+            ways.push(Alternative::term(body_words, word, 1.0));
         }
         if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
-            ways.push(Way::beginning(self.fields.endings, &analysis::reversed(&stem), ENDING));
+            ways.push(Alternative::beginning(
+                self.fields.endings,
+                &analysis::reversed(&stem),
+                ENDING,
+            ));
         }
         ways
     }
 }
 
-fn best(ways: impl IntoIterator<Item = Way>) -> Clause {
-    Box::new(Best::of(ways))
+fn best(ways: impl IntoIterator<Item = Alternative>) -> Clause {
+    Box::new(BlockDisMax::of(ways))
 }
 
 /// Returns the query for terms that begin so.

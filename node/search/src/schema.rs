@@ -16,7 +16,7 @@ use tantivy::schema::{
 };
 
 use crate::term::YES;
-use crate::token_cache::{Forms, Lexicon};
+use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// Grows with every change of what is indexed or how: an index of another
@@ -28,12 +28,12 @@ const ADDRESS_WORDS_MAX: usize = 1_000;
 
 /// Text of one weight.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Weighted {
+pub(crate) struct WeightedFields {
     pub(crate) swedish: Field,
     pub(crate) english: Field,
 }
 
-impl Weighted {
+impl WeightedFields {
     /// Returns the fields for the Swedish and for the English stems of a text, unless it says that
     /// it is in the other language.
     fn of(self, text: &Text) -> [Option<Field>; 2] {
@@ -51,9 +51,9 @@ pub(crate) struct Fields {
     pub(crate) id_low: Field,
     /// Whatever names the dataset exactly beside its id, as [`exact_key`]: IRI, identifiers.
     pub(crate) exact: Field,
-    pub(crate) title: Weighted,
-    pub(crate) keyword: Weighted,
-    pub(crate) body: Weighted,
+    pub(crate) title: WeightedFields,
+    pub(crate) keyword: WeightedFields,
+    pub(crate) body: WeightedFields,
     pub(crate) title_words: Field,
     pub(crate) name_words: Field,
     pub(crate) body_words: Field,
@@ -162,7 +162,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
                 .set_index_option(IndexRecordOption::Basic),
         )
     };
-    let mut weighted = |name: &str| Weighted {
+    let mut weighted = |name: &str| WeightedFields {
         swedish: builder.add_text_field(&format!("{name}_sv"), text(analysis::SWEDISH)),
         english: builder.add_text_field(&format!("{name}_en"), text(analysis::ENGLISH)),
     };
@@ -268,9 +268,9 @@ pub(crate) fn kind_named(name: &str) -> Option<DatasetKind> {
 }
 
 /// Fills the fields of one document.
-pub(crate) struct Filler {
+pub(crate) struct DocumentBuilder {
     fields: Fields,
-    lexicon: Lexicon,
+    lexicon: TokenCache,
     /// Whether texts are left as they are, for the analyzers of the engine.
     is_verbatim: bool,
     /// The terms of all texts, by field: the engine has some work with each value, however short.
@@ -280,10 +280,10 @@ pub(crate) struct Filler {
 /// As much as most documents take, which else would be moved three times while they grow.
 const DOCUMENT_BYTES: usize = 4 * 1024;
 
-impl Filler {
+impl DocumentBuilder {
     /// Returns a filler of these fields.
     pub(crate) fn new(fields: Fields) -> Self {
-        Self { fields, lexicon: Lexicon::new(), is_verbatim: false, gathered: BTreeMap::new() }
+        Self { fields, lexicon: TokenCache::new(), is_verbatim: false, gathered: BTreeMap::new() }
     }
 
     /// Returns a filler for an engine that takes texts apart by itself.

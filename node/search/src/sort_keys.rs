@@ -98,10 +98,10 @@ impl Collector for Ranking<'_> {
         let mut keys = Vec::new();
         for Order { key, descending } in self.keys() {
             let source = match key {
-                Key::Signed => Source::Number(columns.u64("signed")?),
-                Key::Package => Source::Text(columns.str("package")?),
-                Key::Title => Source::Text(columns.str("title_key")?),
-                Key::Score | Key::Id => Source::Score,
+                Key::Signed => KeySource::Number(columns.u64("signed")?),
+                Key::Package => KeySource::Text(columns.str("package")?),
+                Key::Title => KeySource::Text(columns.str("title_key")?),
+                Key::Score | Key::Id => KeySource::Score,
             };
             keys.push((source, descending));
         }
@@ -134,13 +134,13 @@ impl Collector for Ranking<'_> {
 }
 
 /// Where a key comes from in one segment.
-enum Source {
+enum KeySource {
     Score,
     Number(Column<u64>),
     Text(Option<StrColumn>),
 }
 
-impl Source {
+impl KeySource {
     /// Returns the key as a number that grows with it within the segment.
     fn number(&self, doc: DocId, score: Score) -> u64 {
         match self {
@@ -166,11 +166,11 @@ impl Source {
 
 /// What a hit is ordered by within a segment: keys that are turned over where
 /// the largest comes first, then the id.
-type Place = ([u64; Order::KEYS_MAX], (u64, u64));
+type SegmentSortKey = ([u64; Order::KEYS_MAX], (u64, u64));
 
 /// Collects in one segment.
 pub(crate) struct RankingOfSegment {
-    keys: Vec<(Source, bool)>,
+    keys: Vec<(KeySource, bool)>,
     id_descends: bool,
     id_high: Column<u64>,
     id_low: Column<u64>,
@@ -178,7 +178,7 @@ pub(crate) struct RankingOfSegment {
     kept: usize,
     total: u64,
     /// The best so far, the worst of them on top.
-    best: BinaryHeap<Place>,
+    best: BinaryHeap<SegmentSortKey>,
 }
 
 const fn turned(number: u64, over: bool) -> u64 {
@@ -186,7 +186,7 @@ const fn turned(number: u64, over: bool) -> u64 {
 }
 
 impl RankingOfSegment {
-    fn row(&self, (numbers, (high, low)): Place) -> tantivy::Result<Row> {
+    fn row(&self, (numbers, (high, low)): SegmentSortKey) -> tantivy::Result<Row> {
         let mut keys = Vec::with_capacity(self.keys.len());
         for ((source, descending), number) in self.keys.iter().zip(numbers) {
             keys.push(Part::new(source.bytes(turned(number, *descending))?, *descending));

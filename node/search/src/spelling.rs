@@ -85,12 +85,12 @@ pub(crate) fn nearest(
     }
     let errors_max = if length < TWO_ERRORS_CHARS_MIN { 1 } else { 2 };
     for errors in 1..=errors_max {
-        let whole = near(word, errors, Compared::Whole, searcher, fields)?;
+        let whole = near(word, errors, MatchScope::Whole, searcher, fields)?;
         if whole.is_some() {
             return Ok(whole);
         }
         if length >= BEGINNING_CHARS_MIN && errors <= BEGINNING_ERRORS_MAX {
-            let beginning = near(word, errors, Compared::Beginning, searcher, fields)?;
+            let beginning = near(word, errors, MatchScope::Beginning, searcher, fields)?;
             if beginning.is_some() {
                 return Ok(beginning);
             }
@@ -101,7 +101,7 @@ pub(crate) fn nearest(
 
 /// With what of the words of the index a word is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Compared {
+enum MatchScope {
     Whole,
     Beginning,
 }
@@ -111,7 +111,7 @@ enum Compared {
 fn near(
     word: &str,
     errors: u8,
-    compared: Compared,
+    compared: MatchScope,
     searcher: &Searcher,
     fields: &Fields,
 ) -> tantivy::Result<Option<String>> {
@@ -130,15 +130,15 @@ fn near(
 fn collect(
     word: &str,
     errors: u8,
-    compared: Compared,
+    compared: MatchScope,
     field: Field,
     searcher: &Searcher,
     near: &mut BTreeMap<String, u64>,
 ) -> tantivy::Result<()> {
     let term = Term::from_field_text(field, word);
     let query = match compared {
-        Compared::Whole => FuzzyTermQuery::new(term, errors, true),
-        Compared::Beginning => FuzzyTermQuery::new_prefix(term, errors, true),
+        MatchScope::Whole => FuzzyTermQuery::new(term, errors, true),
+        MatchScope::Beginning => FuzzyTermQuery::new_prefix(term, errors, true),
     };
     for segment in searcher.segment_readers() {
         let index = segment.inverted_index(field)?;
@@ -149,8 +149,8 @@ fn collect(
             }
             let Ok(found_word) = core::str::from_utf8(found.key()) else { continue };
             let found_word = match compared {
-                Compared::Whole => found_word.to_owned(),
-                Compared::Beginning => nearest_beginning(word, found_word),
+                MatchScope::Whole => found_word.to_owned(),
+                MatchScope::Beginning => nearest_beginning(word, found_word),
             };
             *near.entry(found_word).or_default() += u64::from(found.value().doc_freq);
         }

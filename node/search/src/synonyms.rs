@@ -20,7 +20,7 @@ static SYNONYMS: LazyLock<Synonyms> = LazyLock::new(|| Synonyms::read(LIST));
 
 /// Another name for what somebody typed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Meant {
+pub(crate) struct Synonym {
     /// Its words, which stand in one text.
     pub(crate) words: Vec<String>,
     /// Whether it is the same, and not only what may answer.
@@ -30,7 +30,7 @@ pub(crate) struct Meant {
 /// The list, by what is typed.
 #[derive(Debug, Default)]
 pub(crate) struct Synonyms {
-    lines: Vec<Vec<Meant>>,
+    lines: Vec<Vec<Synonym>>,
     /// Which lines a phrase leads to, under the forms of its first word.
     typed: BTreeMap<String, Vec<(Vec<Forms>, usize)>>,
     places: BTreeSet<String>,
@@ -115,15 +115,15 @@ impl Synonyms {
         let forms: Vec<Forms> = typed.iter().map(|word| Forms::of(word, analysis)).collect();
         let Some(first) = forms.first().cloned() else { return };
         let number = self.lines.len();
-        self.lines.push(meant.into_iter().map(|words| Meant { words, is_same }).collect());
+        self.lines.push(meant.into_iter().map(|words| Synonym { words, is_same }).collect());
         for key in first.keys() {
             self.typed.entry(key.to_owned()).or_default().push((forms.clone(), number));
         }
     }
 
     /// Returns, for each word of a question, what else it may be called.
-    pub(crate) fn meant(&self, question: &[Forms]) -> Vec<Vec<&Meant>> {
-        let mut meant: Vec<BTreeSet<&Meant>> = vec![BTreeSet::new(); question.len()];
+    pub(crate) fn meant(&self, question: &[Forms]) -> Vec<Vec<&Synonym>> {
+        let mut meant: Vec<BTreeSet<&Synonym>> = vec![BTreeSet::new(); question.len()];
         for word in question {
             let lines = word.keys().into_iter().filter_map(|key| self.typed.get(key)).flatten();
             for (phrase, line) in lines {

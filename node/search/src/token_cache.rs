@@ -3,9 +3,9 @@
 //! A text is indexed as Swedish stems, English stems, plain words and words without diacritics. The
 //! engine would tokenise it again for each field and stem the same words repeatedly. This module
 //! splits it once and caches the forms of each word. The engine receives space-terminated terms,
-//! and [`Spaced`] to tokenise them.
+//! and [`SpaceTokenizer`] to tokenise them.
 //!
-//! Invariant: terms and positions are identical to those from the analyzers in [`text`], which
+//! Invariant: terms and positions are identical to those from the analyzers in [`analysis`], which
 //! process queries.
 
 use std::collections::HashMap;
@@ -78,7 +78,7 @@ impl Forms {
 type Bounds = [u32; 6];
 
 /// Takes texts apart, and remembers their words.
-pub(crate) struct Lexicon {
+pub(crate) struct TokenCache {
     analysis: Analysis,
     known: HashMap<Box<str>, Bounds, foldhash::fast::RandomState>,
     /// The terms of all that are known, close together: to fetch them from memory is most of the work.
@@ -86,7 +86,7 @@ pub(crate) struct Lexicon {
     of_text: Forms,
 }
 
-impl Lexicon {
+impl TokenCache {
     pub(crate) fn new() -> Self {
         Self {
             analysis: Analysis::new(),
@@ -124,21 +124,21 @@ impl Lexicon {
 pub(crate) fn tokenizers() -> TokenizerManager {
     let manager = TokenizerManager::default();
     for name in [analysis::SWEDISH, analysis::ENGLISH, analysis::WORDS] {
-        manager.register(name, Spaced::default());
+        manager.register(name, SpaceTokenizer::default());
     }
     manager
 }
 
 /// Reads terms with a space after each.
 #[derive(Clone, Default)]
-struct Spaced(Token);
+struct SpaceTokenizer(Token);
 
 struct Terms<'a> {
     rest: &'a str,
     token: &'a mut Token,
 }
 
-impl Tokenizer for Spaced {
+impl Tokenizer for SpaceTokenizer {
     type TokenStream<'a> = Terms<'a>;
 
     fn token_stream<'a>(&'a mut self, text: &'a str) -> Terms<'a> {
@@ -185,7 +185,7 @@ mod tests {
 
     #[test]
     fn terms_are_those_of_the_analyzers_also_when_they_are_remembered() {
-        let (ours, theirs, mut lexicon) = (tokenizers(), analysis::analyzers(), Lexicon::new());
+        let (ours, theirs, mut lexicon) = (tokenizers(), analysis::analyzers(), TokenCache::new());
         let long = format!(
             "före {} efter {}",
             "ö".repeat(WORD_BYTES_MAX / 2),
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn what_is_remembered_is_bounded() {
-        let mut lexicon = Lexicon::new();
+        let mut lexicon = TokenCache::new();
         lexicon.forms(&"ö".repeat(WORD_BYTES_MAX));
         assert!(lexicon.known.is_empty());
         for number in 0..=KNOWN_MAX {

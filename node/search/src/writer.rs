@@ -9,7 +9,7 @@ use dela_protocol::id::EntityId;
 use tantivy::indexer::LogMergePolicy;
 use tantivy::{IndexWriter, Searcher, Term};
 
-use crate::schema::Filler;
+use crate::schema::DocumentBuilder;
 use crate::{Document, Search, SearchError, schema};
 
 /// Memory for documents that are not yet written. It is taken as they come, so only while
@@ -28,8 +28,8 @@ const SMALL_SEGMENT_MAX: u32 = 1_000;
 pub struct Writer {
     search: Search,
     engine: IndexWriter,
-    filler: Filler,
-    seen: Seen,
+    filler: DocumentBuilder,
+    seen: IdBloomFilter,
     is_behind: bool,
     progress: Progress,
 }
@@ -38,9 +38,9 @@ pub struct Writer {
 ///
 /// To remove an id the engine looks for it in every segment, and most that are put are new. Who
 /// fills the filter gains no more than that it does so for all.
-struct Seen(Vec<u8>);
+struct IdBloomFilter(Vec<u8>);
 
-impl Seen {
+impl IdBloomFilter {
     /// Of two million ids, one in twenty new ones then seems known.
     const BYTES: usize = 2 * 1024 * 1024;
 
@@ -109,9 +109,9 @@ impl Writer {
         let engine = inner.check_damage(engine)?;
         let payload = inner.check_damage(inner.index.load_metas())?.payload;
         let progress = payload.as_deref().and_then(Progress::read).unwrap_or_default();
-        let filler = Filler::new(inner.fields);
+        let filler = DocumentBuilder::new(inner.fields);
         inner.check_damage(inner.reader.reload())?;
-        let seen = inner.check_damage(Seen::of(&inner.reader.searcher()))?;
+        let seen = inner.check_damage(IdBloomFilter::of(&inner.reader.searcher()))?;
         let mut writer = Self { search, engine, filler, seen, is_behind: false, progress };
         writer.set_behind(false);
         Ok(writer)

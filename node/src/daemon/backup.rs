@@ -146,7 +146,7 @@ pub(super) enum BackupError {
 
 /// What a backup says of itself.
 #[derive(Debug, Serialize, Deserialize)]
-struct Label {
+struct BackupMetadata {
     version: u32,
     agency: AgencyId,
     made_at: Timestamp,
@@ -168,7 +168,7 @@ pub(super) fn backup(
     let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
     let agency = identity::stated(data)?;
     let software = dela_os::VERSION.to_owned();
-    let label = Label { version: VERSION, agency: agency.id(), made_at: now(), software };
+    let label = BackupMetadata { version: VERSION, agency: agency.id(), made_at: now(), software };
     let keys = Keys::read(data, new.as_ref())?;
     let is_stdout = args.file == Path::new("-");
     let earlier = Some(args.file.as_path()).filter(|file| !is_stdout && is_backup(file));
@@ -181,8 +181,15 @@ pub(super) fn backup(
     let mut lost = unusable_editions(data, &read.map_err(at(data))?.unwrap_or_default());
     let rescued = earlier.map(|earlier| rescue(earlier, data, &mut lost)).unwrap_or_default();
     let catalogue = exported.catalogue.as_ref();
-    let parts =
-        Parts { data, settings, label: &label, keys: &keys, records, catalogue, rescued: &rescued };
+    let parts = BackupContents {
+        data,
+        settings,
+        label: &label,
+        keys: &keys,
+        records,
+        catalogue,
+        rescued: &rescued,
+    };
     if is_stdout {
         parts.write(io::stdout().lock()).map(drop).map_err(at(&args.file))?;
     } else {
@@ -209,7 +216,7 @@ fn summary(file: &Path, keys: &Keys) -> String {
     text
 }
 
-fn file_warnings(rescued: &[Rescued], lost: &BTreeMap<FileId, String>) -> String {
+fn file_warnings(rescued: &[RescuedEdition], lost: &BTreeMap<FileId, String>) -> String {
     let rescued = rescued.iter().map(|one| (&one.name, "the earlier backup's copy is kept"));
     let lost = lost.values().map(|name| (name, "the backup has no intact copy"));
     rescued.chain(lost).fold(String::new(), |mut text, (name, outcome)| {
@@ -230,14 +237,14 @@ fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, S
 }
 
 /// An intact edition from the backup that is being replaced.
-struct Rescued {
+struct RescuedEdition {
     hash: FileId,
     name: String,
     bytes: tempfile::NamedTempFile,
 }
 
 /// Takes the `lost` editions out of an earlier backup, as far as that can be read.
-fn rescue(earlier: &Path, data: &Path, lost: &mut BTreeMap<FileId, String>) -> Vec<Rescued> {
+fn rescue(earlier: &Path, data: &Path, lost: &mut BTreeMap<FileId, String>) -> Vec<RescuedEdition> {
     let mut rescued = Vec::new();
     let Some(file) = File::open(earlier).ok().filter(|_| !lost.is_empty()) else { return rescued };
     let mut archive = Archive::new(file);
@@ -248,7 +255,7 @@ fn rescue(earlier: &Path, data: &Path, lost: &mut BTreeMap<FileId, String>) -> V
         let draft = tempfile::Builder::new().suffix(".draft").tempfile_in(data);
         let Ok(mut bytes) = draft else { continue };
         if io::copy(&mut entry, &mut bytes).is_ok() && has_hash(bytes.path(), &hash) {
-            rescued.extend(lost.remove(&hash).map(|name| Rescued { hash, name, bytes }));
+            rescued.extend(lost.remove(&hash).map(|name| RescuedEdition { hash, name, bytes }));
         }
     }
     rescued
@@ -332,17 +339,17 @@ fn names(folder: &Path) -> io::Result<Vec<String>> {
 }
 
 /// What goes into a backup.
-struct Parts<'a> {
+struct BackupContents<'a> {
     data: &'a Path,
     settings: Option<&'a Path>,
-    label: &'a Label,
+    label: &'a BackupMetadata,
     keys: &'a Keys,
     records: Option<&'a File>,
     catalogue: Option<&'a File>,
-    rescued: &'a [Rescued],
+    rescued: &'a [RescuedEdition],
 }
 
-impl Parts<'_> {
+impl BackupContents<'_> {
     /// Writes a file that only its owner can read, whole or not at all.
     fn write_file(&self, file: &Path) -> Result<(), BackupError> {
         if file.exists() && !is_backup(file) {
@@ -401,7 +408,7 @@ impl Parts<'_> {
             }
         }
         // These come last, so that they replace damaged files of the same name.
-        for Rescued { hash, bytes, .. } in self.rescued {
+        for RescuedEdition { hash, bytes, .. } in self.rescued {
             archive
                 .append_path_with_name(bytes.path(), format!("{}/{hash}", data_folder::FILES))?;
         }

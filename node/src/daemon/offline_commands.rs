@@ -23,7 +23,7 @@ use crate::node::{council_keys, high_water, open_identity};
 
 /// Why a card or a federation was not made.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum PaperError {
+pub(super) enum OfflineCommandError {
     /// The agency's keys.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -64,7 +64,7 @@ pub(super) enum PaperError {
 }
 
 /// Makes the agency, and returns what to tell of it.
-pub(super) fn init(config: &Config) -> Result<String, PaperError> {
+pub(super) fn init(config: &Config) -> Result<String, OfflineCommandError> {
     let _held = hold(config)?;
     let identity = identity(config)?;
     let agency = identity.agency.id();
@@ -76,20 +76,20 @@ pub(super) fn init(config: &Config) -> Result<String, PaperError> {
 }
 
 /// Writes the manual pages of a command and its verbs, and says where.
-pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, PaperError> {
+pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, OfflineCommandError> {
     clap_mangen::generate_to(command, folder)
-        .map_err(|source| PaperError::File { path: folder.to_owned(), source })?;
+        .map_err(|source| OfflineCommandError::File { path: folder.to_owned(), source })?;
     Ok(format!("wrote the man pages to {}\n", folder.display()))
 }
 
 /// Returns the agency's card for founding a federation, as text.
-pub(super) fn card(config: &Config) -> Result<String, PaperError> {
+pub(super) fn card(config: &Config) -> Result<String, OfflineCommandError> {
     let card = keys(config)?.card(FederationId::ANY, now())?;
     Ok(format!("{}\n", membership::card_to_text(&card)))
 }
 
 /// Founds a federation, and returns what to tell the other founders.
-pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, PaperError> {
+pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, OfflineCommandError> {
     moving::demand_unset(config.federation.as_deref(), None)?;
     let _held = hold(config)?;
     let keys = keys(config)?;
@@ -115,7 +115,7 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, PaperEr
 
 /// Makes a node begin in the federation it is invited to, or move there at its
 /// next start, and returns what to tell.
-pub(super) fn join(config: &Config, invitation: &str) -> Result<String, PaperError> {
+pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineCommandError> {
     let invitation = Invitation::parse(invitation)?;
     let _held = hold(config)?;
     moving::ask(&config.data, config.federation.as_deref(), &invitation.home)?;
@@ -128,7 +128,7 @@ pub(super) fn join(config: &Config, invitation: &str) -> Result<String, PaperErr
 }
 
 /// Writes the store anew, and tells what that gave back.
-pub(super) fn compact(config: &Config) -> Result<String, PaperError> {
+pub(super) fn compact(config: &Config) -> Result<String, OfflineCommandError> {
     const MEGABYTE: u64 = 1_000_000;
     let compacted = dela_store::compact(&config.data.join(data_folder::STORE)).map_err(of_store)?;
     let [before, now] = [compacted.before, compacted.now].map(|bytes| bytes.div_ceil(MEGABYTE));
@@ -138,17 +138,17 @@ pub(super) fn compact(config: &Config) -> Result<String, PaperError> {
     Ok(format!("compacted the store from {before} MB to {now} MB\n"))
 }
 
-fn of_store(error: StoreError) -> PaperError {
+fn of_store(error: StoreError) -> OfflineCommandError {
     match error {
-        StoreError::InUse { .. } => PaperError::Running,
+        StoreError::InUse { .. } => OfflineCommandError::Running,
         other => other.into(),
     }
 }
 
 /// Takes the data folder; while a node runs on it, that node is to be told.
-fn hold(config: &Config) -> Result<dela_store::Hold, PaperError> {
+fn hold(config: &Config) -> Result<dela_store::Hold, OfflineCommandError> {
     fs::create_dir_all(&config.data)
-        .map_err(|source| PaperError::File { path: config.data.clone(), source })?;
+        .map_err(|source| OfflineCommandError::File { path: config.data.clone(), source })?;
     dela_store::hold(&config.data.join(data_folder::STORE)).map_err(of_store)
 }
 
@@ -161,24 +161,24 @@ fn told_to_sign(federation: &Membership, founders: usize) -> String {
     )
 }
 
-fn keys(config: &Config) -> Result<council::Keys, PaperError> {
+fn keys(config: &Config) -> Result<council::Keys, OfflineCommandError> {
     if config.agency.is_none() {
-        return Err(PaperError::NoName);
+        return Err(OfflineCommandError::NoName);
     }
     Ok(council_keys(config, &identity(config)?))
 }
 
-fn identity(config: &Config) -> Result<Identity, PaperError> {
+fn identity(config: &Config) -> Result<Identity, OfflineCommandError> {
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
     let has_published = mark.published > Position::START;
     Ok(open_identity(config, has_published)?)
 }
 
 /// Returns the text of a card, which is read once to say in which file one is not.
-fn read_card(path: &Path) -> Result<String, PaperError> {
+fn read_card(path: &Path) -> Result<String, OfflineCommandError> {
     let text = fs::read_to_string(path)
-        .map_err(|source| PaperError::File { path: path.to_owned(), source })?;
+        .map_err(|source| OfflineCommandError::File { path: path.to_owned(), source })?;
     membership::card_from_text(&text)
-        .map_err(|source| PaperError::CardFile { path: path.to_owned(), source })?;
+        .map_err(|source| OfflineCommandError::CardFile { path: path.to_owned(), source })?;
     Ok(text)
 }

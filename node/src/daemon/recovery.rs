@@ -227,7 +227,7 @@ fn begin(
     let kept = kept.ok_or(RecoverError::Before { number, count })?.to_vec();
     let agency = Agency::open(kept).map_err(RecoverError::Statements)?;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
-    demand_same(folder, &agency)?;
+    ensure_same_agency(folder, &agency)?;
     let passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let keys = folder.join(FOLDER);
     fs::create_dir_all(&keys).map_err(at(&keys))?;
@@ -298,7 +298,7 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     let agency = draft.finish()?;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
-    demand_same(folder, &agency)?;
+    ensure_same_agency(folder, &agency)?;
     if Identity::exists(folder) && agency.preferred(&identity::stated(folder)?).is_le() {
         return Err(RecoverError::NotPreferred(folder.clone()));
     }
@@ -424,17 +424,17 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
 
 /// What a node tells of an agency, as far as it matters here.
 #[derive(Debug, Deserialize)]
-struct Told {
+struct AgencyResponse {
     name: String,
-    keys: ToldKeys,
+    keys: AgencyKeysResponse,
 }
 
 #[derive(Debug, Deserialize)]
-struct ToldKeys {
+struct AgencyKeysResponse {
     statements: Vec<String>,
 }
 
-fn as_told_by_a_node(bytes: &[u8]) -> Option<Told> {
+fn as_told_by_a_node(bytes: &[u8]) -> Option<AgencyResponse> {
     serde_json::from_slice(bytes).ok()
 }
 
@@ -467,7 +467,7 @@ fn in_order(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     Ok(agency)
 }
 
-fn demand_same(folder: &Path, agency: &Agency) -> Result<(), RecoverError> {
+fn ensure_same_agency(folder: &Path, agency: &Agency) -> Result<(), RecoverError> {
     if !Identity::exists(folder) {
         return Ok(());
     }

@@ -46,14 +46,14 @@ const BUNDLE: u8 = 0x20;
 
 /// What is known of a record without unpacking it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Label {
+pub(crate) struct RecordHeader {
     pub(crate) position: Position,
     /// The number of its kind.
     pub(crate) kind: u8,
     pub(crate) standing: Standing,
 }
 
-impl Label {
+impl RecordHeader {
     pub(crate) fn of(record: &Record, standing: Standing) -> Self {
         Self { position: record.position(), kind: record.kind().number(), standing }
     }
@@ -64,22 +64,22 @@ impl Label {
 pub(crate) struct Bundle {
     /// The position of its last record.
     pub(crate) last: Position,
-    labels: Vec<(Label, Place)>,
+    labels: Vec<(RecordHeader, RecordRange)>,
     codec: u8,
     packed: sled::IVec,
-    unpacked: OnceCell<Unpacked>,
+    unpacked: OnceCell<UnpackedBytes>,
 }
 
 /// Where a record lies once its bundle is unpacked; in format 1 it is all of that.
-type Place = Option<Range<usize>>;
+type RecordRange = Option<Range<usize>>;
 
-type Unpacked = Arc<Vec<u8>>;
+type UnpackedBytes = Arc<Vec<u8>>;
 
 /// One record in a bundle.
 #[derive(Debug)]
-pub(crate) struct Packed<'a> {
-    pub(crate) label: Label,
-    place: Place,
+pub(crate) struct PackedRecord<'a> {
+    pub(crate) label: RecordHeader,
+    place: RecordRange,
     bundle: &'a Bundle,
 }
 
@@ -89,7 +89,13 @@ impl Bundle {
         let last = tables::key_position(key)?;
         let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
         let (labels, begin) = if codec & BUNDLE == 0 {
-            (vec![(Label { position: last, kind: *first, standing: standing(*codec) }, None)], 2)
+            (
+                vec![(
+                    RecordHeader { position: last, kind: *first, standing: standing(*codec) },
+                    None,
+                )],
+                2,
+            )
         } else {
             let bytes = rest.get(..usize::from(*first) * LABEL_BYTES).ok_or_else(damaged)?;
             (labels(bytes)?, 2 + bytes.len())
@@ -109,9 +115,9 @@ impl Bundle {
     }
 
     /// Returns its records, by position.
-    pub(crate) fn records(&self) -> impl Iterator<Item = Packed<'_>> {
+    pub(crate) fn records(&self) -> impl Iterator<Item = PackedRecord<'_>> {
         let labels = self.labels.iter().cloned();
-        labels.map(|(label, place)| Packed { label, place, bundle: self })
+        labels.map(|(label, place)| PackedRecord { label, place, bundle: self })
     }
 
     /// Leaves out the records up to a position.
@@ -123,7 +129,7 @@ impl Bundle {
     fn unpacked(&self) -> Result<&[u8], TableError> {
         thread_local! {
             /// Who asks for records one by one, as a peer may for thousands, asks for neighbours.
-            static LAST: RefCell<(u8, sled::IVec, Unpacked)> = RefCell::default();
+            static LAST: RefCell<(u8, sled::IVec, UnpackedBytes)> = RefCell::default();
         }
         if let Some(bytes) = self.unpacked.get() {
             return Ok(bytes);
@@ -143,7 +149,7 @@ impl Bundle {
     }
 }
 
-impl<'a> Packed<'a> {
+impl<'a> PackedRecord<'a> {
     /// Returns the bytes that were signed.
     pub(crate) fn bytes(&self) -> Result<&'a [u8], TableError> {
         let all = self.bundle.unpacked()?;
@@ -157,14 +163,17 @@ impl<'a> Packed<'a> {
     }
 }
 
-fn labels(bytes: &[u8]) -> Result<Vec<(Label, Place)>, TableError> {
+fn labels(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
     let (all, _) = bytes.as_chunks::<LABEL_BYTES>();
     let (mut labels, mut begin) = (Vec::with_capacity(all.len()), 0_usize);
     for [position @ .., a, b, c, d, kind, bits] in all {
         let position = tables::read_position(position)?;
         let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
         let end = begin.saturating_add(length.unwrap_or(usize::MAX));
-        labels.push((Label { position, kind: *kind, standing: standing(*bits) }, Some(begin..end)));
+        labels.push((
+            RecordHeader { position, kind: *kind, standing: standing(*bits) },
+            Some(begin..end),
+        ));
         begin = end;
     }
     Ok(labels)
@@ -186,12 +195,12 @@ fn damaged() -> TableError {
 pub(crate) struct Bundler<'a> {
     packer: &'a mut Packer,
     /// Of the bundle that was begun, each with the length of its record.
-    labels: Vec<(Label, usize)>,
+    labels: Vec<(RecordHeader, usize)>,
     records: Vec<u8>,
 }
 
 /// Bundles, each with where it is to stand.
-type Made = std::vec::IntoIter<(Position, Vec<u8>)>;
+type FinishedBundles = std::vec::IntoIter<(Position, Vec<u8>)>;
 
 impl<'a> Bundler<'a> {
     pub(crate) const fn new(packer: &'a mut Packer) -> Self {
@@ -199,22 +208,22 @@ impl<'a> Bundler<'a> {
     }
 
     /// Adds a record, and returns what came before it where it cannot be bundled with that.
-    pub(crate) fn add(&mut self, label: Label, record: &[u8]) -> Made {
+    pub(crate) fn add(&mut self, label: RecordHeader, record: &[u8]) -> FinishedBundles {
         // Profiles lie apart, since a page of hits reads those of fifty agencies. So do
         // withdrawals: one head prunes any number, and must not have all else written anew.
         let apart = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
-        let company = |label: &Label| Some(label.kind).filter(|kind| apart.contains(kind));
+        let company = |label: &RecordHeader| Some(label.kind).filter(|kind| apart.contains(kind));
         let is_full = self.labels.last().is_some_and(|(last, _)| company(last) != company(&label))
             || self.records.len() + record.len() > BYTES_MAX
             || self.labels.len() == RECORDS_MAX;
-        let made = if is_full { self.close() } else { Made::default() };
+        let made = if is_full { self.close() } else { FinishedBundles::default() };
         self.labels.push((label, record.len()));
         self.records.extend_from_slice(record);
         made
     }
 
     /// Returns what was begun.
-    pub(crate) fn close(&mut self) -> Made {
+    pub(crate) fn close(&mut self) -> FinishedBundles {
         let made = pack(self.packer, &self.labels, &self.records);
         self.labels.clear();
         self.records.clear();
@@ -225,7 +234,7 @@ impl<'a> Bundler<'a> {
 /// Makes one bundle of records, or several where they do not pack well.
 fn pack(
     packer: &mut Packer,
-    labels: &[(Label, usize)],
+    labels: &[(RecordHeader, usize)],
     records: &[u8],
 ) -> Vec<(Position, Vec<u8>)> {
     let Some((last, _)) = labels.last() else { return Vec::new() };
@@ -257,7 +266,7 @@ mod tests {
 
     use super::*;
 
-    fn read(last: Position, value: &[u8]) -> Result<Vec<(Label, Vec<u8>)>, TableError> {
+    fn read(last: Position, value: &[u8]) -> Result<Vec<(RecordHeader, Vec<u8>)>, TableError> {
         let bundle = Bundle::read(&tables::record_key(0, last), &value.into())?;
         bundle.records().map(|one| Ok((one.label, one.bytes()?.to_vec()))).collect()
     }
@@ -269,7 +278,7 @@ mod tests {
         let records = (1..).zip(lengths).zip(standings.into_iter().cycle());
         let records = records.map(|((seq, length), standing)| {
             let [.., byte] = u64::to_be_bytes(seq);
-            (Label { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; length])
+            (RecordHeader { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; length])
         });
         let records: Vec<_> = records.collect();
         let mut packer = Packer::at_once().unwrap();
@@ -295,9 +304,10 @@ mod tests {
         let mut packer = Packer::at_once().unwrap();
         let (mut bundler, mut made) = (Bundler::new(&mut packer), Vec::new());
         for (seq, (kind, bytes)) in (1..).zip(records) {
-            made.extend(
-                bundler.add(Label { position: at(seq), kind, standing: Standing::Verified }, bytes),
-            );
+            made.extend(bundler.add(
+                RecordHeader { position: at(seq), kind, standing: Standing::Verified },
+                bytes,
+            ));
         }
         made.extend(bundler.close());
         assert_eq!(made.iter().map(|(last, _)| last.seq).collect::<Vec<_>>(), [1, 2, 4, 6]);
@@ -306,7 +316,7 @@ mod tests {
 
     #[test]
     fn a_record_of_format_1_is_a_bundle_of_one() {
-        let label = Label { position: at(7), kind: 5, standing: Standing::Quarantined };
+        let label = RecordHeader { position: at(7), kind: 5, standing: Standing::Quarantined };
         assert_eq!(read(at(7), b"\x05\x40Luft").unwrap(), [(label, b"Luft".to_vec())]);
     }
 }

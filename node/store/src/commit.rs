@@ -14,9 +14,9 @@ use dela_protocol::time::Timestamp;
 use sled::Transactional as _;
 use sled::transaction::{ConflictableTransactionError, TransactionError};
 
-use crate::bundle::{Bundle, Bundler, Label};
+use crate::bundle::{Bundle, Bundler, RecordHeader};
 use crate::compression::Packer;
-use crate::latest::Moves;
+use crate::latest::PositionUpdates;
 use crate::tables::{Commit, Directory, TableError, Tables, Writes};
 use crate::versions::Version;
 use crate::{tables, versions};
@@ -36,7 +36,7 @@ pub(crate) struct Plan {
     pub(crate) number: u32,
     catalogue: Vec<u8>,
     records: Records,
-    entities: Moves,
+    entities: PositionUpdates,
     /// The same two, as their tables have them.
     bundles: Writes,
     rows: Writes,
@@ -194,7 +194,9 @@ fn bundles(
         }
         while let Some((_, put)) = changes.next_if(|(at, _)| end.is_none_or(|end| **at <= end)) {
             all.extend(
-                put.iter().map(|(record, standing)| (Label::of(record, *standing), record.bytes())),
+                put.iter().map(|(record, standing)| {
+                    (RecordHeader::of(record, *standing), record.bytes())
+                }),
             );
         }
         all.sort_unstable_by_key(|(label, _)| label.position);
@@ -242,7 +244,7 @@ fn versions(
     tables: &Tables,
     number: u32,
     replaced: BTreeMap<EntityId, Vec<Version>>,
-    entities: &Moves,
+    entities: &PositionUpdates,
 ) -> Result<BTreeMap<EntityId, Option<Vec<u8>>>, TableError> {
     let mut kept = BTreeMap::new();
     for (entity, mut now) in replaced {

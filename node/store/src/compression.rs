@@ -5,7 +5,7 @@
 //! docs/decisions/0002-sled-behind-a-port.md.
 //!
 //! Invariant: each stored value identifies its codec, and a codec never changes. A better
-//! dictionary is added as a new codec; `examples/train_dictionary.rs` trains one.
+//! dictionary is added as a new codec; `node/examples/train_dictionary.rs` trains one.
 
 use std::cell::RefCell;
 use std::io;

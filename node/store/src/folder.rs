@@ -37,7 +37,7 @@ const WITNESS: &str = "witness";
 
 /// What was flushed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Witness {
+pub(crate) struct FlushMarker {
     /// The number that names the store's log of changes.
     pub(crate) origin: u64,
     /// The number of the last change.
@@ -136,7 +136,7 @@ impl Folder {
 
     /// Keeps what was flushed, after the flush. Not synced: a power cut may
     /// leave an older one or none, which says less and nothing wrong.
-    pub(crate) fn witness(&self, witness: Witness) -> Result<(), StoreError> {
+    pub(crate) fn witness(&self, witness: FlushMarker) -> Result<(), StoreError> {
         let mut bytes = [witness.origin.to_be_bytes(), witness.last_change.to_be_bytes()].concat();
         let checksum = blake3::hash(&bytes);
         bytes.extend(checksum.as_bytes());
@@ -152,11 +152,11 @@ impl Folder {
     }
 
     /// Returns what was flushed, as far as it is known.
-    pub(crate) fn flushed(&self) -> Option<Witness> {
+    pub(crate) fn flushed(&self) -> Option<FlushMarker> {
         let bytes = fs::read(self.dir.join(WITNESS)).ok()?;
         let (body, checksum) = bytes.split_at_checked(16)?;
         let (origin, last) = body.split_first_chunk::<8>()?;
-        (blake3::hash(body).as_bytes() == checksum).then_some(Witness {
+        (blake3::hash(body).as_bytes() == checksum).then_some(FlushMarker {
             origin: u64::from_be_bytes(*origin),
             last_change: u64::from_be_bytes(last.try_into().ok()?),
         })

@@ -30,12 +30,12 @@ type Key = (u64, u64, u32);
 
 /// Positions by entity and number of its agency.
 #[derive(Debug, Default)]
-pub(crate) struct Newest(BTreeMap<Key, Position>);
+pub(crate) struct LatestPositions(BTreeMap<Key, Position>);
 
 /// Entities of one agency whose newest record changes; `None` where there is none any more.
-pub(crate) type Moves = BTreeMap<EntityId, Option<Position>>;
+pub(crate) type PositionUpdates = BTreeMap<EntityId, Option<Position>>;
 
-impl Newest {
+impl LatestPositions {
     /// Reads all rows.
     pub(crate) fn read(rows: &sled::Tree) -> Result<Self, TableError> {
         let mut all = Vec::new();
@@ -74,7 +74,7 @@ impl Newest {
     pub(crate) fn rows_after(
         &self,
         number: u32,
-        moves: &Moves,
+        moves: &PositionUpdates,
         rows: &sled::Tree,
     ) -> Result<Writes, TableError> {
         let mut changed: BTreeMap<[u8; 16], BTreeSet<Cell>> = BTreeMap::new();
@@ -102,7 +102,7 @@ impl Newest {
     }
 
     /// Takes in moves whose rows were written.
-    pub(crate) fn apply(&mut self, number: u32, moves: &Moves) {
+    pub(crate) fn apply(&mut self, number: u32, moves: &PositionUpdates) {
         for (entity, to) in moves {
             match to {
                 Some(to) => self.0.insert(key_of(entity, number), *to),

@@ -1,4 +1,4 @@
-//! The on-disk store for records. This is the only module that uses sled.
+//! The on-disk store for records. This is the only crate that uses sled.
 //!
 //! Invariant: a batch is one transaction across all tables, so the tables are consistent after a
 //! crash at any point. Data counts as durable only once [`Store::flush`] has returned.
@@ -37,7 +37,7 @@ mod recent_cache;
 mod tables;
 mod versions;
 
-use bundle::{Label, Packed};
+use bundle::{PackedRecord, RecordHeader};
 pub use check::examine;
 use commit::Plan;
 pub use compaction::{Compacted, compact, compact_grown, serve as serve_compaction};
@@ -45,7 +45,7 @@ use compression::Packer;
 pub use compression::packed_bytes;
 use council_acts::Acts;
 pub use error::StoreError;
-use folder::{Condition, Folder, Witness};
+use folder::{Condition, FlushMarker, Folder};
 use fsync::EngineFiles;
 pub use reader::{Change, Reader};
 pub use tables::Verified;
@@ -224,7 +224,7 @@ const LET_GO_WITHIN: Duration = Duration::from_secs(5);
 /// How often to look.
 const LET_GO_POLL: Duration = Duration::from_millis(5);
 
-type Found = (Tables, Directory, u64);
+type LoadedTables = (Tables, Directory, u64);
 
 /// Opens the tables; where they are damaged, in the gentlest way that helps:
 /// without the engine's snapshots, then with an empty folder.
@@ -232,7 +232,7 @@ fn open_or_set_aside(
     folder: &Folder,
     federation: &FederationId,
     options: Options,
-) -> Result<(Found, Option<PathBuf>), StoreError> {
+) -> Result<(LoadedTables, Option<PathBuf>), StoreError> {
     let condition = folder.begin()?;
     if condition != Condition::Damaged {
         // Also after an open that did not end: the engine replaces its snapshots
@@ -272,14 +272,14 @@ fn attempt(
     federation: &FederationId,
     options: Options,
     deep: bool,
-) -> Result<Found, StoreError> {
+) -> Result<LoadedTables, StoreError> {
     let dir = folder.dir();
     if let Some(program) = options.examiner
         && folder.holds_store()
     {
         check::ask(program, dir, federation, deep)?;
     }
-    let open = || -> Result<Found, TableError> {
+    let open = || -> Result<LoadedTables, TableError> {
         let engine = sled::Config::new()
             .path(dir)
             .cache_capacity(options.cache_bytes)
@@ -384,7 +384,7 @@ impl Shared {
         &self,
         agency: &AgencyId,
         after: Position,
-        mut visit: impl FnMut(&Packed) -> Result<bool, TableError>,
+        mut visit: impl FnMut(&PackedRecord) -> Result<bool, TableError>,
     ) -> Result<(), StoreError> {
         let Some(number) = self.number(agency) else { return Ok(()) };
         let mut walk = || {
@@ -407,7 +407,7 @@ impl Shared {
         agency: &AgencyId,
         after: Position,
         bytes_max: usize,
-        is_wanted: impl Fn(Label) -> bool,
+        is_wanted: impl Fn(RecordHeader) -> bool,
     ) -> Result<Vec<Record>, StoreError> {
         let mut bytes: usize = 0;
         let mut records = Vec::new();
@@ -467,7 +467,7 @@ impl Store for SledStore {
     ) -> Result<Vec<Record>, StoreError> {
         let checked = self.shared.directory().of(agency).map(|catalogue| catalogue.checked);
         let after = after.max(checked.unwrap_or(Position::START));
-        let is_wanted = |label: Label| label.standing == Standing::Unverified;
+        let is_wanted = |label: RecordHeader| label.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
         // They are checked now, and searched then.
         if let Some(number) = self.shared.number(agency) {
@@ -501,7 +501,7 @@ impl Store for SledStore {
         let withdrawal = RecordKind::Withdrawal.number();
         let mut positions = Vec::new();
         self.shared.visit(agency, Position::START, |packed| {
-            let Label { position, kind, .. } = packed.label;
+            let RecordHeader { position, kind, .. } = packed.label;
             if position.seq <= seq && kind == withdrawal {
                 positions.push(position);
             }
@@ -543,13 +543,13 @@ impl Store for SledStore {
         shared.check_damage(shared.tables.db.flush().map_err(TableError::from))?;
         // Before the witness and the high-water mark, which must never be ahead of the disk.
         self.files.sync(blobs).map_err(failed)?;
-        shared.folder.witness(Witness { origin: shared.origin, last_change: last })
+        shared.folder.witness(FlushMarker { origin: shared.origin, last_change: last })
     }
 }
 
 /// What was written and is not to be seen yet.
 #[derive(Debug)]
-struct Written {
+struct PendingCommit {
     number: u32,
     catalogue: Catalogue,
     last_change: u64,
@@ -557,7 +557,7 @@ struct Written {
 
 impl SledStore {
     /// Writes a batch into its tables.
-    fn write(&mut self, batch: Batch) -> Result<Written, StoreError> {
+    fn write(&mut self, batch: Batch) -> Result<PendingCommit, StoreError> {
         let shared = &self.shared;
         let plan = Plan::of(
             &batch,
@@ -576,13 +576,13 @@ impl SledStore {
             directory.set_catalogue(plan.number, batch.catalogue.clone(), seen);
         }
         let (number, last_change) = (plan.number, plan.last_change);
-        Ok(Written { number, catalogue: batch.catalogue, last_change })
+        Ok(PendingCommit { number, catalogue: batch.catalogue, last_change })
     }
 
     /// Lets readers see what was written: how far a catalogue is checked decides
     /// what is shown of it, so its changes must not be followed before.
-    fn show(&self, written: Written) {
-        let Written { number, catalogue, last_change } = written;
+    fn show(&self, written: PendingCommit) {
+        let PendingCommit { number, catalogue, last_change } = written;
         self.shared.directory_mut().set_catalogue(number, catalogue, last_change);
     }
 }

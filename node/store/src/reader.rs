@@ -12,7 +12,7 @@ use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::store::Standing;
 use dela_protocol::time::Timestamp;
 
-use crate::bundle::Packed;
+use crate::bundle::PackedRecord;
 use crate::error::StoreError;
 use crate::tables::{TableError, Verified};
 use crate::versions::Version;
@@ -133,8 +133,9 @@ impl Reader {
         let shared = &*self.shared;
         let all = shared.number(agency).into_iter().flat_map(move |number| {
             shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
-                let is_shown =
-                    |one: &Packed| shared.is_shown(number, one.label.position, one.label.standing);
+                let is_shown = |one: &PackedRecord| {
+                    shared.is_shown(number, one.label.position, one.label.standing)
+                };
                 match bundle {
                     Ok(bundle) => {
                         bundle.records().filter(is_shown).map(|one| one.unpack()).collect()

@@ -14,17 +14,17 @@ use dela_protocol::store::Standing;
 const BYTES_MAX: usize = 3 * CHECKS_MAX * CHECKS_BYTES;
 
 /// The number of an agency, and a position.
-type Place = (u32, Position);
+type RecordKey = (u32, Position);
 
 #[derive(Debug, Default)]
-pub(crate) struct Recent {
-    records: BTreeMap<Place, (Record, Standing)>,
+pub(crate) struct RecentCache {
+    records: BTreeMap<RecordKey, (Record, Standing)>,
     /// In the order in which they came, with their lengths; also those that were taken out.
-    order: VecDeque<(Place, usize)>,
+    order: VecDeque<(RecordKey, usize)>,
     bytes: usize,
 }
 
-impl Recent {
+impl RecentCache {
     /// Takes one out: it is read once, so a node at rest keeps nothing here.
     pub(crate) fn take(&mut self, number: u32, position: Position) -> Option<(Record, Standing)> {
         self.records.remove(&(number, position))

@@ -6,7 +6,7 @@
 //! | `agencies`   | agency id, 32                        | agency number, 4                        |
 //! | `catalogues` | agency number, 4                     | [`Catalogue::encode`]                   |
 //! | `records`    | agency number, 4; epoch, 4; seq, 8   | [records up to there](super::bundle)    |
-//! | `newest`     | agency number, 4; epoch, 4; seq, 8   | [entities from there](super::newest)    |
+//! | `newest`     | agency number, 4; epoch, 4; seq, 8   | [entities from there](super::latest)    |
 //! | `versions`   | entity id, 16; agency number, 4      | [earlier records](super::versions)      |
 //! | `changes`    | number of the first change, 8        | time, 8; agency number, 4; entity ids   |
 //!
@@ -33,8 +33,8 @@ use dela_protocol::time::Timestamp;
 
 use crate::bundle::Bundle;
 use crate::latest;
-use crate::latest::Newest;
-use crate::recent_cache::Recent;
+use crate::latest::LatestPositions;
+use crate::recent_cache::RecentCache;
 
 /// The name of the table of records.
 pub(crate) const RECORDS: &str = "records";
@@ -55,8 +55,8 @@ pub(crate) struct Tables {
     pub(crate) changes: sled::Tree,
     /// A commit has it to itself, so who holds it finds the records that it names. It is taken
     /// after the [`Directory`], never before.
-    newest: RwLock<Newest>,
-    recent: Mutex<Recent>,
+    newest: RwLock<LatestPositions>,
+    recent: Mutex<RecentCache>,
 }
 
 /// Why a table could not be read: the engine, or bytes that we did not write.
@@ -147,7 +147,7 @@ impl Tables {
         let rows = db.open_tree("newest")?;
         latest::take_over(&db, &rows)?;
         Ok(Self {
-            newest: RwLock::new(Newest::read(&rows)?),
+            newest: RwLock::new(LatestPositions::read(&rows)?),
             recent: Mutex::default(),
             meta: db.open_tree("meta")?,
             agencies: db.open_tree("agencies")?,
@@ -160,15 +160,15 @@ impl Tables {
         })
     }
 
-    pub(crate) fn newest(&self) -> RwLockReadGuard<'_, Newest> {
+    pub(crate) fn newest(&self) -> RwLockReadGuard<'_, LatestPositions> {
         self.newest.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn newest_mut(&self) -> RwLockWriteGuard<'_, Newest> {
+    pub(crate) fn newest_mut(&self) -> RwLockWriteGuard<'_, LatestPositions> {
         self.newest.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn recent(&self) -> MutexGuard<'_, Recent> {
+    pub(crate) fn recent(&self) -> MutexGuard<'_, RecentCache> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

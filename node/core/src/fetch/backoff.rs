@@ -18,7 +18,7 @@ const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How a run ended, as far as the next is concerned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ended {
+pub(crate) enum RunResult {
     /// It was read.
     Well,
     /// It failed, for the `failures`th time in a row.
@@ -34,11 +34,11 @@ pub(crate) enum Ended {
 
 /// Returns when to ask next. `chance` spreads nodes that began together, so
 /// that they do not all ask one server at the same minute.
-pub(crate) fn next(now: Timestamp, every: Duration, ended: Ended, chance: u64) -> Timestamp {
+pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, chance: u64) -> Timestamp {
     let wait = match ended {
         // A tenth sooner or later.
-        Ended::Well | Ended::Badly { may_pass: false, .. } => spread(every, 90, 20, chance),
-        Ended::Badly { failures, retry_after, .. } => {
+        RunResult::Well | RunResult::Badly { may_pass: false, .. } => spread(every, 90, 20, chance),
+        RunResult::Badly { failures, retry_after, .. } => {
             let doubled = 2_u32.saturating_pow(failures.saturating_sub(1).min(16));
             let wait = RETRY_FIRST.saturating_mul(doubled).min(every);
             let wait = spread(wait, 75, 50, chance).min(every);
@@ -69,21 +69,21 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(60 * 60);
     const NOW: Timestamp = Timestamp::from_millis(1_000_000_000_000);
 
-    fn wait(every: Duration, ended: Ended, chance: u64) -> Duration {
+    fn wait(every: Duration, ended: RunResult, chance: u64) -> Duration {
         next(NOW, every, ended, chance).since(NOW)
     }
 
-    fn badly(failures: u32) -> Ended {
-        Ended::Badly { failures, may_pass: true, retry_after: None }
+    fn badly(failures: u32) -> RunResult {
+        RunResult::Badly { failures, may_pass: true, retry_after: None }
     }
 
     #[test]
     fn the_interval_is_kept_within_a_tenth() {
         for chance in [0, 1, 999, 2_000, 2_001, u64::MAX] {
-            let wait = wait(6 * HOUR, Ended::Well, chance);
+            let wait = wait(6 * HOUR, RunResult::Well, chance);
             assert!(wait >= 6 * HOUR * 9 / 10 && wait <= 6 * HOUR * 11 / 10, "{wait:?}");
         }
-        assert_ne!(wait(HOUR, Ended::Well, 1), wait(HOUR, Ended::Well, 1_000));
+        assert_ne!(wait(HOUR, RunResult::Well, 1), wait(HOUR, RunResult::Well, 1_000));
     }
 
     #[test]
@@ -93,13 +93,13 @@ mod tests {
         for failures in [10, 40, u32::MAX] {
             assert!(wait(6 * HOUR, badly(failures), 5_000) <= 6 * HOUR);
         }
-        let lasting = Ended::Badly { failures: 1, may_pass: false, retry_after: None };
+        let lasting = RunResult::Badly { failures: 1, may_pass: false, retry_after: None };
         assert!(wait(6 * HOUR, lasting, 0) > 5 * HOUR);
     }
 
     #[test]
     fn a_server_is_left_alone_as_long_as_it_asks_but_not_for_ever() {
-        let asks = |time| Ended::Badly { failures: 1, may_pass: true, retry_after: Some(time) };
+        let asks = |time| RunResult::Badly { failures: 1, may_pass: true, retry_after: Some(time) };
         assert_eq!(wait(HOUR, asks(3 * HOUR), 0), 3 * HOUR);
         assert_eq!(wait(HOUR, asks(1_000 * HOUR), 0), WAIT_MAX);
     }

@@ -17,12 +17,12 @@ const FREE_PORT_MIN: u16 = 1024;
 
 /// An address that may be asked.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Address {
+pub(super) struct CheckedUrl {
     text: String,
     uri: Uri,
 }
 
-impl Address {
+impl CheckedUrl {
     /// Reads an absolute address.
     pub(super) fn read(text: &str) -> Result<Self, FetchError> {
         let refuse =
@@ -134,7 +134,7 @@ mod tests {
             ("http://data.example:8080/a?b=c", "http://data.example:8080/a?b=c"),
             ("https://[2001:db8::1]:8443/", "https://[2001:db8::1]:8443/"),
         ] {
-            assert_eq!(Address::read(given).unwrap().as_str(), read);
+            assert_eq!(CheckedUrl::read(given).unwrap().as_str(), read);
         }
     }
 
@@ -152,14 +152,14 @@ mod tests {
             "https://hemlig@data.example/a?key=hemlig",
             "https://data.example/a b",
         ] {
-            let error = Address::read(bad).unwrap_err().to_string();
+            let error = CheckedUrl::read(bad).unwrap_err().to_string();
             assert!(!error.contains("hemlig"), "{error}");
         }
     }
 
     #[test]
     fn a_redirect_leads_on_but_not_from_https_to_http() {
-        let address = Address::read("https://data.example/a/b?c").unwrap();
+        let address = CheckedUrl::read("https://data.example/a/b?c").unwrap();
         assert_eq!(address.onward("../d").unwrap().as_str(), "https://data.example/d");
         assert_eq!(address.onward("//other.example/").unwrap().as_str(), "https://other.example/");
         for bad in ["http://data.example/", "file:///etc/passwd", "https://data.example:22/"] {

@@ -26,7 +26,7 @@ use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
 use ureq::{Agent, Body};
 
-use super::url_check::Address;
+use super::url_check::CheckedUrl;
 use super::{Networks, is_public, url_check};
 
 /// How often an address may lead on; browsers follow 20, catalogues need 2: to
@@ -107,7 +107,7 @@ impl Web {
             .timeout_recv_response(Some(limits.pause))
             .timeout_per_read(Some(limits.pause))
             .build();
-        let resolver = Gate { inner: DefaultResolver::default(), networks, named };
+        let resolver = FilteringResolver { inner: DefaultResolver::default(), networks, named };
         let agent = Agent::with_parts(config, DefaultConnector::default(), resolver);
         Self { agent, limits, deadline, stop }
     }
@@ -130,7 +130,7 @@ impl Web {
         headers: &[(&str, String)],
         message: &str,
     ) -> Result<(), FetchError> {
-        let address = Address::read(address)?;
+        let address = CheckedUrl::read(address)?;
         let left = self.left(&address, self.deadline)?;
         let mut asked = self.agent.post(address.as_str()).content_type("application/json");
         for (name, value) in headers {
@@ -151,12 +151,12 @@ impl Web {
         to: &mut dyn Write,
     ) -> Result<(Answer, Vec<String>), FetchError> {
         let deadline = self.deadline.min(Instant::now() + self.limits.document);
-        let first = Address::read(request.address)?;
+        let first = CheckedUrl::read(request.address)?;
         let mut address = first.clone();
         for _ in 0..=REDIRECTS_MAX {
             match self.ask(&address, request, question, deadline, to)? {
-                Step::Answered(answer, links) => return Ok((answer, links)),
-                Step::Elsewhere(next) => address = next,
+                RequestOutcome::Answered(answer, links) => return Ok((answer, links)),
+                RequestOutcome::Elsewhere(next) => address = next,
             }
         }
         Err(FetchError::Refused {
@@ -168,7 +168,7 @@ impl Web {
     /// Sends one question, and returns what comes before the body.
     fn send(
         &self,
-        address: &Address,
+        address: &CheckedUrl,
         request: &Request<'_>,
         question: Option<&str>,
         left: Duration,
@@ -193,12 +193,12 @@ impl Web {
     /// Asks one address, without following where it leads.
     fn ask(
         &self,
-        address: &Address,
+        address: &CheckedUrl,
         request: &Request<'_>,
         question: Option<&str>,
         deadline: Instant,
         to: &mut dyn Write,
-    ) -> Result<Step, FetchError> {
+    ) -> Result<RequestOutcome, FetchError> {
         let left = self.left(address, deadline)?;
         let mut response = self
             .send(address, request, question, left)
@@ -207,11 +207,11 @@ impl Web {
         match status {
             StatusCode::OK => {}
             StatusCode::NOT_MODIFIED if request.known.is_some() => {
-                return Ok(Step::Answered(Answer::NotModified, Vec::new()));
+                return Ok(RequestOutcome::Answered(Answer::NotModified, Vec::new()));
             }
             _ if is_redirect(status) => {
                 let location = text(response.headers(), header::LOCATION).unwrap_or_default();
-                return Ok(Step::Elsewhere(address.onward(&location)?));
+                return Ok(RequestOutcome::Elsewhere(address.onward(&location)?));
             }
             _ => return Err(refusal(address, status, response.headers())),
         }
@@ -238,13 +238,13 @@ impl Web {
             return Err(unreachable(address, reason));
         }
         self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
-        Ok(Step::Answered(Answer::Found(document), links))
+        Ok(RequestOutcome::Answered(Answer::Found(document), links))
     }
 
     /// Reads a body to its end, which must come in time.
     fn body(
         &self,
-        address: &Address,
+        address: &CheckedUrl,
         body: &mut Body,
         bytes_max: usize,
         deadline: Instant,
@@ -278,7 +278,7 @@ impl Web {
     }
 
     /// Returns how much time is left.
-    fn left(&self, address: &Address, deadline: Instant) -> Result<Duration, FetchError> {
+    fn left(&self, address: &CheckedUrl, deadline: Instant) -> Result<Duration, FetchError> {
         if self.stop.is_cancelled() {
             return Err(unreachable(address, "the run was cancelled"));
         }
@@ -307,9 +307,9 @@ impl Fetch for Web {
 }
 
 /// What one question led to.
-enum Step {
+enum RequestOutcome {
     Answered(Answer, Vec<String>),
-    Elsewhere(Address),
+    Elsewhere(CheckedUrl),
 }
 
 /// Returns whether a status leads to another address. The national portal does
@@ -327,7 +327,7 @@ fn text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
     headers.get(name)?.to_str().ok().map(str::to_owned)
 }
 
-fn refusal(address: &Address, status: StatusCode, headers: &HeaderMap) -> FetchError {
+fn refusal(address: &CheckedUrl, status: StatusCode, headers: &HeaderMap) -> FetchError {
     let retry_after = text(headers, header::RETRY_AFTER).and_then(|text| seconds(&text));
     FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
 }
@@ -344,15 +344,15 @@ fn seconds(text: &str) -> Option<u64> {
     Some(wait.min(RETRY_AFTER_MAX).as_secs())
 }
 
-fn unreachable(address: &Address, reason: impl Into<String>) -> FetchError {
+fn unreachable(address: &CheckedUrl, reason: impl Into<String>) -> FetchError {
     FetchError::Unreachable { address: address.shown(), reason: reason.into() }
 }
 
 /// Says in words of people why there is no answer.
-fn failure(address: &Address, bytes_max: usize, error: ureq::Error) -> FetchError {
+fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchError {
     let said = |text: &str| unreachable(address, text);
     match error {
-        ureq::Error::Other(other) => match other.downcast::<Inside>() {
+        ureq::Error::Other(other) => match other.downcast::<ForbiddenAddress>() {
             Ok(inside) => {
                 FetchError::Refused { address: address.shown(), reason: inside.to_string() }
             }
@@ -383,7 +383,7 @@ fn failure(address: &Address, bytes_max: usize, error: ureq::Error) -> FetchErro
 
 /// The host is at an address that is not to be connected to.
 #[derive(Debug, thiserror::Error)]
-enum Inside {
+enum ForbiddenAddress {
     #[error("the host resolves to {0}, which is not a public address and is not listed in `{1}`")]
     NotListed(IpAddr, &'static str),
     #[error(
@@ -395,27 +395,27 @@ enum Inside {
 
 /// Looks names up, and lets only addresses through that may be connected to.
 #[derive(Debug)]
-struct Gate {
+struct FilteringResolver {
     inner: DefaultResolver,
     networks: Networks,
     named: String,
 }
 
-impl Gate {
-    fn refuse_private(&self, host: &str, address: IpAddr) -> Result<(), Inside> {
+impl FilteringResolver {
+    fn refuse_private(&self, host: &str, address: IpAddr) -> Result<(), ForbiddenAddress> {
         if is_public(address) {
             Ok(())
         } else if !self.networks.contains(address) {
-            Err(Inside::NotListed(address, self.networks.setting()))
+            Err(ForbiddenAddress::NotListed(address, self.networks.setting()))
         } else if host != self.named {
-            Err(Inside::NotNamed(address))
+            Err(ForbiddenAddress::NotNamed(address))
         } else {
             Ok(())
         }
     }
 }
 
-impl Resolver for Gate {
+impl Resolver for FilteringResolver {
     fn resolve(
         &self,
         uri: &Uri,

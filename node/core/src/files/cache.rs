@@ -141,19 +141,19 @@ impl Download {
 }
 
 /// Keeps a file among the downloads in progress, until this is dropped.
-struct Claim {
+struct DownloadGuard {
     file: FileId,
     downloads: Arc<Mutex<BTreeMap<FileId, Download>>>,
 }
 
-impl Drop for Claim {
+impl Drop for DownloadGuard {
     fn drop(&mut self) {
         self.downloads.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.file);
     }
 }
 
 /// A file as far as it has come.
-struct Coming {
+struct PartialFile {
     draft: Draft,
     file: tokio::fs::File,
     pieces: u32,
@@ -206,7 +206,7 @@ impl FileCache {
             Entry::Occupied(running) => return running.get().clone(),
             Entry::Vacant(place) => place.insert(download.clone()),
         };
-        let claim = Claim { file: edition.file, downloads: Arc::clone(&self.downloads) };
+        let claim = DownloadGuard { file: edition.file, downloads: Arc::clone(&self.downloads) };
         let (copies, name, edition) = (self.clone(), name.to_owned(), edition.clone());
         tokio::spawn(async move {
             let outcome = copies.download(named, &name, &edition).await;
@@ -233,7 +233,7 @@ impl FileCache {
         self.files.demand_room(edition.bytes)?;
         let draft = self.files.draft();
         let file = tokio::fs::File::create(draft.path()).await?;
-        let mut coming = Coming { draft, file, pieces: 0 };
+        let mut coming = PartialFile { draft, file, pieces: 0 };
         let nodes = self.nodes(&named.agency);
         let within = FETCHED_WITHIN + Duration::from_secs(edition.bytes / BYTES_PER_SECOND);
         let until = Instant::now() + within;
@@ -274,7 +274,7 @@ impl FileCache {
         &self,
         node: NodeId,
         edition: &Edition,
-        coming: &mut Coming,
+        coming: &mut PartialFile,
     ) -> Result<bool, CacheError> {
         let file = edition.file;
         let Some(leaves) = self.ask(node, PieceQuestion::Leaves(file)).await else {

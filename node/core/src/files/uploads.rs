@@ -27,11 +27,11 @@ use tokio_util::sync::CancellationToken;
 
 /// How many files wait here, and of how many bytes: some for each of the people who share an
 /// agency's data.
-const ALL: Room = Room { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };
+const ALL: UploadQuota = UploadQuota { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };
 
 /// How much of that programs may take: one that begins uploads without end shuts out nobody who
 /// chooses a file on the page.
-const FOR_PROGRAMS: Room = Room { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
+const FOR_PROGRAMS: UploadQuota = UploadQuota { files: 64, bytes: 8 * SHARED_FILE_BYTES_MAX };
 
 /// How long one waits with which nobody goes on: whoever lost the connection in the evening
 /// goes on in the morning.
@@ -51,7 +51,7 @@ const NAME_BYTES: usize = 16;
 
 /// How much may wait.
 #[derive(Debug, Clone, Copy)]
-struct Room {
+struct UploadQuota {
     files: usize,
     bytes: u64,
 }
@@ -148,7 +148,7 @@ impl Uploads {
 
     fn begin_within(
         &self,
-        room: Room,
+        room: UploadQuota,
         file: Option<FileId>,
         bytes: u64,
     ) -> Result<UploadId, UploadError> {

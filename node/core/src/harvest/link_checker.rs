@@ -23,10 +23,10 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::link_fetch::{Found, Visit};
+use super::link_fetch::{LinkContent, LinkRequest};
 use crate::fetch::{Limits, Networks, Web};
 use crate::links::Links;
-use crate::links::entry::{Entry, Seen, Shared, Wanted};
+use crate::links::entry::{CheckOutcome, DeclaredLink, Entry, SharedLinkFile};
 use crate::publish::{LinkedFile, PublishError, Publisher, blocking};
 use crate::query::{Index, IndexError};
 
@@ -81,13 +81,13 @@ pub struct LinkChecker {
     index: Index,
     publisher: Publisher,
     reach: Arc<LinkAccess>,
-    followed: Arc<Mutex<Option<Followed>>>,
+    followed: Arc<Mutex<Option<LastLookup>>>,
     stop: CancellationToken,
 }
 
 /// When links were last looked up.
 #[derive(Debug, Clone, Copy)]
-struct Followed {
+struct LastLookup {
     at: Timestamp,
     /// Where the own catalogue stood.
     position: Option<Position>,
@@ -153,7 +153,7 @@ impl LinkChecker {
         let index = self.index.clone();
         let position = blocking(move || Ok(index.own_position()?)).await?;
         let (is_on, turns) = self.links.turns();
-        let is_known = |last: &Followed| {
+        let is_known = |last: &LastLookup| {
             let is_soon = now.since(last.at) < FOLLOWED_EVERY;
             last.turns == turns && (last.position == position || is_soon)
         };
@@ -176,7 +176,7 @@ impl LinkChecker {
         let has_gone = !gone.is_empty();
         blocking(move || links.forget(&gone).map_err(PublishError::Disk)).await?;
         // One that is called otherwise now comes back under its new name at once.
-        *followed = Some(Followed { at: now, position, turns }).filter(|_| !(has_gone && is_on));
+        *followed = Some(LastLookup { at: now, position, turns }).filter(|_| !(has_gone && is_on));
         Ok(())
     }
 
@@ -189,8 +189,8 @@ impl LinkChecker {
             return;
         }
         let rest = match &seen {
-            Seen::Failed(FetchError::Unreachable { .. }) => UNREACHABLE_REST,
-            Seen::NotNow(wait) => *wait,
+            CheckOutcome::Failed(FetchError::Unreachable { .. }) => UNREACHABLE_REST,
+            CheckOutcome::NotNow(wait) => *wait,
             // One that takes long leaves as much time to the others.
             _ if begun.elapsed() > SLOW => begun.elapsed(),
             _ => self.reach.pause,
@@ -210,36 +210,40 @@ impl LinkChecker {
         }
     }
 
-    async fn see(&self, entry: &Entry, now: Timestamp) -> Seen {
+    async fn see(&self, entry: &Entry, now: Timestamp) -> CheckOutcome {
         let room = self.links.room();
         let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
         match self.ask(entry, bytes_max, now).await {
-            Ok(Ok(Found::Same)) => Seen::Unchanged(None),
-            Ok(Ok(Found::NoFile(validators))) => Seen::Other(LinkState::Page, None, validators),
-            Ok(Ok(Found::File(received, ..))) if received.bytes > room => {
-                Seen::Other(LinkState::NoRoom, None, Validators::default())
+            Ok(Ok(LinkContent::Same)) => CheckOutcome::Unchanged(None),
+            Ok(Ok(LinkContent::NoFile(validators))) => {
+                CheckOutcome::Other(LinkState::Page, None, validators)
             }
-            Ok(Ok(Found::File(received, media_type, validators))) => {
+            Ok(Ok(LinkContent::File(received, ..))) if received.bytes > room => {
+                CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
+            }
+            Ok(Ok(LinkContent::File(received, media_type, validators))) => {
                 self.share(entry, received, media_type, validators, now).await
             }
             Ok(Err(FetchError::TooLong { .. })) => {
                 let is_full = room < SHARED_FILE_BYTES_MAX;
                 let state = if is_full { LinkState::NoRoom } else { LinkState::TooLarge };
-                Seen::Other(state, None, Validators::default())
+                CheckOutcome::Other(state, None, Validators::default())
             }
-            Ok(Err(error @ FetchError::Refused { .. })) => {
-                Seen::Other(LinkState::Refused, Some(error.to_string()), Validators::default())
-            }
+            Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Other(
+                LinkState::Refused,
+                Some(error.to_string()),
+                Validators::default(),
+            ),
             Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
-                Seen::NotNow(retry_after.map_or(UNREACHABLE_REST, Duration::from_secs))
+                CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_REST, Duration::from_secs))
             }
-            Ok(Err(error)) => Seen::Failed(error),
+            Ok(Err(error)) => CheckOutcome::Failed(error),
             Err(error) => {
                 tracing::warn!(
                     %error,
                     "could not check a link because of a local error; will retry"
                 );
-                Seen::NotNow(Duration::ZERO)
+                CheckOutcome::NotNow(Duration::ZERO)
             }
         }
     }
@@ -250,7 +254,7 @@ impl LinkChecker {
         entry: &Entry,
         bytes_max: u64,
         now: Timestamp,
-    ) -> std::io::Result<Result<Found, FetchError>> {
+    ) -> std::io::Result<Result<LinkContent, FetchError>> {
         let files = self.publisher.files().clone();
         files.demand_room(0)?;
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
@@ -261,7 +265,7 @@ impl LinkChecker {
         let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
-        let visit = Visit { web, address, known, bytes_max, pause: *pause, files };
+        let visit = LinkRequest { web, address, known, bytes_max, pause: *pause, files };
         if is_table { visit.table(self.publisher.readers()).await } else { visit.file().await }
     }
 
@@ -273,24 +277,24 @@ impl LinkChecker {
         media_type: Option<String>,
         validators: Validators,
         now: Timestamp,
-    ) -> Seen {
+    ) -> CheckOutcome {
         let file = received.file;
         if entry.shared_at.is_some() && entry.ours.first() == Some(&file) {
-            return Seen::Unchanged(Some(validators));
+            return CheckOutcome::Unchanged(Some(validators));
         }
         if !entry.may_share(now) {
-            return Seen::Early;
+            return CheckOutcome::Early;
         }
         let (links, id) = (self.links.clone(), entry.id.clone());
         let noted = blocking(move || {
             links.update(&id, |entry| entry.will_share(file)).map_err(PublishError::Disk)
         });
         if noted.await.is_err() {
-            return Seen::NotNow(Duration::ZERO);
+            return CheckOutcome::NotNow(Duration::ZERO);
         }
         let mut sharing = entry.clone();
         sharing.will_share(file);
-        let Wanted { dataset, file_name, .. } = entry.wanted.clone();
+        let DeclaredLink { dataset, file_name, .. } = entry.wanted.clone();
         // Half of the room is for what files were before.
         let has_room = self.links.room() > self.links.inner.bytes_max / 2;
         let kept = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
@@ -301,30 +305,30 @@ impl LinkChecker {
             Err(error) => return refused(error, validators),
         };
         let bytes = self.publisher.bytes_of(dataset, &file_name).await.unwrap_or_default();
-        Seen::Shared(Shared { file, is_new, bytes, validators })
+        CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators })
     }
 }
 
 /// Says why a file that was read is not shared.
-fn refused(error: PublishError, validators: Validators) -> Seen {
+fn refused(error: PublishError, validators: Validators) -> CheckOutcome {
     match error {
         PublishError::Sensitive { findings, .. } => {
             let said: Vec<&str> = findings.iter().map(|one| &*one.message.english).collect();
-            Seen::Other(LinkState::Sensitive, Some(said.join("; ")), validators)
+            CheckOutcome::Other(LinkState::Sensitive, Some(said.join("; ")), validators)
         }
-        PublishError::OtherFile => Seen::Other(LinkState::ByHand, None, validators),
+        PublishError::OtherFile => CheckOutcome::Other(LinkState::ByHand, None, validators),
         PublishError::TooManyFiles => {
-            Seen::Other(LinkState::Refused, Some(error.to_string()), validators)
+            CheckOutcome::Other(LinkState::Refused, Some(error.to_string()), validators)
         }
         error => {
             tracing::warn!(%error, "could not share the file fetched from a link; will retry");
-            Seen::NotNow(Duration::ZERO)
+            CheckOutcome::NotNow(Duration::ZERO)
         }
     }
 }
 
 /// Returns the links of the agency's datasets, except those with restricted access.
-fn wanted(index: &Index) -> Result<Vec<Wanted>, PublishError> {
+fn wanted(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
     let mut all = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record.map_err(IndexError::from)?;
@@ -339,7 +343,7 @@ fn wanted(index: &Index) -> Result<Vec<Wanted>, PublishError> {
 }
 
 /// Adds the links of a dataset, each once.
-fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<Wanted>) {
+fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<DeclaredLink>) {
     let first = all.len();
     let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
     for link in links(resource) {
@@ -354,7 +358,7 @@ fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<Wanted>) {
             known.download += download;
             continue;
         }
-        all.push(Wanted {
+        all.push(DeclaredLink {
             dataset,
             title: title.chars().take(TITLE_CHARS_MAX).collect(),
             address: link.address,

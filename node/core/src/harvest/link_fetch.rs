@@ -14,7 +14,7 @@ use dela_files::{Draft, Files, Received};
 use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX};
 
 use crate::fetch::Web;
-use crate::sandbox::{Said, Sandbox, on_thread};
+use crate::sandbox::{Sandbox, StatisticsTask, on_thread};
 
 /// How many numbers are asked of a table, and how many where its server finds that too many:
 /// Statistics Sweden gives out 100,000 at a time, and a server that was set up and left alone
@@ -29,7 +29,7 @@ const PC_AXIS: &str = "text/x-px";
 
 /// One visit to one link.
 #[derive(Debug)]
-pub(crate) struct Visit {
+pub(crate) struct LinkRequest {
     pub(crate) web: Web,
     pub(crate) address: String,
     /// What to recognise the last answer by.
@@ -44,7 +44,7 @@ pub(crate) struct Visit {
 
 /// What is there.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum LinkContent {
     /// What was there before.
     Same,
     /// A file, and what it is as its server says.
@@ -62,37 +62,40 @@ async fn apart<T: Send + 'static>(
     on_thread(work).await.unwrap_or_else(died)
 }
 
-impl Visit {
+impl LinkRequest {
     fn request(&self, accept: &'static str, bytes_max: usize) -> Request<'_> {
         Request { address: &self.address, accept, bytes_max, known: None }
     }
 
     /// Gets a file.
-    pub(crate) async fn file(self) -> io::Result<Result<Found, FetchError>> {
+    pub(crate) async fn file(self) -> io::Result<Result<LinkContent, FetchError>> {
         apart(move || self.save()).await
     }
 
-    fn save(&self) -> io::Result<Result<Found, FetchError>> {
+    fn save(&self) -> io::Result<Result<LinkContent, FetchError>> {
         let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
         let request = Request { known: self.known.as_ref(), ..self.request("*/*", bytes_max) };
         let draft = self.files.draft();
         let document = match self.web.save(&request, None, &mut File::create(draft.path())?) {
             Ok(Answer::Found(document)) => document,
-            Ok(Answer::NotModified) => return Ok(Ok(Found::Same)),
+            Ok(Answer::NotModified) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
         };
         if is_page(&draft)? {
-            return Ok(Ok(Found::NoFile(document.validators)));
+            return Ok(Ok(LinkContent::NoFile(document.validators)));
         }
         let media_type = document.media_type.as_deref().unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
         let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
-        Ok(Ok(Found::File(Files::received(draft)?, media_type, document.validators)))
+        Ok(Ok(LinkContent::File(Files::received(draft)?, media_type, document.validators)))
     }
 
     /// Gets a table of statistics, or as much of it as its server gives out. It is asked for
     /// numbers only where it tells something else of the table than what is known.
-    pub(crate) async fn table(self, readers: &Sandbox) -> io::Result<Result<Found, FetchError>> {
+    pub(crate) async fn table(
+        self,
+        readers: &Sandbox,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
         let visit = Arc::new(self);
         let heard = visit.files.draft();
         if let Err(error) = visit.hear(None, &heard).await? {
@@ -102,14 +105,15 @@ impl Visit {
         let etag = Some(blake3::hash(&metadata).to_hex().to_string());
         let validators = Validators { etag, last_modified: None };
         if visit.known.as_ref() == Some(&validators) {
-            return Ok(Ok(Found::Same));
+            return Ok(Ok(LinkContent::Same));
         }
         let mut refused: Option<(String, FetchError)> = None;
         for cells_max in CELLS_MAX {
-            let said = Said { cells_max, address: visit.address.clone(), metadata_bytes: None };
+            let said =
+                StatisticsTask { cells_max, address: visit.address.clone(), metadata_bytes: None };
             let made = visit.files.draft();
             if !made_of(readers, &heard, said.clone(), &made).await? {
-                return Ok(Ok(Found::NoFile(validators)));
+                return Ok(Ok(LinkContent::NoFile(validators)));
             }
             let question = fs::read_to_string(made.path())?;
             if refused.as_ref().is_some_and(|(before, _)| *before == question) {
@@ -125,14 +129,14 @@ impl Visit {
                 }
                 Err(error) => return Ok(Err(error)),
             }
-            let said = Said { metadata_bytes: Some(metadata.len()), ..said };
+            let said = StatisticsTask { metadata_bytes: Some(metadata.len()), ..said };
             if !made_of(readers, &heard, said, &made).await? {
-                return Ok(Ok(Found::NoFile(validators)));
+                return Ok(Ok(LinkContent::NoFile(validators)));
             }
             let received = apart(move || Files::received(made)).await?;
-            return Ok(Ok(Found::File(received, Some(PC_AXIS.to_owned()), validators)));
+            return Ok(Ok(LinkContent::File(received, Some(PC_AXIS.to_owned()), validators)));
         }
-        Ok(refused.map_or(Ok(Found::NoFile(validators)), |(_, error)| Err(error)))
+        Ok(refused.map_or(Ok(LinkContent::NoFile(validators)), |(_, error)| Err(error)))
     }
 
     /// Asks the server of a table what it has, or for numbers, and adds what it says to what was
@@ -160,7 +164,12 @@ impl Visit {
 }
 
 /// Makes something of what was heard of a table; returns whether there is anything.
-async fn made_of(readers: &Sandbox, heard: &Draft, said: Said, to: &Draft) -> io::Result<bool> {
+async fn made_of(
+    readers: &Sandbox,
+    heard: &Draft,
+    said: StatisticsTask,
+    to: &Draft,
+) -> io::Result<bool> {
     readers.statistics(heard.path(), said, to.path()).await.map_err(io::Error::other)
 }
 

@@ -1,7 +1,7 @@
 //! Harvest sources: URLs from which the node keeps its agency's catalogue in sync.
 //!
 //! Each source is harvested periodically. New and changed entries are published immediately.
-//! Missing entries are withdrawn once they have been absent for long enough ([`guard`](self)).
+//! Missing entries are withdrawn once they have been absent for long enough (`shrink_guard`).
 //! [`Scheduler`] runs the harvests, and [`Sources`] stores their state.
 //!
 //! Invariants:
@@ -132,11 +132,11 @@ struct Inner {
 #[derive(Debug, Default)]
 struct State {
     entries: BTreeMap<String, Entry>,
-    running: BTreeMap<String, Running>,
+    running: BTreeMap<String, ActiveRun>,
 }
 
 #[derive(Debug, Clone)]
-struct Running {
+struct ActiveRun {
     since: Timestamp,
     stop: CancellationToken,
     /// Cancelled when it has ended.
@@ -344,7 +344,7 @@ impl Sources {
         name: &str,
         now: Timestamp,
         stop: &CancellationToken,
-    ) -> Result<Begun, SourceFault> {
+    ) -> Result<RunGuard, SourceFault> {
         let mut state = self.state();
         let entry = state.find(name)?.clone();
         if let Some(running) = state.running.get(&entry.id) {
@@ -352,9 +352,9 @@ impl Sources {
         }
         let stop = stop.child_token();
         let ended = CancellationToken::new();
-        let running = Running { since: now, stop: stop.clone(), ended: ended.clone() };
+        let running = ActiveRun { since: now, stop: stop.clone(), ended: ended.clone() };
         state.running.insert(entry.id.clone(), running);
-        Ok(Begun { sources: self.clone(), entry, started_at: now, stop, ended })
+        Ok(RunGuard { sources: self.clone(), entry, started_at: now, stop, ended })
     }
 
     /// Writes down that a source is about to be read, and when to ask again should
@@ -363,7 +363,7 @@ impl Sources {
         let postpone = |entry: &mut Entry| {
             entry.unended = entry.unended.saturating_add(1);
             let failures = entry.failures.saturating_add(entry.unended);
-            let ended = backoff::Ended::Badly { failures, may_pass: true, retry_after: None };
+            let ended = backoff::RunResult::Badly { failures, may_pass: true, retry_after: None };
             entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
         };
         self.update(id, postpone).map(drop)
@@ -436,7 +436,7 @@ impl State {
 
 /// A source that is being asked.
 #[derive(Debug)]
-struct Begun {
+struct RunGuard {
     sources: Sources,
     /// As it was when it began.
     entry: Entry,
@@ -445,7 +445,7 @@ struct Begun {
     ended: CancellationToken,
 }
 
-impl Drop for Begun {
+impl Drop for RunGuard {
     fn drop(&mut self) {
         self.sources.state().running.remove(&self.entry.id);
         self.ended.cancel();

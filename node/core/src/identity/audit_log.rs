@@ -34,19 +34,19 @@ pub const ABOUT_CHARS_MAX: usize = 200;
 /// What was done. Cloning shares it.
 #[derive(Debug, Clone, Default)]
 pub struct AuditLog {
-    notes: Arc<Mutex<Notes>>,
+    notes: Arc<Mutex<LogState>>,
 }
 
 #[derive(Debug, Default)]
-struct Notes {
+struct LogState {
     /// None where nothing is kept, as in tests.
-    open: Option<Half>,
+    open: Option<LogSegment>,
     last: u64,
     /// What each may still be refused and have noted.
     refused: BTreeMap<String, Bucket>,
 }
 
-impl Notes {
+impl LogState {
     /// Returns whether there is room for what was refused, or for what was done.
     fn has_room_for(&mut self, deed: &Deed) -> bool {
         if deed.status.is_none_or(|status| status < 400) {
@@ -60,7 +60,7 @@ impl Notes {
 
 /// The newer half.
 #[derive(Debug)]
-struct Half {
+struct LogSegment {
     path: PathBuf,
     file: File,
     bytes: u64,
@@ -74,10 +74,10 @@ impl AuditLog {
     /// When a file cannot be read or written.
     pub fn open(data: &Path) -> io::Result<Self> {
         let path = data.join(data_folder::TRACE);
-        let half = Half::open(path)?;
+        let half = LogSegment::open(path)?;
         let last = half.last()?;
         Ok(Self {
-            notes: Arc::new(Mutex::new(Notes { open: Some(half), last, ..Notes::default() })),
+            notes: Arc::new(Mutex::new(LogState { open: Some(half), last, ..LogState::default() })),
         })
     }
 
@@ -133,7 +133,7 @@ impl AuditLog {
         Ok(Answer { deeds, next })
     }
 
-    fn notes(&self) -> MutexGuard<'_, Notes> {
+    fn notes(&self) -> MutexGuard<'_, LogState> {
         self.notes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -144,7 +144,7 @@ fn deeds(file: File) -> impl Iterator<Item = io::Result<Deed>> {
     lines.filter_map(|line| line.map(|line| serde_json::from_slice(&line).ok()).transpose())
 }
 
-impl Half {
+impl LogSegment {
     fn open(path: PathBuf) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         options.create(true).append(true);

@@ -168,7 +168,7 @@ pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, K
         LABEL_ENCRYPTED => {
             let info = EncryptedPrivateKeyInfoRef::try_from(document.as_bytes());
             let info = info.map_err(|_| no_key())?;
-            demand_moderate(&info.encryption_algorithm, path)?;
+            ensure_moderate_cost(&info.encryption_algorithm, path)?;
             let passphrase =
                 passphrase.ok_or_else(|| KeyFileError::Locked { path: path.to_owned() })?;
             let wrong = || KeyFileError::WrongPassphrase { path: path.to_owned() };
@@ -181,7 +181,7 @@ pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, K
 }
 
 /// Refuses what would keep the machine busy, or is not understood.
-fn demand_moderate(scheme: &EncryptionScheme, path: &Path) -> Result<(), KeyFileError> {
+fn ensure_moderate_cost(scheme: &EncryptionScheme, path: &Path) -> Result<(), KeyFileError> {
     let parameters = scheme.pbes2().ok_or_else(|| KeyFileError::Content {
         path: path.to_owned(),
         what: "a key with a supported encryption scheme (PBES2 with scrypt or PBKDF2)",

@@ -49,7 +49,7 @@ pub struct Tokens {
 struct Inner {
     /// None where nothing is kept, as in tests.
     file: Option<PathBuf>,
-    kept: RwLock<Vec<Kept>>,
+    kept: RwLock<Vec<StoredToken>>,
     /// Held by who changes them: they are asked for meanwhile.
     changing: Mutex<()>,
 }
@@ -57,7 +57,7 @@ struct Inner {
 /// A token as it is kept.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Kept {
+struct StoredToken {
     name: String,
     role: Role,
     made_at: Timestamp,
@@ -154,7 +154,7 @@ impl Tokens {
         getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
         let token = HEXLOWER.encode(&secret);
         let hash = blake3::hash(token.as_bytes());
-        let made = Kept { name, role: new.role, made_at: now, until, hash };
+        let made = StoredToken { name, role: new.role, made_at: now, until, hash };
         let named = made.named(now);
         self.change(|kept| {
             if kept.iter().any(|one| one.name == made.name) {
@@ -182,14 +182,14 @@ impl Tokens {
         })
     }
 
-    fn read(&self) -> Vec<Kept> {
+    fn read(&self) -> Vec<StoredToken> {
         self.inner.kept.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Changes the tokens, first in the file and then here.
     fn change<T>(
         &self,
-        change: impl FnOnce(&mut Vec<Kept>) -> Result<T, TokenFault>,
+        change: impl FnOnce(&mut Vec<StoredToken>) -> Result<T, TokenFault>,
     ) -> Result<T, TokenFault> {
         let _changing = self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut kept = self.read();
@@ -203,7 +203,7 @@ impl Tokens {
     }
 }
 
-impl Kept {
+impl StoredToken {
     fn has_ended(&self, now: Timestamp) -> bool {
         self.until.as_ref().is_some_and(|last| is_over(last, now))
     }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::EVERY;
 use crate::fetch::backoff;
-use crate::fetch::backoff::Ended;
+use crate::fetch::backoff::RunResult;
 
 /// After how many tries without an answer a link is said to be gone.
 const GONE_TRIES: u32 = 3;
@@ -36,7 +36,7 @@ const OURS_MAX: usize = 4;
 
 /// What the description of a dataset says of a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Wanted {
+pub(crate) struct DeclaredLink {
     pub(crate) dataset: EntityId,
     pub(crate) title: String,
     pub(crate) address: String,
@@ -53,7 +53,7 @@ pub(crate) struct Wanted {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub(crate) id: String,
-    pub(crate) wanted: Wanted,
+    pub(crate) wanted: DeclaredLink,
     state: LinkState,
     reason: Option<String>,
     asked_at: Option<Timestamp>,
@@ -73,13 +73,13 @@ pub(crate) struct Entry {
 
 /// What came of asking a link.
 #[derive(Debug)]
-pub(crate) enum Seen {
+pub(crate) enum CheckOutcome {
     /// What is there is as it was, to be recognised by this where that is new.
     Unchanged(Option<Validators>),
     /// Something of which nothing is shared.
     Other(LinkState, Option<String>, Validators),
     /// A file, which is shared.
-    Shared(Shared),
+    Shared(SharedLinkFile),
     /// Another file again, less than a day after the last.
     Early,
     /// No answer.
@@ -90,7 +90,7 @@ pub(crate) enum Seen {
 
 /// A file that is shared.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct SharedLinkFile {
     pub(crate) file: FileId,
     /// Whether it is another than before.
     pub(crate) is_new: bool,
@@ -105,7 +105,7 @@ pub(super) fn id_of(dataset: &EntityId, address: &str) -> String {
     hash.chars().take(16).collect()
 }
 
-impl Wanted {
+impl DeclaredLink {
     pub(super) fn id(&self) -> String {
         id_of(&self.dataset, &self.address)
     }
@@ -113,7 +113,7 @@ impl Wanted {
 
 impl Entry {
     /// Returns a link that is asked at once, if it is one that is asked.
-    pub(super) fn new(id: String, wanted: Wanted, now: Timestamp) -> Self {
+    pub(super) fn new(id: String, wanted: DeclaredLink, now: Timestamp) -> Self {
         let is_service = wanted.leads_to == LeadsTo::Service;
         Self {
             id,
@@ -178,37 +178,37 @@ impl Entry {
     }
 
     /// Takes in what was found.
-    pub(crate) fn see(&mut self, seen: Seen, now: Timestamp, chance: u64) {
-        if let Seen::NotNow(wait) = seen {
+    pub(crate) fn see(&mut self, seen: CheckOutcome, now: Timestamp, chance: u64) {
+        if let CheckOutcome::NotNow(wait) = seen {
             self.next_at = now.after(wait.max(LATER));
             return;
         }
         self.asked_at = Some(now);
-        if let Seen::Failed(error) = seen {
+        if let CheckOutcome::Failed(error) = seen {
             self.failures = self.failures.saturating_add(1);
             self.failing_since.get_or_insert(now);
             self.error = Some(error.to_string());
             let retry_after = error.retry_after().map(Duration::from_secs);
             let (failures, may_pass) = (self.failures, error.may_pass());
-            let ended = Ended::Badly { failures, may_pass, retry_after };
+            let ended = RunResult::Badly { failures, may_pass, retry_after };
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
         }
         (self.failures, self.failing_since, self.error) = (0, None, None);
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
         match seen {
-            Seen::Other(state, reason, validators) => {
+            CheckOutcome::Other(state, reason, validators) => {
                 (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
             }
-            Seen::Shared(Shared { file, is_new, bytes, validators }) => {
+            CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }) => {
                 (self.state, self.reason, self.known) =
                     (LinkState::Shared, None, Some((validators, now)));
                 self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
                 (self.ours, self.bytes) = (vec![file], bytes);
             }
-            Seen::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),
-            Seen::Unchanged(Some(validators)) => self.known = Some((validators, now)),
-            Seen::Unchanged(None) | Seen::Failed(_) | Seen::NotNow(_) => {}
+            CheckOutcome::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),
+            CheckOutcome::Unchanged(Some(validators)) => self.known = Some((validators, now)),
+            CheckOutcome::Unchanged(None) | CheckOutcome::Failed(_) | CheckOutcome::NotNow(_) => {}
         }
     }
 

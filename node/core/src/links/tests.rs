@@ -3,14 +3,14 @@
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;
 
-use super::entry::{Seen, Shared};
+use super::entry::{CheckOutcome, SharedLinkFile};
 use super::*;
 
 const NOW: Timestamp = Timestamp::from_millis(1_700_000_000_000);
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
-fn wanted(address: &str) -> Wanted {
-    Wanted {
+fn wanted(address: &str) -> DeclaredLink {
+    DeclaredLink {
         dataset: EntityId::from_bytes([1; 16]),
         title: "Badvatten".to_owned(),
         address: address.to_owned(),
@@ -29,18 +29,27 @@ fn open(folder: &Path, addresses: &[&str]) -> Links {
     links
 }
 
-fn see(links: &Links, seen: Seen, now: Timestamp) {
+fn see(links: &Links, seen: CheckOutcome, now: Timestamp) {
     let id = links.due(now).unwrap().id;
     links.update(&id, |entry| entry.see(seen, now, 0)).unwrap();
 }
 
-fn unanswered() -> Seen {
-    Seen::Failed(FetchError::Status { address: String::new(), status: 404, retry_after: None })
+fn unanswered() -> CheckOutcome {
+    CheckOutcome::Failed(FetchError::Status {
+        address: String::new(),
+        status: 404,
+        retry_after: None,
+    })
 }
 
-fn shared(is_new: bool) -> Seen {
+fn shared(is_new: bool) -> CheckOutcome {
     let file = FileId::from_bytes([7; 32]);
-    Seen::Shared(Shared { file, is_new, bytes: 400, validators: Validators::default() })
+    CheckOutcome::Shared(SharedLinkFile {
+        file,
+        is_new,
+        bytes: 400,
+        validators: Validators::default(),
+    })
 }
 
 #[test]
@@ -71,7 +80,7 @@ fn a_link_is_gone_after_several_tries_over_days() {
     }
     let link = links.list().links.remove(0);
     assert_eq!((link.failing_since, link.shared_at), (Some(first), Some(NOW)), "its file stays");
-    see(&links, Seen::Unchanged(None), first.after(90 * HOUR));
+    see(&links, CheckOutcome::Unchanged(None), first.after(90 * HOUR));
     assert_eq!(state(), LinkState::Shared);
 }
 
@@ -95,7 +104,7 @@ fn hosts_have_their_pauses_and_others_go_first_meanwhile() {
 }
 
 fn see_entry(links: &Links, entry: &Entry, now: Timestamp) {
-    links.update(&entry.id, |entry| entry.see(Seen::Unchanged(None), now, 0)).unwrap();
+    links.update(&entry.id, |entry| entry.see(CheckOutcome::Unchanged(None), now, 0)).unwrap();
 }
 
 #[test]

@@ -67,9 +67,9 @@ impl Alerts {
     }
 }
 
-type Found = (TroubleKind, String, String);
+type DetectedAlert = (TroubleKind, String, String);
 
-fn clock(found: &Findings) -> Option<Found> {
+fn clock(found: &Findings) -> Option<DetectedAlert> {
     let clock = found.reflection.clock.filter(|clock| clock.off() >= CLOCK_SET_BACK)?;
     let consequence = match clock {
         _ if !is_cut_off(clock) => "new records get the wrong date",
@@ -99,7 +99,7 @@ pub fn refusal(reflection: &Reflection) -> Option<String> {
     })
 }
 
-fn disk(found: &Findings) -> Option<Found> {
+fn disk(found: &Findings) -> Option<DetectedAlert> {
     let DiskSpace::Short { free, wanted } = found.room else { return None };
     let mega = |bytes: u64| bytes / (1024 * 1024);
     let message = format!(
@@ -111,7 +111,7 @@ fn disk(found: &Findings) -> Option<Found> {
     Some((TroubleKind::Disk, message, HINT_DISK.to_owned()))
 }
 
-fn identity(found: &Findings) -> Option<Found> {
+fn identity(found: &Findings) -> Option<DetectedAlert> {
     let message = "a second node is running with this node's identity, so records published on \
                    either may reach no other node";
     let hint = "stop the copy, but keep its data folder: records published there may exist \
@@ -119,7 +119,7 @@ fn identity(found: &Findings) -> Option<Found> {
     found.reflection.is_double.then(|| (TroubleKind::Identity, message.to_owned(), hint.to_owned()))
 }
 
-fn agencies(found: &Findings, now: Timestamp) -> Option<Found> {
+fn agencies(found: &Findings, now: Timestamp) -> Option<DetectedAlert> {
     let TurnedAway { times, last_at } = found.turned_away;
     last_at.filter(|at| now.since(*at) < TURNED_AWAY_FOR)?;
     let message = format!(

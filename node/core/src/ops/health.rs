@@ -98,12 +98,12 @@ pub struct Examined<'a> {
 }
 
 /// What was found of a part: how it is, what there is to say, and what to do.
-type Found = (HealthState, String, Option<String>);
+type PartStatus = (HealthState, String, Option<String>);
 
 impl Examined<'_> {
     /// Returns how all parts are, in a language.
     pub fn report(&self, now: Timestamp, language: Language) -> HealthReport {
-        let say = Say(language);
+        let say = Localiser(language);
         let parts = HealthPart::ALL.map(|part| {
             let (state, message, hint) = match part {
                 HealthPart::Service => self.service(say),
@@ -124,7 +124,7 @@ impl Examined<'_> {
         HealthReport { examined_at: now, parts: parts.into() }
     }
 
-    fn service(&self, say: Say) -> Found {
+    fn service(&self, say: Localiser) -> PartStatus {
         let (state, text) = match self.status.state {
             NodeState::Ready => {
                 (HealthState::Good, say.of("Noden är i gång.", "The node is up and running."))
@@ -172,7 +172,7 @@ impl Examined<'_> {
         (state.max(HealthState::Warning), format!("{text} {failed}"), reason.or(Some(hint)))
     }
 
-    fn clock(&self, say: Say) -> Found {
+    fn clock(&self, say: Localiser) -> PartStatus {
         let swedish = [
             "Klockan går fel jämfört med de flesta andra noders.",
             "Ställ klockan, helst med NTP.",
@@ -192,14 +192,14 @@ impl Examined<'_> {
     }
 
     /// Returns a trouble that the node knows of, which it tells in English.
-    fn trouble(&self, say: Say, kind: TroubleKind, swedish: [&str; 2]) -> Option<Found> {
+    fn trouble(&self, say: Localiser, kind: TroubleKind, swedish: [&str; 2]) -> Option<PartStatus> {
         let trouble = self.status.troubles.iter().find(|trouble| trouble.kind == kind)?;
         let [message, hint] = swedish;
         let hint = say.of(hint, trouble.hint.as_str());
         Some((HealthState::Bad, say.of(message, trouble.message.as_str()), Some(hint)))
     }
 
-    fn disk(&self, say: Say) -> Found {
+    fn disk(&self, say: Localiser) -> PartStatus {
         let swedish = [
             "Disken är nästan full, och noden tar inte in vad andra publicerar.",
             "Gör plats på disken med nodens datamapp.",
@@ -230,7 +230,7 @@ impl Examined<'_> {
         (HealthState::Warning, text, Some(hint))
     }
 
-    fn peers(&self, say: Say) -> Found {
+    fn peers(&self, say: Localiser) -> PartStatus {
         let swedish = [
             "En andra nod kör med samma identitet, och vad någon av dem publicerar når kanske \
              ingen.",
@@ -264,7 +264,7 @@ impl Examined<'_> {
         (HealthState::Good, text, None)
     }
 
-    fn reach(&self, say: Say) -> Found {
+    fn reach(&self, say: Localiser) -> PartStatus {
         let inbound = self.peers.iter().filter(|peer| !peer.outbound).count();
         if inbound > 0 {
             let text = say.of(
@@ -289,7 +289,7 @@ impl Examined<'_> {
     }
 
     /// Tells who is known to hold the agency's catalogue.
-    fn copies(&self, say: Say, now: Timestamp) -> Found {
+    fn copies(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let Some(published) = self.published_at else {
             let text = say.of(
                 "Organisationen har inte publicerat något än.",
@@ -345,7 +345,7 @@ impl Examined<'_> {
         (HealthState::Warning, text, Some(hint))
     }
 
-    fn sources(&self, say: Say) -> Found {
+    fn sources(&self, say: Localiser) -> PartStatus {
         let sources = self.status.sources;
         let look = Some(say.of("Se `dela sources`.", "See `dela sources`."));
         let ill = sources.failing + sources.refused + sources.suspicious;
@@ -370,7 +370,7 @@ impl Examined<'_> {
         }
     }
 
-    fn keys(&self, say: Say) -> Found {
+    fn keys(&self, say: Localiser) -> PartStatus {
         let (are_encrypted, have_recovery) =
             (self.folder.has_encrypted_keys(), self.folder.has_recovery_keys());
         let encrypted = if are_encrypted {
@@ -396,7 +396,7 @@ impl Examined<'_> {
         (HealthState::Warning, format!("{encrypted} {text}"), Some(hint))
     }
 
-    fn backup(&self, say: Say, now: Timestamp) -> Found {
+    fn backup(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let hint = || {
             let text = say.of(
                 "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
@@ -424,7 +424,7 @@ impl Examined<'_> {
         (HealthState::Good, text, None)
     }
 
-    fn version(&self, say: Say) -> Found {
+    fn version(&self, say: Localiser) -> PartStatus {
         let own = number(&self.status.version);
         let newer = self.peers.iter().filter_map(|peer| peer.software.as_deref());
         let newer = newer.filter_map(|software| software.strip_prefix("dela/")).map(number);
@@ -454,7 +454,7 @@ impl Examined<'_> {
         (HealthState::Warning, text, Some(hint))
     }
 
-    fn questions(&self, say: Say, now: Timestamp) -> Found {
+    fn questions(&self, say: Localiser, now: Timestamp) -> PartStatus {
         let Some(first) = self.asked.first() else {
             let text = say.of("Ingen väntar på svar.", "No questions are waiting for a reply.");
             return (HealthState::Good, text, None);
@@ -481,7 +481,7 @@ impl Examined<'_> {
         (HealthState::Warning, text, Some(hint))
     }
 
-    fn council(&self, say: Say) -> Found {
+    fn council(&self, say: Localiser) -> PartStatus {
         let (awaiting, applications) = (self.awaiting, self.applications);
         if awaiting == 0 {
             let text = say.of(
@@ -516,9 +516,9 @@ fn number(version: &str) -> Vec<u64> {
 
 /// Speaks one language.
 #[derive(Debug, Clone, Copy)]
-struct Say(Language);
+struct Localiser(Language);
 
-impl Say {
+impl Localiser {
     fn of(self, swedish: impl Into<String>, english: impl Into<String>) -> String {
         match self.0 {
             Language::Swedish => swedish.into(),
@@ -556,8 +556,8 @@ mod tests {
 
     #[test]
     fn time_is_told_in_its_largest_unit() {
-        let english = Say(Language::English);
-        let swedish = Say(Language::Swedish);
+        let english = Localiser(Language::English);
+        let swedish = Localiser(Language::Swedish);
         assert_eq!(english.ago(Duration::from_secs(61)), "1 minute");
         assert_eq!(swedish.ago(Duration::from_secs(2 * DAY + 5)), "2 dagar");
         assert_eq!(swedish.ago(Duration::from_secs(3_600)), "1 timme");

@@ -205,7 +205,7 @@ fn signature(secret: &[u8], id: &str, seconds: u64, body: &str) -> String {
 
 /// What is remembered of something that waits, or did.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Known {
+struct DeliveryState {
     /// When it was first seen: with its id this names the message.
     at: Timestamp,
     is_sent: bool,
@@ -219,7 +219,7 @@ struct Known {
 pub struct Dispatcher {
     webhook: Webhook,
     file: PathBuf,
-    known: BTreeMap<String, Known>,
+    known: BTreeMap<String, DeliveryState>,
     budget: Bucket,
     failures: u32,
     next_try: Timestamp,
@@ -279,7 +279,7 @@ impl Dispatcher {
         for notice in notices {
             let known = self.known.entry(notice.id.clone()).or_insert_with(|| {
                 is_changed = true;
-                Known { at: now, is_sent: false, gone_at: None }
+                DeliveryState { at: now, is_sent: false, gone_at: None }
             });
             is_changed |= known.gone_at.take().is_some();
         }

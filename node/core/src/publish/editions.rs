@@ -14,8 +14,8 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Position, RecordKind, Statement};
 
-use super::own_files::{Intent, Standing, hashes, restricts};
-use super::{PublishError, Publisher, Turn, blocking, file_warnings};
+use super::own_files::{DatasetVisibility, FileIntent, hashes, restricts};
+use super::{PublishError, PublishGuard, Publisher, blocking, file_warnings};
 use crate::files::uploads::{UploadId, Uploads};
 use crate::query::DatasetName;
 use crate::sandbox::Contents;
@@ -228,14 +228,15 @@ impl Publisher {
             newest.tables = contents.await?.tables;
         }
         editions.files.retain(|file| !file.editions.is_empty());
-        let intent = Intent { released, ..Intent::default() };
+        let intent = FileIntent { released, ..FileIntent::default() };
         turn.send_with(vec![without_files(&editions)], intent).await.map(drop)
     }
 
     /// Returns whether access to one of the agency's datasets is restricted.
     pub async fn is_restricted(&self, dataset: EntityId) -> Result<bool, PublishError> {
         let own_files = self.own_files.clone();
-        blocking(move || Ok(matches!(own_files.standing(&dataset)?, Standing::Restricted))).await
+        blocking(move || Ok(matches!(own_files.standing(&dataset)?, DatasetVisibility::Restricted)))
+            .await
     }
 
     async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
@@ -256,7 +257,7 @@ impl Publisher {
     }
 }
 
-impl Turn {
+impl PublishGuard {
     /// Publishes the description of a dataset, a file of it, or both. Returns the position of
     /// the agency's catalogue, and whether the file was a new edition.
     pub(super) async fn share(
@@ -278,7 +279,7 @@ impl Turn {
         }
         let expired: BTreeSet<FileId> = &before - &hashes(&editions.files);
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
-        let intent = Intent { released: expired, uploaded };
+        let intent = FileIntent { released: expired, uploaded };
         // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         let upload = self.store(file).await?;
         let statements: Vec<_> =

@@ -9,7 +9,7 @@ use dela_protocol::edition::Edition;
 use dela_protocol::id::EntityId;
 use tokio_util::sync::CancellationToken;
 
-use super::own_files::{Depth, FileCheck, OwnFiles, Standing, hashes};
+use super::own_files::{DatasetVisibility, Depth, FileCheck, OwnFiles, hashes};
 use super::transaction::withdraw_editions;
 use super::{PublishError, Publisher, ReadFile, blocking};
 use crate::control::status::DriverStatus;
@@ -121,7 +121,7 @@ impl Publisher {
         blocking(move || {
             let _lock = lock;
             let ReadFile { received, tables, name, .. } = read;
-            let is_public = matches!(own_files.standing(&dataset)?, Standing::Public(_));
+            let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
             if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&hash)) {
                 return Ok(false);
             }

@@ -30,11 +30,11 @@ mod trash;
 
 pub use check::{BadFile, Depth, FileCheck};
 use manifest::{Manifest, Manifests};
-pub(crate) use trash::{Origin, Reason, Trash, TrashEntry};
+pub(crate) use trash::{Trash, TrashEntry, TrashOrigin, TrashReason};
 
 /// What a publication means to do to files, beyond what its statements show.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Intent {
+pub(crate) struct FileIntent {
     /// Editions that may be deleted once they are no longer signed.
     pub(crate) released: BTreeSet<FileId>,
     /// An edition that a person uploaded, even if a link has the same bytes.
@@ -43,7 +43,7 @@ pub(crate) struct Intent {
 
 /// The state of one of the agency's datasets.
 #[derive(Debug)]
-pub(crate) enum Standing {
+pub(crate) enum DatasetVisibility {
     /// It is published, and may have files.
     Public(Record),
     /// It is published with restricted access.
@@ -83,12 +83,12 @@ impl OwnFiles {
     }
 
     /// Returns the state of one of the agency's datasets.
-    pub(crate) fn standing(&self, dataset: &EntityId) -> Result<Standing, IndexError> {
+    pub(crate) fn standing(&self, dataset: &EntityId) -> Result<DatasetVisibility, IndexError> {
         Ok(match self.index.reader().newest_of(&self.index.own(), dataset)? {
-            None => Standing::Unknown,
-            Some(record) if record.kind() != RecordKind::Dataset => Standing::Withdrawn,
-            Some(record) if restricts(record.body()) => Standing::Restricted,
-            Some(record) => Standing::Public(record),
+            None => DatasetVisibility::Unknown,
+            Some(record) if record.kind() != RecordKind::Dataset => DatasetVisibility::Withdrawn,
+            Some(record) if restricts(record.body()) => DatasetVisibility::Restricted,
+            Some(record) => DatasetVisibility::Public(record),
         })
     }
 
@@ -147,7 +147,7 @@ impl OwnFiles {
     pub(crate) fn update(
         &self,
         dataset: &EntityId,
-        intent: &Intent,
+        intent: &FileIntent,
     ) -> Result<BTreeSet<FileId>, PublishError> {
         self.forget_check();
         let stored = self.manifests.read(dataset).map_err(PublishError::Disk)?;
@@ -155,11 +155,11 @@ impl OwnFiles {
         let mut before = stored.clone();
         let standing = self.standing(dataset)?;
         let reason = match standing {
-            Standing::Restricted => Reason::Restricted,
-            Standing::Withdrawn => Reason::Withdrawn,
-            Standing::Public(_) | Standing::Unknown => Reason::Unlisted,
+            DatasetVisibility::Restricted => TrashReason::Restricted,
+            DatasetVisibility::Withdrawn => TrashReason::Withdrawn,
+            DatasetVisibility::Public(_) | DatasetVisibility::Unknown => TrashReason::Unlisted,
         };
-        let after = if let Standing::Public(record) = standing {
+        let after = if let DatasetVisibility::Public(record) = standing {
             let mut after = signed;
             after.linked.retain(|hash| Some(*hash) != intent.uploaded);
             let has_uploads = !after.uploaded().is_empty();
@@ -170,7 +170,7 @@ impl OwnFiles {
             before.files.retain(|old| signed.files.iter().all(|file| file.name != old.name));
             before.files.extend(signed.files);
             before.linked.extend(signed.linked);
-            if reason == Reason::Restricted {
+            if reason == TrashReason::Restricted {
                 let record = self.index.reader().newest(dataset).map_err(IndexError::from)?;
                 before.description = record.map(|it| data_encoding::BASE64.encode(it.body()));
             }
@@ -192,7 +192,7 @@ impl OwnFiles {
         before: &Manifest,
         after: &Manifest,
         released: &BTreeSet<FileId>,
-        reason: Reason,
+        reason: TrashReason,
     ) -> io::Result<()> {
         let may_go = &(&hashes(&after.files) | released) | &before.linked;
         for file in &before.files {
@@ -200,7 +200,7 @@ impl OwnFiles {
             file.editions.retain(|edition| !may_go.contains(&edition.file));
             let lost: Vec<FileId> = file.editions.iter().map(|edition| edition.file).collect();
             let description = before.description.clone();
-            let origin = Origin { dataset: *dataset, description, file };
+            let origin = TrashOrigin { dataset: *dataset, description, file };
             self.trash.add(&self.files, &lost, Some(origin), reason)?;
         }
         Ok(())
@@ -218,7 +218,7 @@ impl OwnFiles {
     fn in_use(&self) -> Result<BTreeSet<FileId>, PublishError> {
         let mut used = BTreeSet::new();
         for (dataset, files) in self.all_signed()? {
-            if matches!(self.standing(&dataset)?, Standing::Public(_)) {
+            if matches!(self.standing(&dataset)?, DatasetVisibility::Public(_)) {
                 used.extend(hashes(&files));
             }
         }
@@ -233,8 +233,8 @@ impl OwnFiles {
     pub(crate) fn secure_restricted(&self) -> Result<Vec<EntityId>, PublishError> {
         let (mut restricted, mut lost) = (Vec::new(), BTreeSet::new());
         for dataset in self.all_signed()?.into_keys() {
-            if matches!(self.standing(&dataset)?, Standing::Restricted) {
-                lost.extend(self.update(&dataset, &Intent::default())?);
+            if matches!(self.standing(&dataset)?, DatasetVisibility::Restricted) {
+                lost.extend(self.update(&dataset, &FileIntent::default())?);
                 restricted.push(dataset);
             }
         }
@@ -249,12 +249,12 @@ impl OwnFiles {
         datasets.extend(self.all_signed()?.into_keys());
         let mut lost = BTreeSet::new();
         for dataset in &datasets {
-            lost.extend(self.update(dataset, &Intent::default())?);
+            lost.extend(self.update(dataset, &FileIntent::default())?);
         }
         let unused = &self.files.all().map_err(PublishError::Disk)? - &self.in_use()?;
         let move_away = || {
             for orphan in &unused - &lost {
-                self.trash.add(&self.files, &[orphan], None, Reason::Unlisted)?;
+                self.trash.add(&self.files, &[orphan], None, TrashReason::Unlisted)?;
             }
             self.files.remove(&unused)
         };

@@ -31,7 +31,7 @@ use dela_store::{Reader, SledStore, StoreError};
 
 mod format;
 
-use format::{Label, read_frame, write_frame};
+use format::{BackupMetadata, read_frame, write_frame};
 
 /// How often an export starts again because the agency published meanwhile.
 const EXPORT_TRIES_MAX: usize = 20;
@@ -45,7 +45,7 @@ pub fn export(
 ) -> io::Result<()> {
     let head = || reader.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
     let had_peers = reader.catalogues().iter().any(|catalogue| catalogue.id() != own);
-    let label = serde_json::to_vec(&Label { federation: Some(federation), had_peers })?;
+    let label = serde_json::to_vec(&BackupMetadata { federation: Some(federation), had_peers })?;
     for _ in 0..EXPORT_TRIES_MAX {
         // Bytes of an earlier try may remain after the last frame, where they are never read.
         out.rewind()?;
@@ -67,7 +67,7 @@ pub fn export(
 
 /// Writes descriptions that are not signed, which is all that a backup of release 0.1.0 has.
 pub fn write_unsigned(statements: &[Statement], out: &mut impl Write) -> io::Result<()> {
-    write_frame(out, format::LABEL, &serde_json::to_vec(&Label::default())?)?;
+    write_frame(out, format::LABEL, &serde_json::to_vec(&BackupMetadata::default())?)?;
     for Statement { kind, body, .. } in statements {
         write_frame(out, format::STATEMENT, &[&[kind.number()], body.as_slice()].concat())?;
     }
@@ -77,7 +77,7 @@ pub fn write_unsigned(statements: &[Statement], out: &mut impl Write) -> io::Res
 /// The catalogue from a backup, with every signature verified.
 #[derive(Debug, Default)]
 pub struct BackupRecords {
-    label: Label,
+    label: BackupMetadata,
     head: Option<Head>,
     records: Vec<Record>,
     unsigned: Vec<Statement>,

@@ -13,7 +13,7 @@ use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::shares::Kept;
+use super::shares::SourceEntities;
 use super::transaction::ends_files;
 use super::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
 use crate::query::{Index, IndexError, dataset_kind};
@@ -66,7 +66,7 @@ impl Held {
 #[derive(Debug)]
 pub struct Part {
     /// What is left as it is, whatever was read.
-    pub(crate) left: Kept,
+    pub(crate) left: SourceEntities,
     /// What is withdrawn.
     pub(crate) withdraw: Withdraw,
     /// Whether what is new waits.

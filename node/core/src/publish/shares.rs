@@ -47,22 +47,22 @@ impl Shares {
     }
 
     /// Returns what is kept by any source.
-    pub(crate) fn all(&self) -> Kept {
-        Kept(self.matching(|_| true))
+    pub(crate) fn all(&self) -> SourceEntities {
+        SourceEntities(self.matching(|_| true))
     }
 
     /// Returns what is kept by the sources added before this one.
-    pub(crate) fn before(&self, source: &str) -> Kept {
+    pub(crate) fn before(&self, source: &str) -> SourceEntities {
         let mut is_older = true;
-        Kept(self.matching(|share| {
+        SourceEntities(self.matching(|share| {
             is_older &= share.source != source;
             is_older
         }))
     }
 
     /// Returns what is kept by any source but this one.
-    pub(crate) fn beside(&self, source: &str) -> Kept {
-        Kept(self.matching(|share| share.source != source))
+    pub(crate) fn beside(&self, source: &str) -> SourceEntities {
+        SourceEntities(self.matching(|share| share.source != source))
     }
 
     fn matching(&self, mut wanted: impl FnMut(&Share) -> bool) -> Vec<Arc<BTreeSet<EntityId>>> {
@@ -73,9 +73,9 @@ impl Shares {
 
 /// What some of the sources keep.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Kept(Vec<Arc<BTreeSet<EntityId>>>);
+pub(crate) struct SourceEntities(Vec<Arc<BTreeSet<EntityId>>>);
 
-impl Kept {
+impl SourceEntities {
     /// Returns whether one of them keeps an entity.
     pub(crate) fn contains(&self, entity: &EntityId) -> bool {
         self.0.iter().any(|entities| entities.contains(entity))

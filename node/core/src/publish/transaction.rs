@@ -13,21 +13,21 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
-use super::own_files::{Intent, restricts};
+use super::own_files::{FileIntent, restricts};
 use super::plan::{Held, Part, Plan};
 use super::{ImportOutcome, PublishError, Publisher, blocking};
 use crate::control::command::{Command, Published};
 
 /// The right to publish, until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Turn {
+pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
     _turn: OwnedMutexGuard<()>,
 }
 
 /// What is to be said, and the report of it.
 #[derive(Debug)]
-pub(crate) struct Planned {
+pub(crate) struct PlannedPublication {
     pub(super) statements: Vec<Statement>,
     /// What was read, and what saying it changes.
     pub(crate) report: ImportReport,
@@ -43,14 +43,14 @@ pub(crate) struct Planned {
 
 impl Publisher {
     /// Waits for its turn.
-    pub(crate) async fn turn(&self) -> Result<Turn, PublishError> {
+    pub(crate) async fn turn(&self) -> Result<PublishGuard, PublishError> {
         let turn = Arc::clone(&self.turn).lock_owned().await;
         self.refuse_while_recovering()?;
-        Ok(Turn { publisher: self.clone(), _turn: turn })
+        Ok(PublishGuard { publisher: self.clone(), _turn: turn })
     }
 }
 
-impl Turn {
+impl PublishGuard {
     /// Reads what the agency offers.
     pub(crate) async fn held(&self) -> Result<Held, PublishError> {
         let index = self.publisher.index.clone();
@@ -64,7 +64,7 @@ impl Turn {
         reading: Arc<Reading>,
         part: Part,
         dry_run: bool,
-    ) -> Result<Planned, PublishError> {
+    ) -> Result<PlannedPublication, PublishError> {
         let publisher = self.publisher.clone();
         blocking(move || {
             let plan = Plan::new(&held, &reading.statements, &part, &publisher)?;
@@ -72,14 +72,17 @@ impl Turn {
             let (left, held_back) = (plan.left, plan.held_back);
             let files = plan.files.clone();
             let (statements, report) = plan.into_report(&reading.account.report, dry_run);
-            Ok(Planned { statements, report, files, left, held_back, shrinks })
+            Ok(PlannedPublication { statements, report, files, left, held_back, shrinks })
         })
         .await
     }
 
     /// Says what was planned, and returns the report of it.
-    pub(crate) async fn carry_out(&self, planned: Planned) -> Result<ImportOutcome, PublishError> {
-        let Planned { statements, mut report, files, .. } = planned;
+    pub(crate) async fn carry_out(
+        &self,
+        planned: PlannedPublication,
+    ) -> Result<ImportOutcome, PublishError> {
+        let PlannedPublication { statements, mut report, files, .. } = planned;
         report.position = if report.dry_run || statements.is_empty() {
             self.position().await?
         } else {
@@ -90,18 +93,19 @@ impl Turn {
 
     /// Signs statements. Uploaded files that lose their record move to the trash.
     pub(super) async fn send(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
-        self.send_with(statements, Intent::default()).await
+        self.send_with(statements, FileIntent::default()).await
     }
 
     /// Signs statements, and updates the files of the datasets that they concern.
     pub(super) async fn send_with(
         &self,
         statements: Vec<Statement>,
-        intent: Intent,
+        intent: FileIntent,
     ) -> Result<Published, PublishError> {
         let publisher = self.publisher.clone();
-        let prepared = blocking(move || Prepared::new(&publisher, statements));
-        let Prepared { statements, datasets, mut lost, is_redescribed } = prepared.await?;
+        let prepared = blocking(move || PreparedPublication::new(&publisher, statements));
+        let PreparedPublication { statements, datasets, mut lost, is_redescribed } =
+            prepared.await?;
         let (reply, answer) = oneshot::channel();
         let command = Command::Publish { statements, reply };
         self.publisher.commands.send(command).await.map_err(|_| PublishError::Stopped)?;
@@ -130,7 +134,7 @@ impl Turn {
 }
 
 /// A publication, completed with its effects on files.
-struct Prepared {
+struct PreparedPublication {
     statements: Vec<Statement>,
     /// The datasets that have or get files.
     datasets: BTreeSet<EntityId>,
@@ -140,7 +144,7 @@ struct Prepared {
     is_redescribed: bool,
 }
 
-impl Prepared {
+impl PreparedPublication {
     /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted.
     fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
         let (own, own_files) = (publisher.index.own(), &publisher.own_files);
@@ -165,7 +169,7 @@ impl Prepared {
         // The manifests must describe the files as they are now, before the records change.
         let mut lost = BTreeSet::new();
         for dataset in &datasets {
-            lost.extend(own_files.update(dataset, &Intent::default())?);
+            lost.extend(own_files.update(dataset, &FileIntent::default())?);
         }
         Ok(Self { statements, datasets, lost, is_redescribed })
     }

@@ -10,7 +10,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::editions::{UploadReport, add};
-use super::own_files::{Origin, Standing, TrashEntry, hashes};
+use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
 use super::{PublishError, Publisher, ReadFile, blocking};
 use crate::query::DatasetName;
 
@@ -174,9 +174,9 @@ impl Publisher {
         let dataset = entry.origin().ok_or(TrashError::UnknownOrigin)?.dataset;
         let own_files = self.own_files.clone();
         match blocking(move || Ok(own_files.standing(&dataset)?)).await? {
-            Standing::Public(_) | Standing::Restricted => Ok((dataset, None)),
-            Standing::Withdrawn | Standing::Unknown => {
-                let description = entry.origin().and_then(Origin::description);
+            DatasetVisibility::Public(_) | DatasetVisibility::Restricted => Ok((dataset, None)),
+            DatasetVisibility::Withdrawn | DatasetVisibility::Unknown => {
+                let description = entry.origin().and_then(TrashOrigin::description);
                 let description = description.ok_or(TrashError::UnknownOrigin)?;
                 Ok((dataset, Some(Statement::describe(RecordKind::Dataset, &description))))
             }

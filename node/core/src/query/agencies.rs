@@ -54,10 +54,10 @@ pub struct AgencyRequest {
 /// What agencies say of themselves, and as of when: one for each agency that is
 /// held, of which there are at most
 /// [`AGENCIES_MAX`](dela_protocol::limits::AGENCIES_MAX).
-pub(super) type Profiles = Mutex<BTreeMap<AgencyId, (AsOf, Profile)>>;
+pub(super) type Profiles = Mutex<BTreeMap<AgencyId, (CatalogueVersion, Profile)>>;
 
 /// What says that nothing has come from an agency since.
-type AsOf = (Position, Position, Digest);
+type CatalogueVersion = (Position, Position, Digest);
 
 /// What the frame around each page says of the node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -210,7 +210,7 @@ impl Index {
     pub(super) fn catalogue(&self, agency: &AgencyId) -> Result<Arc<Catalogue>, IndexError> {
         let found = self.shown_catalogue(agency);
         let Some(found) = found else {
-            self.demand_recovered()?;
+            self.ensure_recovered()?;
             return Err(IndexError::NoAgency(agency.to_string()));
         };
         Ok(found)
@@ -267,7 +267,7 @@ impl Index {
     /// been here in full.
     pub fn whole_catalogue(&self, agency: &AgencyId) -> Result<Arc<Catalogue>, IndexError> {
         if *agency == self.parts.own {
-            self.demand_recovered()?;
+            self.ensure_recovered()?;
         }
         let catalogue = self.catalogue(agency)?;
         if catalogue.head.is_none() {

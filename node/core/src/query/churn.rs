@@ -24,7 +24,7 @@ const CHANGES_PER_STEP: usize = 10_000;
 
 /// What was seen in the log of one agency.
 #[derive(Debug, Clone, Copy, Default)]
-struct Seen {
+struct AgencyChurn {
     /// Entities of which there is a record now.
     live: u64,
     /// Entities that are withdrawn now.
@@ -33,7 +33,7 @@ struct Seen {
 
 /// Works out what happened to a catalogue that had `before` records and has
 /// `after`.
-fn churn_of(before: u64, after: u64, seen: Seen) -> Churn {
+fn churn_of(before: u64, after: u64, seen: AgencyChurn) -> Churn {
     let grown = after.saturating_sub(before);
     let shrunk = before.saturating_sub(after);
     // Beside what grew, what was withdrawn had to be made up for. What is
@@ -97,8 +97,8 @@ impl Index {
         after: u64,
         through: u64,
         held: &BTreeMap<AgencyId, u64>,
-    ) -> Result<BTreeMap<AgencyId, Seen>, IndexError> {
-        let mut seen: BTreeMap<AgencyId, Seen> = BTreeMap::new();
+    ) -> Result<BTreeMap<AgencyId, AgencyChurn>, IndexError> {
+        let mut seen: BTreeMap<AgencyId, AgencyChurn> = BTreeMap::new();
         let mut after = after;
         while after < through {
             let changes = self.parts.reader.changes_after(after, CHANGES_PER_STEP)?;
@@ -142,7 +142,7 @@ mod tests {
 
     fn churn(before: u64, after: u64, live: u64, withdrawn: u64) -> (u64, u64, u64) {
         let Churn { created, changed, withdrawn } =
-            churn_of(before, after, Seen { live, withdrawn });
+            churn_of(before, after, AgencyChurn { live, withdrawn });
         (created, changed, withdrawn)
     }
 

@@ -39,10 +39,14 @@ pub async fn follow(index: Index, history: History, stop: CancellationToken) {
 }
 
 /// What a look was at: the day, and the last change in the index.
-type Seen = (String, u64);
+type DailyCacheKey = (String, u64);
 
 /// Keeps the state of today, unless it was seen already.
-fn look(index: &Index, history: &History, seen: Option<&Seen>) -> Result<Seen, String> {
+fn look(
+    index: &Index,
+    history: &History,
+    seen: Option<&DailyCacheKey>,
+) -> Result<DailyCacheKey, String> {
     let date = Day::of(now()).to_string();
     let last_change = index.last_change().map_err(|error| error.to_string())?;
     let now = (date, last_change);

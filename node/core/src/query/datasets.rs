@@ -178,7 +178,7 @@ impl Index {
     /// Returns what the agencies say about one IRI: each has an entry of its
     /// own.
     pub fn about_iri(&self, iri: &str) -> Result<SearchPage, IndexError> {
-        self.demand_recovered()?;
+        self.ensure_recovered()?;
         let mut contexts = BTreeMap::new();
         let mut datasets = Vec::new();
         for record in self.records_about(iri)? {
@@ -263,8 +263,8 @@ impl Index {
             DatasetName::Iri(iri) => only(name, self.records_about(iri)?)?,
         };
         let Some(record) = record else {
-            self.demand_shown(name)?;
-            self.demand_recovered()?;
+            self.ensure_visible(name)?;
+            self.ensure_recovered()?;
             return Err(IndexError::NotFound(shown(name)));
         };
         if record.kind() == RecordKind::Withdrawal {

@@ -30,19 +30,19 @@ const ENTITIES_PER_PAGE_MAX: usize = 10_000;
 
 /// Which change of each entity is its newest.
 #[derive(Debug, Default)]
-pub(super) struct Newest {
+pub(super) struct LatestChanges {
     through: u64,
-    changes: HashMap<EntityId, Mark>,
+    changes: HashMap<EntityId, ChangeMark>,
 }
 
 /// The number of a change, and whether it is the first of its entity in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Mark {
+struct ChangeMark {
     number: u64,
     is_first: bool,
 }
 
-impl Newest {
+impl LatestChanges {
     /// Takes in what was added to the log.
     fn follow(&mut self, reader: &Reader) -> Result<(), StoreError> {
         loop {
@@ -51,7 +51,7 @@ impl Newest {
             self.through = last.number;
             for change in changes {
                 let is_first = !self.changes.contains_key(&change.entity);
-                self.changes.insert(change.entity, Mark { number: change.number, is_first });
+                self.changes.insert(change.entity, ChangeMark { number: change.number, is_first });
             }
         }
     }
@@ -97,7 +97,7 @@ pub struct Reach {
 impl Index {
     /// Returns how far the log of changes reaches.
     pub fn reach(&self) -> Result<Reach, IndexError> {
-        self.demand_recovered()?;
+        self.ensure_recovered()?;
         let reader = &self.parts.reader;
         // In this order: what is added meanwhile is no part of it.
         let last = reader.last_change()?;
@@ -114,7 +114,7 @@ impl Index {
     /// Returns the activities among the changes from `first` to `last` that are
     /// the newest of their entities.
     pub fn activities(&self, first: u64, last: u64) -> Result<Vec<Activity>, IndexError> {
-        self.demand_recovered()?;
+        self.ensure_recovered()?;
         let count = last.saturating_add(1).saturating_sub(first);
         let count = usize::try_from(count).unwrap_or(usize::MAX);
         let mut changes = self.parts.reader.changes_after(first.saturating_sub(1), count)?;
@@ -138,7 +138,7 @@ impl Index {
         after: Option<EntityId>,
         limit: usize,
     ) -> Result<(Vec<Activity>, Option<EntityId>), IndexError> {
-        self.demand_recovered()?;
+        self.ensure_recovered()?;
         let reader = &self.parts.reader;
         let first = reader.first_change()?;
         if first <= 1 {
@@ -182,7 +182,7 @@ impl Index {
     fn marks(
         &self,
         entities: impl Iterator<Item = EntityId>,
-    ) -> Result<BTreeMap<EntityId, Mark>, IndexError> {
+    ) -> Result<BTreeMap<EntityId, ChangeMark>, IndexError> {
         let mut newest = self.newest.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         newest.follow(&self.parts.reader)?;
         let known = |entity: EntityId| Some((entity, *newest.changes.get(&entity)?));

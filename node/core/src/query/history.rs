@@ -87,13 +87,13 @@ pub struct History {
 struct Inner {
     /// Where it is kept; nowhere in tests.
     file: Option<PathBuf>,
-    kept: Mutex<Kept>,
+    kept: Mutex<StoredHistory>,
 }
 
 /// What is kept, how many lines of the file it takes, and how far the log of
 /// changes was counted into it.
 #[derive(Debug, Default)]
-struct Kept {
+struct StoredHistory {
     days: Days,
     lines: usize,
     counted: Option<LogPosition>,
@@ -138,12 +138,12 @@ impl History {
                     put(days.entry(agency).or_default(), point);
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "skipped an unreadable line in the history file")
+                    tracing::warn!(%error, "skipped an unreadable line in the history file");
                 }
             }
         }
         bound(&mut days);
-        let kept = Mutex::new(Kept { days, lines, counted: reached });
+        let kept = Mutex::new(StoredHistory { days, lines, counted: reached });
         Self { inner: Arc::new(Inner { file: Some(file.to_owned()), kept }) }
     }
 

@@ -16,7 +16,7 @@ use dela_protocol::record::{Record, RecordKind};
 use dela_search::Tally;
 
 use super::{DatasetName, Described, Index, IndexError};
-use crate::links::Tested;
+use crate::links::CheckedCounts;
 
 impl Index {
     /// Returns what one agency's descriptions score, or those of all.
@@ -179,7 +179,7 @@ fn test_links(
 }
 
 /// Says of an agency's distributions how many answer, of those that were asked.
-fn tell_of_links(indicators: &mut [IndicatorShare], tested: Tested) {
+fn tell_of_links(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
     for ((name, _), (met, missed)) in STATUSES.into_iter().zip([tested.access, tested.download]) {
         let asked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
         for one in asked {

@@ -25,13 +25,13 @@ use super::visible::VisibleReader;
 #[derive(Debug, Clone)]
 pub struct SearchSource {
     reader: VisibleReader,
-    names: Arc<Mutex<Names>>,
+    names: Arc<Mutex<AgencyNameCache>>,
 }
 
 /// The names of agencies, as they were after the change of that number: thousands of datasets in
 /// a row are of one agency.
 #[derive(Debug, Default)]
-struct Names {
+struct AgencyNameCache {
     at: u64,
     known: BTreeMap<AgencyId, String>,
 }
@@ -46,7 +46,7 @@ impl SearchSource {
         let last = self.reader.last_change()?;
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         if names.at != last {
-            *names = Names { at: last, known: BTreeMap::new() };
+            *names = AgencyNameCache { at: last, known: BTreeMap::new() };
         }
         if let Some(name) = names.known.get(agency) {
             return Ok(name.clone());

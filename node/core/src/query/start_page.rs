@@ -78,7 +78,7 @@ pub struct AgencyNews {
 
 /// News as they were last made: of which state of the index, and on which day.
 #[derive(Debug)]
-pub(super) struct Kept {
+pub(super) struct CachedNews {
     of: (State, Day),
     news: Arc<News>,
 }
@@ -114,11 +114,11 @@ impl Index {
         let of = (self.now()?, today);
         // Held while looking: who asks meanwhile waits instead of looking, too.
         let mut kept = self.news.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(Kept { news, .. }) = kept.as_ref().filter(|kept| kept.of == of) {
+        if let Some(CachedNews { news, .. }) = kept.as_ref().filter(|kept| kept.of == of) {
             return Ok(Arc::clone(news));
         }
         let news = Arc::new(self.find_news(today)?);
-        *kept = Some(Kept { of, news: Arc::clone(&news) });
+        *kept = Some(CachedNews { of, news: Arc::clone(&news) });
         Ok(news)
     }
 
@@ -146,7 +146,7 @@ impl Index {
                 }
                 is_fresh |= on > begin;
                 let (agency, title) = (record.agency(), resource.title);
-                changes.push((agency, Changed { datasets: 1, latest, title, on }));
+                changes.push((agency, AgencyChanges { datasets: 1, latest, title, on }));
             }
             query.after = hits.next;
             if query.after.is_none() {
@@ -156,7 +156,7 @@ impl Index {
         }
         changes.retain(|(_, changed)| !is_fresh || changed.on > begin);
         let mut agencies = Vec::new();
-        for (agency, Changed { datasets, latest, title, on }) in by_agency(changes) {
+        for (agency, AgencyChanges { datasets, latest, title, on }) in by_agency(changes) {
             let name = self.profile(&agency)?.name;
             agencies.push(AgencyNews { agency, name, datasets, latest, title, on });
         }
@@ -173,7 +173,7 @@ fn changed_on(resource: &Resource) -> Option<Day> {
 
 /// What an agency changed: one dataset, or several of which it is the latest.
 #[derive(Debug)]
-struct Changed {
+struct AgencyChanges {
     datasets: u64,
     latest: EntityId,
     title: Vec<Text>,
@@ -181,11 +181,11 @@ struct Changed {
 }
 
 /// Joins what each agency changed in the seven days that end with its last change.
-fn by_agency(mut changes: Vec<(AgencyId, Changed)>) -> BTreeMap<AgencyId, Changed> {
+fn by_agency(mut changes: Vec<(AgencyId, AgencyChanges)>) -> BTreeMap<AgencyId, AgencyChanges> {
     changes.sort_by_key(|(_, changed)| Reverse(changed.on));
-    let mut agencies: BTreeMap<AgencyId, Changed> = BTreeMap::new();
+    let mut agencies: BTreeMap<AgencyId, AgencyChanges> = BTreeMap::new();
     for (agency, changed) in changes {
-        let last = agencies.entry(agency).or_insert(Changed { datasets: 0, ..changed });
+        let last = agencies.entry(agency).or_insert(AgencyChanges { datasets: 0, ..changed });
         last.datasets += u64::from(changed.on > last.on.before(NEWS_DAYS));
     }
     agencies
@@ -200,7 +200,7 @@ mod tests {
         let (one, two) = (AgencyId::from_bytes([1; 32]), AgencyId::from_bytes([2; 32]));
         let changed = |agency, number, on| {
             let (latest, on) = (EntityId::from_bytes([number; 16]), Day::parse(on).unwrap());
-            (agency, Changed { datasets: 1, latest, title: Vec::new(), on })
+            (agency, AgencyChanges { datasets: 1, latest, title: Vec::new(), on })
         };
         let found = by_agency(vec![
             changed(one, 1, "2026-11-20"),

@@ -65,14 +65,14 @@ impl UsageTotals {
 
 /// What was added up, and up to which change.
 #[derive(Debug, Default)]
-pub(super) struct Added {
+pub(super) struct CachedTotals {
     through: u64,
-    months: BTreeMap<String, Arc<Month>>,
+    months: BTreeMap<String, Arc<MonthTotals>>,
 }
 
 /// A month, added up over agencies.
 #[derive(Debug, Default)]
-struct Month {
+struct MonthTotals {
     /// By whose datasets they are.
     datasets: BTreeMap<AgencyId, BTreeMap<EntityId, UsageTotals>>,
     /// How many of these there are.
@@ -83,7 +83,7 @@ struct Month {
     searches: BTreeMap<String, (u64, u64)>,
 }
 
-impl Month {
+impl MonthTotals {
     fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> UsageTotals {
         let Some(agency) = agency else { return self.all };
         let own = self.datasets.get(agency);
@@ -99,7 +99,7 @@ impl Month {
 }
 
 /// What people look for in vain, as it was last found: of which state of the index and day.
-pub(super) type KeptSearches = Option<((State, Day), Arc<Vec<Sought>>)>;
+pub(super) type CachedSearches = Option<((State, Day), Arc<Vec<Sought>>)>;
 
 impl Index {
     /// Returns how often a dataset of an agency was used in the last twelve whole months, or all
@@ -250,7 +250,7 @@ impl Index {
     }
 
     /// Returns the last twelve whole months, the oldest first.
-    fn months(&self, today: Day) -> Result<Vec<(String, Arc<Month>)>, IndexError> {
+    fn months(&self, today: Day) -> Result<Vec<(String, Arc<MonthTotals>)>, IndexError> {
         let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
         names.reverse();
         // Held while adding up, as for searches.
@@ -303,8 +303,8 @@ impl Index {
         &self,
         name: &str,
         whose: &mut BTreeMap<EntityId, AgencyId>,
-    ) -> Result<Month, IndexError> {
-        let mut month = Month::default();
+    ) -> Result<MonthTotals, IndexError> {
+        let mut month = MonthTotals::default();
         for catalogue in self.catalogues() {
             let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
             let mut all = counts.others;
@@ -356,7 +356,7 @@ impl Index {
 
 /// Returns the sums of months, without the datasets.
 fn report(
-    months: &[(String, Arc<Month>)],
+    months: &[(String, Arc<MonthTotals>)],
     agency: Option<&AgencyId>,
     dataset: Option<&EntityId>,
 ) -> CountReport {

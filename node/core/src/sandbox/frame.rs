@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// A document that a reader wants.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Wanted {
+pub(super) struct FetchRequest {
     pub(crate) address: String,
     pub(super) accept: String,
     pub(super) bytes_max: usize,
@@ -19,7 +19,7 @@ pub(super) struct Wanted {
 
 /// How it was answered.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Answered {
+pub(super) enum FetchResponse {
     NotModified,
     /// The document and its `Link` headers. Its body follows.
     Found(Document, Vec<String>),
@@ -28,7 +28,7 @@ pub(super) enum Answered {
 
 /// What a frame is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum FrameKind {
     /// To the reader: what is to be read (JSON).
     Task,
     /// To the reader: a file, or the body of a document.
@@ -47,7 +47,7 @@ pub(super) enum Kind {
     Unreadable,
 }
 
-impl Kind {
+impl FrameKind {
     const ALL: [Self; 8] = [
         Self::Task,
         Self::Body,
@@ -90,15 +90,15 @@ impl Kind {
 pub(super) const HEADER_BYTES: usize = 5;
 
 /// Returns the header of a frame.
-pub(super) fn header(kind: Kind, body: &[u8]) -> [u8; HEADER_BYTES] {
+pub(super) fn header(kind: FrameKind, body: &[u8]) -> [u8; HEADER_BYTES] {
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX).to_be_bytes();
     let [a, b, c, d] = length;
     [kind.letter(), a, b, c, d]
 }
 
 /// Reads a header: what follows and how long it is; `None` for what is none.
-pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(Kind, usize)> {
-    let kind = Kind::ALL.into_iter().find(|kind| kind.letter() == letter)?;
+pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(FrameKind, usize)> {
+    let kind = FrameKind::ALL.into_iter().find(|kind| kind.letter() == letter)?;
     let length = usize::try_from(u32::from_be_bytes([a, b, c, d])).ok()?;
     Some((kind, length)).filter(|_| length <= kind.bytes_max())
 }

@@ -17,7 +17,7 @@ use super::{ReadError, Sandbox, on_thread};
 
 /// What is to be made of the words of a server.
 #[derive(Debug, Clone)]
-pub struct Said {
+pub struct StatisticsTask {
     /// How many numbers may be asked for.
     pub(crate) cells_max: u64,
     /// Where the table is.
@@ -27,7 +27,7 @@ pub struct Said {
     pub(crate) metadata_bytes: Option<usize>,
 }
 
-impl Said {
+impl StatisticsTask {
     fn read(&self, said: &[u8], to: &mut dyn Write) -> io::Result<()> {
         let length = self.metadata_bytes.unwrap_or(said.len());
         let Some((metadata, answer)) = said.split_at_checked(length) else { return Ok(()) };
@@ -49,7 +49,7 @@ pub fn serve_statistics(mut arguments: impl Iterator<Item = OsString>) -> ExitCo
     let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
     let (cells_max, address, metadata_bytes) = (argument(), argument(), argument());
     let Ok(cells_max) = cells_max.parse() else { return ExitCode::FAILURE };
-    let said = Said { cells_max, address, metadata_bytes: metadata_bytes.parse().ok() };
+    let said = StatisticsTask { cells_max, address, metadata_bytes: metadata_bytes.parse().ok() };
     serve_file(|file, to| said.read(file, to))
 }
 
@@ -59,7 +59,7 @@ impl Sandbox {
     pub(crate) async fn statistics(
         &self,
         file: &Path,
-        said: Said,
+        said: StatisticsTask,
         to: &Path,
     ) -> Result<bool, ReadError> {
         let not_started = ReadError::NotStarted;

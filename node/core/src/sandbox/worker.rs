@@ -13,7 +13,7 @@ use dela_catalogue::reading::{self, Place, Task};
 use dela_os::subprocess::{EXIT_PANICKED, confine};
 
 use super::frame;
-use super::frame::{Answered, Kind, Wanted};
+use super::frame::{FetchRequest, FetchResponse, FrameKind};
 
 /// Does what a reader is started for.
 pub fn serve() -> ExitCode {
@@ -46,36 +46,36 @@ impl Pipes {
 
     fn serve(mut self) -> io::Result<()> {
         // The node's own words.
-        let task: Task = serde_json::from_slice(&self.hear(Kind::Task)?)?;
+        let task: Task = serde_json::from_slice(&self.hear(FrameKind::Task)?)?;
         confine(super::limits(&task))?;
         let file = match task.place {
-            Place::File { .. } => self.hear(Kind::Body)?,
+            Place::File { .. } => self.hear(FrameKind::Body)?,
             Place::Address { .. } => Vec::new(),
         };
-        let web = Asking(RefCell::new(self));
+        let web = ProxiedWeb(RefCell::new(self));
         let read = reading::read(&task, &file, &web);
-        let Asking(pipes) = web;
+        let ProxiedWeb(pipes) = web;
         let mut pipes = pipes.into_inner();
         match read {
-            Ok(None) => pipes.send(Kind::Unchanged, &[])?,
+            Ok(None) => pipes.send(FrameKind::Unchanged, &[])?,
             Ok(Some(reading)) => {
                 for statement in &reading.statements {
                     let body = [&[statement.kind.number()], statement.body.as_slice()].concat();
-                    pipes.send(Kind::Statement, &body)?;
+                    pipes.send(FrameKind::Statement, &body)?;
                 }
-                pipes.send(Kind::Done, &serde_json::to_vec(&reading.account)?)?;
+                pipes.send(FrameKind::Done, &serde_json::to_vec(&reading.account)?)?;
             }
-            Err(error) => pipes.send(Kind::Unreadable, &serde_json::to_vec(&error)?)?,
+            Err(error) => pipes.send(FrameKind::Unreadable, &serde_json::to_vec(&error)?)?,
         }
         pipes.to.flush()
     }
 
-    fn send(&mut self, kind: Kind, body: &[u8]) -> io::Result<()> {
+    fn send(&mut self, kind: FrameKind, body: &[u8]) -> io::Result<()> {
         self.to.write_all(&frame::header(kind, body))?;
         self.to.write_all(body)
     }
 
-    fn hear(&mut self, expected: Kind) -> io::Result<Vec<u8>> {
+    fn hear(&mut self, expected: FrameKind) -> io::Result<Vec<u8>> {
         let mut header = [0; frame::HEADER_BYTES];
         self.from.read_exact(&mut header)?;
         match frame::read_header(header) {
@@ -92,28 +92,29 @@ impl Pipes {
         &mut self,
         request: &Request<'_>,
     ) -> io::Result<Result<(Answer, Vec<String>), FetchError>> {
-        let wanted = Wanted {
+        let wanted = FetchRequest {
             address: request.address.to_owned(),
             accept: request.accept.to_owned(),
             bytes_max: request.bytes_max,
             known: request.known.cloned(),
         };
-        self.send(Kind::Want, &serde_json::to_vec(&wanted)?)?;
+        self.send(FrameKind::Want, &serde_json::to_vec(&wanted)?)?;
         self.to.flush()?;
-        Ok(match serde_json::from_slice(&self.hear(Kind::Answer)?)? {
-            Answered::NotModified => Ok((Answer::NotModified, Vec::new())),
-            Answered::Failed(error) => Err(error),
-            Answered::Found(document, links) => {
-                Ok((Answer::Found(Document { body: self.hear(Kind::Body)?, ..document }), links))
-            }
+        Ok(match serde_json::from_slice(&self.hear(FrameKind::Answer)?)? {
+            FetchResponse::NotModified => Ok((Answer::NotModified, Vec::new())),
+            FetchResponse::Failed(error) => Err(error),
+            FetchResponse::Found(document, links) => Ok((
+                Answer::Found(Document { body: self.hear(FrameKind::Body)?, ..document }),
+                links,
+            )),
         })
     }
 }
 
 /// The web, as the node lets a reader see it.
-struct Asking(RefCell<Pipes>);
+struct ProxiedWeb(RefCell<Pipes>);
 
-impl Fetch for Asking {
+impl Fetch for ProxiedWeb {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         Ok(self.get_with_links(request)?.0)
     }

@@ -28,21 +28,21 @@ const DIGITS_MAX: usize = 4;
 
 /// What was searched for in vain.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Searches {
+pub(super) struct FailedSearches {
     /// Makes the hashes by which searches are known until they may be kept.
     key: Option<[u8; 32]>,
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: BTreeMap<u64, PendingSearch>,
     /// The words that are kept, and their days.
-    named: BTreeMap<String, Days>,
+    named: BTreeMap<String, DayMask>,
 }
 
 /// Days of a month, a bit for each.
-type Days = u32;
+type DayMask = u32;
 
 /// A search whose words are not kept yet.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-struct Waiting {
-    days: Days,
+struct PendingSearch {
+    days: DayMask,
     /// Whether several visitors asked on one day.
     is_of_several: bool,
 }
@@ -58,10 +58,10 @@ pub(super) fn countable(typed: &str) -> Option<String> {
     (is_plain && digits <= DIGITS_MAX && has_length).then_some(words)
 }
 
-impl Searches {
+impl FailedSearches {
     /// Counts words that a visitor asks for, for the first time that day.
     pub(super) fn ask(&mut self, words: &str, day: Day) {
-        let today: Days = 1 << day.number().saturating_sub(day.month_begin().number());
+        let today: DayMask = 1 << day.number().saturating_sub(day.month_begin().number());
         if let Some(days) = self.named.get_mut(words) {
             *days |= today;
             return;
@@ -106,7 +106,7 @@ impl Searches {
 
     /// Returns the words that are kept.
     pub(super) fn named(&self) -> Vec<SearchCount> {
-        let days = |days: &Days| u8::try_from(days.count_ones()).unwrap_or(31);
+        let days = |days: &DayMask| u8::try_from(days.count_ones()).unwrap_or(31);
         let named = self.named.iter();
         named.map(|(words, at)| SearchCount { words: words.clone(), days: days(at) }).collect()
     }
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn words_are_kept_when_several_ask_on_five_days() {
-        let mut searches = Searches::default();
+        let mut searches = FailedSearches::default();
         for number in 1..=31 {
             searches.ask("anna provsson", day(number));
         }
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn rubbish_pushes_out_rubbish() {
-        let mut searches = Searches::default();
+        let mut searches = FailedSearches::default();
         for number in 1..=4 {
             searches.ask("elpriser", day(number));
         }

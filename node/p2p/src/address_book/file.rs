@@ -18,7 +18,7 @@ use dela_protocol::node_record::NodeRecord;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Book, Entry, PLACES_MAX, Source, address};
+use super::{AddressBook, Entry, PLACES_MAX, Source, address};
 
 /// What the first line begins with.
 const FORM: &str = "dela address book 1 ";
@@ -85,7 +85,7 @@ fn read(path: &Path) -> Result<Vec<Line>, FileError> {
     Ok(lines)
 }
 
-impl Book {
+impl AddressBook {
     /// Takes in what the file at `path` has. Nobody is left out for having
     /// ended or failed: a node that was away long has nothing better.
     pub(crate) fn load(&mut self, path: &Path, federation: &FederationId) -> Result<(), FileError> {

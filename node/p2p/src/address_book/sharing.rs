@@ -14,9 +14,9 @@ use dela_protocol::node_wire::{self, Known, NodesRequest, NodesResponse};
 use dela_protocol::time::Timestamp;
 use libp2p::Multiaddr;
 
-use super::{Book, Entry, address};
+use super::{AddressBook, Entry, address};
 
-impl Book {
+impl AddressBook {
     /// Returns the records to tell a peer seen at `listener`, in the order of
     /// the nodes' ids.
     fn told(&self, listener: &Multiaddr, now: Timestamp) -> Vec<&NodeRecord> {

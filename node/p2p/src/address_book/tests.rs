@@ -51,8 +51,8 @@ fn ordinary(number: u16) -> NodeRecord {
     record(number, 0, &[&at(number)])
 }
 
-fn book() -> Book {
-    Book::new(peer(0), TransportKind::Tcp)
+fn book() -> AddressBook {
+    AddressBook::new(peer(0), TransportKind::Tcp)
 }
 
 fn now() -> Now {
@@ -60,7 +60,7 @@ fn now() -> Now {
 }
 
 /// Takes in a record told by a peer at that place, which is that number.
-fn learn(book: &mut Book, record: NodeRecord, teller: u16, from: &str) -> Learnt {
+fn learn(book: &mut AddressBook, record: NodeRecord, teller: u16, from: &str) -> LearnOutcome {
     book.learn(record, (peer(teller), &place(from)), |_| false, now())
 }
 
@@ -69,29 +69,33 @@ const FAR: &str = "/ip4/192.0.2.9/tcp/1";
 #[test]
 fn a_record_is_taken_in_where_it_is_new_holds_and_reaches_us() {
     let mut book = book();
-    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), Learnt::News);
-    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), Learnt::Nothing, "told before");
+    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), LearnOutcome::News);
+    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), LearnOutcome::Nothing, "told before");
     let moved = record(1, 60, &["/ip4/192.0.2.44/tcp/1"]);
-    assert_eq!(learn(&mut book, moved, 9, FAR), Learnt::News);
-    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), Learnt::Nothing, "older");
+    assert_eq!(learn(&mut book, moved, 9, FAR), LearnOutcome::News);
+    assert_eq!(learn(&mut book, ordinary(1), 9, FAR), LearnOutcome::Nothing, "older");
     let again = record(1, 90, &["/ip4/192.0.2.44/tcp/1"]);
-    assert_eq!(learn(&mut book, again, 9, FAR), Learnt::Renewed);
+    assert_eq!(learn(&mut book, again, 9, FAR), LearnOutcome::Renewed);
 
     let private = record(2, 0, &["/ip4/10.0.0.1/tcp/1"]);
-    assert_eq!(learn(&mut book, private.clone(), 9, FAR), Learnt::Nothing, "not theirs to know");
-    assert_eq!(learn(&mut book, private, 9, "/ip4/10.0.0.7/tcp/1"), Learnt::News);
+    assert_eq!(
+        learn(&mut book, private.clone(), 9, FAR),
+        LearnOutcome::Nothing,
+        "not theirs to know"
+    );
+    assert_eq!(learn(&mut book, private, 9, "/ip4/10.0.0.7/tcp/1"), LearnOutcome::News);
 
     let week = 7 * 24 * 60 * 60;
     let late = Now { wall: WALL.after(Duration::from_secs(week)), ..now() };
     let learnt = book.learn(ordinary(3), (peer(9), &place(FAR)), |_| false, late);
-    assert_eq!(learnt, Learnt::Nothing, "ended");
+    assert_eq!(learnt, LearnOutcome::Nothing, "ended");
     let future = record(3, week, &[]);
-    assert_eq!(learn(&mut book, future, 9, FAR), Learnt::Nothing, "of next week");
+    assert_eq!(learn(&mut book, future, 9, FAR), LearnOutcome::Nothing, "of next week");
 
     let own = record(0, 5, &[]);
-    assert_eq!(learn(&mut book, own.clone(), 9, FAR), Learnt::Ours(own.issued_at()));
+    assert_eq!(learn(&mut book, own.clone(), 9, FAR), LearnOutcome::Ours(own.issued_at()));
     book.introduce(own.clone());
-    assert_eq!(learn(&mut book, own, 9, FAR), Learnt::Nothing);
+    assert_eq!(learn(&mut book, own, 9, FAR), LearnOutcome::Nothing);
     assert_eq!(book.entries.len(), 2);
 }
 
@@ -99,7 +103,7 @@ fn a_record_is_taken_in_where_it_is_new_holds_and_reaches_us() {
 fn addresses_that_cannot_be_dialled_are_kept_for_others_and_not_dialled() {
     let mut book = book();
     let odd = record(1, 0, &["/ip4/192.0.2.1/udp/1/quic-v1", "/pigeon/post", "/ip4/0.0.0.0/tcp/1"]);
-    assert_eq!(learn(&mut book, odd.clone(), 9, FAR), Learnt::News);
+    assert_eq!(learn(&mut book, odd.clone(), 9, FAR), LearnOutcome::News);
     let chosen = book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now());
     assert_eq!(chosen, None);
     let told = book.answer(&everything(), &place(FAR), WALL);
@@ -128,7 +132,10 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
     assert_eq!(book.entries.len(), NODES_MAX);
     // Others are heard all the same, and the one that was reached stays.
     for number in 20_000..20_100 {
-        assert_eq!(learn(&mut book, ordinary(number), 8, "/ip4/198.51.100.1/tcp/1"), Learnt::News);
+        assert_eq!(
+            learn(&mut book, ordinary(number), 8, "/ip4/198.51.100.1/tcp/1"),
+            LearnOutcome::News
+        );
     }
     assert_eq!(book.entries.len(), NODES_MAX);
     assert!(book.entries.contains_key(&peer(1)), "reached");
@@ -145,7 +152,7 @@ fn what_fails_goes_first_and_seeds_never() {
     for number in 1..=u16::try_from(NODES_MAX).unwrap() {
         // All from peers of our own site, which count one by one.
         let learnt = learn(&mut book, ordinary(number), number, "/ip4/10.0.0.7/tcp/1");
-        assert_eq!(learnt, Learnt::News);
+        assert_eq!(learnt, LearnOutcome::News);
     }
     for failing in [17, 18] {
         for _ in 0..FAILURES_MAX {
@@ -154,11 +161,11 @@ fn what_fails_goes_first_and_seeds_never() {
     }
     let seed = |it: &PeerId| *it == peer(17);
     let teller = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
-    assert_eq!(book.learn(ordinary(50_000), teller, seed, now()), Learnt::News);
+    assert_eq!(book.learn(ordinary(50_000), teller, seed, now()), LearnOutcome::News);
     assert!(book.entries.contains_key(&peer(17)) && !book.entries.contains_key(&peer(18)));
     // Nobody fails any more, and nobody has told more than one: no room.
     let teller = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
-    assert_eq!(book.learn(ordinary(50_001), teller, seed, now()), Learnt::Nothing);
+    assert_eq!(book.learn(ordinary(50_001), teller, seed, now()), LearnOutcome::Nothing);
 }
 
 #[test]
@@ -179,7 +186,7 @@ fn the_place_where_a_node_answered_is_not_replaced_by_hearsay() {
 }
 
 /// Counts the tries until a node is forgotten, or for two days.
-fn tries(book: &mut Book) -> (u32, Duration) {
+fn tries(book: &mut AddressBook) -> (u32, Duration) {
     let mut chance = Rng::seeded(1);
     let start = now();
     let mut tries = 0;
@@ -206,7 +213,7 @@ fn a_node_that_never_answers_is_tried_less_and_less() {
     learn(&mut book, ordinary(1), 9, FAR);
     let (told, _) = tries(&mut book);
     assert!((40..80).contains(&told), "{told} tries in two days");
-    let mut met = Book::new(peer(0), TransportKind::Tcp);
+    let mut met = AddressBook::new(peer(0), TransportKind::Tcp);
     met.reached(peer(1), &place(&at(1)), WALL);
     assert!(tries(&mut met).0 > 200, "who answered before is tried more often");
 }
@@ -217,7 +224,7 @@ fn a_new_place_of_our_own_or_of_theirs_forgives_what_failed() {
     let mut chance = Rng::seeded(1);
     learn(&mut book, ordinary(1), 9, FAR);
     book.foreign(&peer(2), Instant::now());
-    let due = |book: &Book| {
+    let due = |book: &AddressBook| {
         book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now()).is_some()
     };
     book.failed(&peer(1), &mut chance, now());
@@ -238,7 +245,7 @@ fn a_new_place_of_our_own_or_of_theirs_forgives_what_failed() {
 fn a_node_that_hangs_up_at_once_is_not_dialled_at_once_again() {
     let mut book = book();
     let mut chance = Rng::seeded(1);
-    let due = |book: &Book, now: Now| {
+    let due = |book: &AddressBook, now: Now| {
         let mut chance = Rng::seeded(1);
         book.choose(|_| false, &BTreeSet::new(), &mut chance, now.instant).is_some()
     };
@@ -280,7 +287,7 @@ fn dials_are_spread_over_networks_and_half_of_them_go_to_who_answered() {
 
 /// Lets one book fetch from another until it has all that it can get; returns
 /// the number of questions.
-fn fetch(to: &mut Book, from: &Book, see: &str) -> usize {
+fn fetch(to: &mut AddressBook, from: &AddressBook, see: &str) -> usize {
     let see = place(see);
     let NodesResponse::Buckets(theirs) = from.answer(&to.compare(&see, WALL), &see, WALL) else {
         return 1;
@@ -304,7 +311,7 @@ fn fetch(to: &mut Book, from: &Book, see: &str) -> usize {
 
 #[test]
 fn two_books_become_one_and_then_nothing_is_sent() {
-    let (mut one, mut other) = (book(), Book::new(peer(1), TransportKind::Tcp));
+    let (mut one, mut other) = (book(), AddressBook::new(peer(1), TransportKind::Tcp));
     for number in 2..600 {
         learn(&mut one, ordinary(number), 9, FAR);
     }
@@ -329,7 +336,7 @@ fn two_books_become_one_and_then_nothing_is_sent() {
     assert_eq!(told, NodesResponse::Records { records: Vec::new(), more: false });
 }
 
-fn saved() -> Book {
+fn saved() -> AddressBook {
     let mut book = book();
     let mut chance = Rng::seeded(1);
     book.reached(peer(1), &place(&at(1)), WALL);

@@ -24,7 +24,7 @@ use dela_store::{Options, SledStore, StoreError};
 type Failure = Box<dyn Error>;
 
 /// The agency's catalogue, in temporary files.
-pub(super) struct Exported {
+pub(super) struct ExportedCatalogue {
     /// The signed records, or why they are unavailable.
     pub(super) records: Result<File, String>,
     /// The descriptions as Turtle, if the node runs.
@@ -32,7 +32,11 @@ pub(super) struct Exported {
 }
 
 /// Exports the agency's catalogue.
-pub(super) fn export(program: Option<Program>, config: &Config, agency: AgencyId) -> Exported {
+pub(super) fn export(
+    program: Option<Program>,
+    config: &Config,
+    agency: AgencyId,
+) -> ExportedCatalogue {
     let data = &config.data;
     let (records, catalogue) = match dela_store::hold(&data.join(data_folder::STORE)) {
         Ok(hold) => (from_store(program, data, agency, hold), None),
@@ -45,7 +49,10 @@ pub(super) fn export(program: Option<Program>, config: &Config, agency: AgencyId
     };
     // A node that is still being restored has its records in the file from that backup.
     let restored = File::open(data.join(data_folder::RESTORED_RECORDS));
-    Exported { records: restored.or(records).map_err(|error| error.to_string()), catalogue }
+    ExportedCatalogue {
+        records: restored.or(records).map_err(|error| error.to_string()),
+        catalogue,
+    }
 }
 
 /// Returns the address at which the running node can be reached from this machine.

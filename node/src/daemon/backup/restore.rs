@@ -18,8 +18,8 @@ use dela_protocol::record::RecordKind;
 use tar::{Archive, Entry};
 
 use super::{
-    BackupError, CATALOGUE, END, LABEL, Label, RESTORING, VERSION, at, is_of_identity, legacy,
-    names, unusable_editions,
+    BackupError, BackupMetadata, CATALOGUE, END, LABEL, RESTORING, VERSION, at, is_of_identity,
+    legacy, names, unusable_editions,
 };
 
 /// The longest label that is read.
@@ -83,7 +83,7 @@ const TOKENS: &str = "the node gets a new token; create named tokens again with 
 
 /// Readies an unpacked backup for the node's next start. Returns a description of its contents
 /// and of the next step.
-fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
+fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<String> {
     atomic_file::replace(
         &draft.join(data_folder::BACKED_UP),
         format!("{}\n", label.made_at).as_bytes(),
@@ -123,7 +123,7 @@ fn prepare(draft: &Path, label: &Label, agency: &Agency) -> io::Result<String> {
 }
 
 /// Unpacks a backup into a folder; says why where it is none.
-fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
+fn unpack(input: impl Read, draft: &Path) -> Result<BackupMetadata, String> {
     let mut archive = Archive::new(input);
     let mut entries = archive.entries().map_err(|error| error.to_string())?;
     let first = entries.next().ok_or("it is empty")?.map_err(|error| error.to_string())?;
@@ -151,11 +151,11 @@ fn unpack(input: impl Read, draft: &Path) -> Result<Label, String> {
     Err("it is truncated".to_owned())
 }
 
-fn read_label(first: Entry<'_, impl Read>) -> Result<Label, String> {
+fn read_label(first: Entry<'_, impl Read>) -> Result<BackupMetadata, String> {
     let is_label = first.path().is_ok_and(|path| path == Path::new(LABEL));
     let mut text = Vec::new();
     first.take(LABEL_BYTES_MAX).read_to_end(&mut text).map_err(|error| error.to_string())?;
-    let label = serde_json::from_slice::<Label>(&text).ok().filter(|_| is_label);
+    let label = serde_json::from_slice::<BackupMetadata>(&text).ok().filter(|_| is_label);
     let label = label.ok_or("it does not start with a Dela backup label")?;
     if label.version > VERSION {
         return Err(format!("it was created by a later version, {}", label.software));

@@ -90,7 +90,7 @@ impl Council {
         // What was brought from there and is not here yet is there still.
         let goes_back = Carry::pending(&self.place.folder)?.is_some_and(|it| it.from() == to);
         if !is_here && !goes_back {
-            self.demand_whole()?;
+            self.ensure_complete()?;
         }
         Ok(self.place.leave(&invitation.home)?)
     }
@@ -102,14 +102,14 @@ impl Council {
     /// As [`Self::join`], and when nobody could follow the charter.
     pub fn found(&self, new: &NewFederation, now: Timestamp) -> Result<Moving, CouncilError> {
         moving::demand_unset(self.place.setting.as_deref(), None)?;
-        self.demand_whole()?;
+        self.ensure_complete()?;
         let home = self.keys().found(new, now)?;
         Ok(self.place.leave(&home)?)
     }
 
     /// What is not here cannot be taken along. Where the agency has published
     /// nothing, as far as anybody has told, there is nothing to wait for.
-    fn demand_whole(&self) -> Result<(), CouncilError> {
+    fn ensure_complete(&self) -> Result<(), CouncilError> {
         let live = self.index.live();
         let live = live.borrow();
         let is_blank = live.recovery.is_some_and(|recovery| {

@@ -16,9 +16,9 @@ use super::*;
 const AGENCY: AgencyId = AgencyId::from_bytes([7; 32]);
 
 /// A web with one answer.
-struct Site(Result<(&'static str, String), u16>);
+struct FakeSite(Result<(&'static str, String), u16>);
 
-impl Fetch for Site {
+impl Fetch for FakeSite {
     fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
         assert_eq!(request.address, "https://ekby.example/.well-known/dela.json");
         match &self.0 {
@@ -38,9 +38,9 @@ impl Fetch for Site {
 }
 
 /// A DNS with one answer.
-struct Zone(Result<Vec<String>, String>);
+struct FakeResolver(Result<Vec<String>, String>);
 
-impl TxtResolver for Zone {
+impl TxtResolver for FakeResolver {
     fn texts(&self, name: &str) -> Result<Vec<String>, String> {
         assert_eq!(name, "_dela.ekby.example.");
         self.0.clone()
@@ -48,7 +48,7 @@ impl TxtResolver for Zone {
 }
 
 fn by_web(site: Result<(&'static str, String), u16>) -> DomainAnswer {
-    ask_web(&Site(site), &well_known("ekby.example"), AGENCY)
+    ask_web(&FakeSite(site), &well_known("ekby.example"), AGENCY)
 }
 
 const HERE: &str = "https://ekby.example/.well-known/dela.json";
@@ -76,7 +76,7 @@ fn a_document_that_says_something_else_does_not() {
 
 #[test]
 fn a_text_in_the_dns_confirms_it_as_well() {
-    let ask = |texts| ask_dns(&Zone(texts), "ekby.example", AGENCY).outcome;
+    let ask = |texts| ask_dns(&FakeResolver(texts), "ekby.example", AGENCY).outcome;
     let right = proof(AGENCY).text;
     assert_eq!(ask(Ok(vec!["v=spf1".to_owned(), right])), DomainOutcome::Confirmed);
     assert_eq!(ask(Ok(vec!["dela-agency=0808".to_owned()])), DomainOutcome::Other);

@@ -10,13 +10,13 @@ use std::thread;
 use super::*;
 
 /// What a request asked: its path and its headers, names in lower case.
-type Asked = (String, BTreeMap<String, String>);
+type RecordedRequest = (String, BTreeMap<String, String>);
 
 /// A server that answers each path with fixed bytes, and holds the connection
 /// open after them until the client lets go, unless they say otherwise.
 struct Server {
     url: String,
-    asked: Arc<Mutex<Vec<Asked>>>,
+    asked: Arc<Mutex<Vec<RecordedRequest>>>,
 }
 
 impl Server {

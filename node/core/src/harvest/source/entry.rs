@@ -15,7 +15,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::shrink_guard::Memory;
+use super::shrink_guard::GuardState;
 
 /// How many runs are remembered: five days at the usual interval.
 const RUNS_MAX: usize = 20;
@@ -57,7 +57,7 @@ pub(super) struct Entry {
     pub(super) validators: Option<(Validators, Timestamp)>,
     /// What it brought and is not withdrawn.
     pub(super) share: BTreeSet<EntityId>,
-    pub(super) memory: Memory,
+    pub(super) memory: GuardState,
     pub(super) waiting: Option<Waiting>,
     /// The newest first.
     pub(super) runs: VecDeque<SourceRun>,
@@ -85,7 +85,7 @@ impl Entry {
             error: None,
             validators: None,
             share: BTreeSet::new(),
-            memory: Memory::default(),
+            memory: GuardState::default(),
             waiting: None,
             runs: VecDeque::new(),
         }

@@ -21,11 +21,11 @@ use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 
 use super::scheduler::SourceAccess;
-use super::shrink_guard::{Memory, Missing, Verdict};
-use super::{Begun, SourceFault, Sources, shrink_guard};
+use super::shrink_guard::{GuardState, MissingEntry, Verdict};
+use super::{RunGuard, SourceFault, Sources, shrink_guard};
 use crate::control::command::PublishRefused;
 use crate::fetch::backoff;
-use crate::fetch::backoff::Ended;
+use crate::fetch::backoff::RunResult;
 use crate::publish::{
     HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw,
     identity_numbers, refuse_errors,
@@ -37,7 +37,7 @@ pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
 
 /// Why a run failed.
 #[derive(Debug)]
-struct Failure {
+struct RunFailure {
     error: SourceError,
     may_pass: bool,
     retry_after: Option<Duration>,
@@ -45,7 +45,7 @@ struct Failure {
     is_stopping: bool,
 }
 
-impl From<Unreadable> for Failure {
+impl From<Unreadable> for RunFailure {
     fn from(error: Unreadable) -> Self {
         Self {
             error: SourceError {
@@ -61,7 +61,7 @@ impl From<Unreadable> for Failure {
     }
 }
 
-impl From<PublishError> for Failure {
+impl From<PublishError> for RunFailure {
     fn from(error: PublishError) -> Self {
         let hint = match &error {
             PublishError::Refused(PublishRefused::Recovering { .. }) => {
@@ -95,7 +95,7 @@ impl From<PublishError> for Failure {
     }
 }
 
-impl From<SourceFault> for Failure {
+impl From<SourceFault> for RunFailure {
     fn from(fault: SourceFault) -> Self {
         let hint = match fault {
             SourceFault::Reader(_) => Some(NOT_STARTED_HINT.to_owned()),
@@ -122,13 +122,13 @@ impl From<SourceFault> for Failure {
 
 /// What a run did to a source.
 #[derive(Debug, Default)]
-struct Taken {
+struct AppliedRun {
     outcome: Option<Outcome>,
     report: Option<ImportReport>,
     files: ImportFiles,
     left: u64,
     share: BTreeSet<EntityId>,
-    memory: Memory,
+    memory: GuardState,
     waiting: Option<Waiting>,
     validators: Option<Validators>,
 }
@@ -136,7 +136,7 @@ struct Taken {
 /// One run, going on.
 #[derive(Debug)]
 pub(super) struct Attempt<'a> {
-    pub(super) begun: Begun,
+    pub(super) begun: RunGuard,
     pub(super) publisher: &'a Publisher,
     pub(super) own: AgencyId,
     pub(super) reach: &'a SourceAccess,
@@ -196,7 +196,7 @@ impl Attempt<'_> {
         }
     }
 
-    async fn attempt(&self) -> Result<Taken, Failure> {
+    async fn attempt(&self) -> Result<AppliedRun, RunFailure> {
         let entry = &self.begun.entry;
         // Nothing is asked for that could not be published.
         self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
@@ -207,11 +207,11 @@ impl Attempt<'_> {
         let task = self.publisher.task(place, language, check);
         let read = self.reach.read(self.publisher.readers(), task, self.begun.stop.clone());
         match read.await?? {
-            None => Ok(Taken {
+            None => Ok(AppliedRun {
                 outcome: Some(Outcome::NotModified),
                 share: entry.share.clone(),
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
-                ..Taken::default()
+                ..AppliedRun::default()
             }),
             Some(reading) => {
                 refuse_errors(reading.account.findings(), profile)?;
@@ -220,7 +220,7 @@ impl Attempt<'_> {
         }
     }
 
-    async fn take_in(&self, reading: Reading) -> Result<Taken, Failure> {
+    async fn take_in(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
         let validators = reading.account.validators.clone();
         let turn = self.publisher.turn().await?;
         let id = &self.begun.entry.id;
@@ -254,7 +254,7 @@ impl Attempt<'_> {
         planned.report.warnings.splice(..0, private);
         for kept in &planned.files.kept_for_files {
             // Its grace period is over, so it stays due at every run without raising suspicion.
-            let due = Missing { since: self.begun.started_at, answers: 1, agreed: true };
+            let due = MissingEntry { since: self.begun.started_at, answers: 1, agreed: true };
             verdict.memory.missing.insert(kept.id, due);
         }
         share.extend(verdict.memory.missing.keys());
@@ -264,7 +264,7 @@ impl Attempt<'_> {
         }
         let Extended { base: report, more: files } = turn.carry_out(planned).await?;
         let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
-        Ok(Taken {
+        Ok(AppliedRun {
             outcome: Some(Outcome::TakenIn),
             report: Some(report),
             files,
@@ -295,12 +295,12 @@ impl Attempt<'_> {
             .iter()
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
         let new_datasets = u64::try_from(new.count()).unwrap_or(u64::MAX);
-        let answer = shrink_guard::Answer { kept: &kept, entries, new_datasets };
+        let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
         shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at)
     }
 
     /// Writes down what the source is about to keep, beside what it keeps.
-    async fn write_ahead(&self, share: &BTreeSet<EntityId>) -> Result<(), Failure> {
+    async fn write_ahead(&self, share: &BTreeSet<EntityId>) -> Result<(), RunFailure> {
         if share.is_subset(&self.begun.entry.share) {
             return Ok(());
         }
@@ -313,7 +313,7 @@ impl Attempt<'_> {
 
     async fn finish(
         self,
-        taken: Result<Taken, Failure>,
+        taken: Result<AppliedRun, RunFailure>,
         took_ms: u64,
     ) -> Result<RunOutcome, SourceFault> {
         let (taken, failure) = match taken {
@@ -322,7 +322,7 @@ impl Attempt<'_> {
                 self.take_back();
                 return Err(SourceFault::Stopped);
             }
-            Err(failure) => (Taken::default(), Some(failure)),
+            Err(failure) => (AppliedRun::default(), Some(failure)),
         };
         let counted = taken.report.as_ref();
         let count = |of: fn(&ImportReport) -> u64| counted.map_or(0, of);
@@ -362,8 +362,8 @@ fn write_down(
     sources: &Sources,
     id: &str,
     run: SourceRun,
-    taken: Taken,
-    failure: Option<Failure>,
+    taken: AppliedRun,
+    failure: Option<RunFailure>,
     chance: u64,
 ) -> Result<(), SourceFault> {
     let now = now();
@@ -374,13 +374,13 @@ fn write_down(
             entry.failures = entry.failures.saturating_add(1);
             entry.error = Some(failure.error);
             let (may_pass, retry_after) = (failure.may_pass, failure.retry_after);
-            Ended::Badly { failures: entry.failures, may_pass, retry_after }
+            RunResult::Badly { failures: entry.failures, may_pass, retry_after }
         } else {
             entry.failures = 0;
             entry.error = None;
             entry.succeeded_at = Some(now);
             take(entry, taken, &run);
-            Ended::Well
+            RunResult::Well
         };
         entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
         entry.remember(run);
@@ -389,7 +389,7 @@ fn write_down(
 }
 
 /// Takes over what a run that went well found.
-fn take(entry: &mut super::entry::Entry, taken: Taken, run: &SourceRun) {
+fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
     if run.outcome == Outcome::NotModified {
         return;
     }

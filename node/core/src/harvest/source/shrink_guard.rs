@@ -33,7 +33,7 @@ const SUSPICIOUS_HOLD: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Something that vanished from a source and is still published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Missing {
+pub(super) struct MissingEntry {
     /// When it was first missed.
     pub(super) since: Timestamp,
     /// From how many answers in a row.
@@ -44,7 +44,7 @@ pub(super) struct Missing {
 
 /// A loss that may be a mistake.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Suspect {
+pub(super) struct SuspectedLoss {
     /// The hash of what is missing: another set is another loss.
     pub(super) set: String,
     /// When it was first seen.
@@ -55,12 +55,12 @@ pub(super) struct Suspect {
 
 /// What is remembered from one answer to the next.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Memory {
-    pub(super) missing: BTreeMap<EntityId, Missing>,
-    pub(super) suspect: Option<Suspect>,
+pub(super) struct GuardState {
+    pub(super) missing: BTreeMap<EntityId, MissingEntry>,
+    pub(super) suspect: Option<SuspectedLoss>,
 }
 
-impl Memory {
+impl GuardState {
     /// Takes somebody's word for it that what is missing now is gone.
     pub(super) fn agree(&mut self) {
         for missing in self.missing.values_mut() {
@@ -71,7 +71,7 @@ impl Memory {
 
 /// What a source answered, beside what it kept until now.
 #[derive(Debug)]
-pub(super) struct Answer<'a> {
+pub(super) struct HarvestedEntries<'a> {
     /// What it keeps and is published, and nobody else has.
     pub(super) kept: &'a BTreeMap<EntityId, RecordKind>,
     /// What it has now.
@@ -88,22 +88,22 @@ pub(super) struct Verdict {
     /// Whether what is new waits too, since it may be another catalogue.
     pub(super) hold_new: bool,
     /// What is remembered.
-    pub(super) memory: Memory,
+    pub(super) memory: GuardState,
     /// What is told.
     pub(super) waiting: Option<Waiting>,
 }
 
 /// Judges an answer.
 pub(super) fn judge(
-    answer: &Answer<'_>,
-    memory: &Memory,
+    answer: &HarvestedEntries<'_>,
+    memory: &GuardState,
     grace: Duration,
     now: Timestamp,
 ) -> Verdict {
-    let mut missing: BTreeMap<EntityId, Missing> = BTreeMap::new();
+    let mut missing: BTreeMap<EntityId, MissingEntry> = BTreeMap::new();
     for id in answer.kept.keys().filter(|id| !answer.entries.contains_key(id)) {
         let known = memory.missing.get(id);
-        let first = Missing { since: now, answers: 0, agreed: false };
+        let first = MissingEntry { since: now, answers: 0, agreed: false };
         let mut one = known.copied().unwrap_or(first);
         one.answers = one.answers.saturating_add(1);
         missing.insert(*id, one);
@@ -115,7 +115,7 @@ pub(super) fn judge(
         .as_ref()
         .is_some_and(|suspect| suspect.answers >= ANSWERS_MIN && now.since(suspect.since) >= hold);
     let has_repeated = has_repeated && suspicion != Some(Suspicion::Emptied);
-    let is_due = |one: &Missing| {
+    let is_due = |one: &MissingEntry| {
         let waited = one.answers >= ANSWERS_MIN && now.since(one.since) >= grace;
         one.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
     };
@@ -133,13 +133,16 @@ pub(super) fn judge(
         withdraw,
         hold_new: suspicion == Some(Suspicion::Replaced),
         waiting: waiting(answer, &missing, suspicion, until),
-        memory: Memory { missing, suspect },
+        memory: GuardState { missing, suspect },
     }
 }
 
 /// Says why so much that is missing may be a mistake. What somebody agreed to
 /// is none.
-fn suspicion(answer: &Answer<'_>, missing: &BTreeMap<EntityId, Missing>) -> Option<Suspicion> {
+fn suspicion(
+    answer: &HarvestedEntries<'_>,
+    missing: &BTreeMap<EntityId, MissingEntry>,
+) -> Option<Suspicion> {
     let doubted = missing.iter().filter(|(_, one)| !one.agreed);
     let doubted: Vec<EntityId> = doubted.map(|(id, _)| *id).collect();
     if doubted.is_empty() {
@@ -161,24 +164,24 @@ fn suspicion(answer: &Answer<'_>, missing: &BTreeMap<EntityId, Missing>) -> Opti
 
 /// Returns the loss as it is now, which may be the one known already.
 fn suspect(
-    missing: &BTreeMap<EntityId, Missing>,
-    known: Option<&Suspect>,
+    missing: &BTreeMap<EntityId, MissingEntry>,
+    known: Option<&SuspectedLoss>,
     now: Timestamp,
-) -> Suspect {
+) -> SuspectedLoss {
     let mut hasher = blake3::Hasher::new();
     for (id, _) in missing.iter().filter(|(_, one)| !one.agreed) {
         hasher.update(id.as_bytes());
     }
     let set = hasher.finalize().to_hex().to_string();
     match known.filter(|known| known.set == set) {
-        Some(known) => Suspect { answers: known.answers.saturating_add(1), ..known.clone() },
-        None => Suspect { set, since: now, answers: 1 },
+        Some(known) => SuspectedLoss { answers: known.answers.saturating_add(1), ..known.clone() },
+        None => SuspectedLoss { set, since: now, answers: 1 },
     }
 }
 
 fn waiting(
-    answer: &Answer<'_>,
-    missing: &BTreeMap<EntityId, Missing>,
+    answer: &HarvestedEntries<'_>,
+    missing: &BTreeMap<EntityId, MissingEntry>,
     suspicion: Option<Suspicion>,
     until: Option<Timestamp>,
 ) -> Option<Waiting> {
@@ -209,9 +212,9 @@ mod tests {
     const GRACE: Duration = Duration::from_secs(72 * 60 * 60);
 
     /// A source of the tests, which keeps what it is not said to withdraw.
-    struct Followed {
+    struct SimulatedSource {
         kept: BTreeMap<EntityId, RecordKind>,
-        memory: Memory,
+        memory: GuardState,
         now: Timestamp,
     }
 
@@ -223,17 +226,18 @@ mod tests {
         numbers.into_iter().map(|n| (id(n), RecordKind::Dataset)).collect()
     }
 
-    impl Followed {
+    impl SimulatedSource {
         fn new(numbers: impl IntoIterator<Item = u16>) -> Self {
             let now = Timestamp::from_millis(1_000_000_000_000);
-            Self { kept: entries(numbers), memory: Memory::default(), now }
+            Self { kept: entries(numbers), memory: GuardState::default(), now }
         }
 
         /// Answers, and lets time pass until the next answer.
         fn answer(&mut self, numbers: impl IntoIterator<Item = u16>, pass: Duration) -> Verdict {
             let entries = entries(numbers);
             let new = entries.keys().filter(|id| !self.kept.contains_key(id)).count();
-            let answer = Answer { kept: &self.kept, entries: &entries, new_datasets: count(new) };
+            let answer =
+                HarvestedEntries { kept: &self.kept, entries: &entries, new_datasets: count(new) };
             let verdict = judge(&answer, &self.memory, GRACE, self.now);
             self.memory = verdict.memory.clone();
             self.kept.retain(|id, _| !verdict.withdraw.contains(id));
@@ -247,7 +251,7 @@ mod tests {
 
     #[test]
     fn what_vanished_is_withdrawn_when_grace_is_over() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         for _ in 0..9 {
             let verdict = source.answer(1..100, 8 * HOUR);
             assert!(verdict.withdraw.is_empty());
@@ -256,12 +260,12 @@ mod tests {
         }
         let verdict = source.answer(1..100, HOUR);
         assert_eq!(verdict.withdraw.len(), 1);
-        assert_eq!((verdict.waiting, verdict.memory), (None, Memory::default()));
+        assert_eq!((verdict.waiting, verdict.memory), (None, GuardState::default()));
     }
 
     #[test]
     fn one_long_silence_is_not_several_answers() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         for _ in 0..2 {
             assert!(source.answer(1..100, 100 * HOUR).withdraw.is_empty());
         }
@@ -270,7 +274,7 @@ mod tests {
 
     #[test]
     fn what_comes_and_goes_stays() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         for _ in 0..50 {
             assert!(source.answer(1..100, 71 * HOUR).withdraw.is_empty());
             assert_eq!(source.answer(0..100, HOUR).waiting, None);
@@ -279,7 +283,7 @@ mod tests {
 
     #[test]
     fn half_an_answer_must_stay_the_same_for_a_week() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         for _ in 0..7 {
             let verdict = source.answer(0..50, 24 * HOUR);
             assert!(verdict.withdraw.is_empty());
@@ -290,7 +294,7 @@ mod tests {
 
     #[test]
     fn half_an_answer_with_another_half_each_time_withdraws_nothing() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         for round in 0..100_u16 {
             let from = round % 40;
             assert!(source.answer(from..from + 50, 24 * HOUR).withdraw.is_empty());
@@ -300,7 +304,7 @@ mod tests {
 
     #[test]
     fn an_empty_answer_takes_somebodys_word() {
-        let mut source = Followed::new(0..3);
+        let mut source = SimulatedSource::new(0..3);
         for _ in 0..100 {
             let verdict = source.answer([], 24 * HOUR);
             assert!(verdict.withdraw.is_empty());
@@ -314,7 +318,7 @@ mod tests {
 
     #[test]
     fn another_catalogue_of_the_same_size_is_not_published_beside_the_first() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         let verdict = source.answer(1000..1100, HOUR);
         assert!(verdict.hold_new && verdict.withdraw.is_empty());
         assert_eq!(verdict.waiting.unwrap().suspicion, Some(Suspicion::Replaced));
@@ -326,7 +330,7 @@ mod tests {
 
     #[test]
     fn somebodys_word_is_for_what_was_missing_then() {
-        let mut source = Followed::new(0..100);
+        let mut source = SimulatedSource::new(0..100);
         source.answer(0..50, HOUR);
         source.memory.agree();
         let verdict = source.answer(0..10, HOUR);
@@ -340,9 +344,9 @@ mod tests {
         let few = entries(1..100);
         let half = entries(0..50);
         for (entries, withdrawn) in [(&few, 1), (&half, 0)] {
-            let answer = Answer { kept: &kept, entries, new_datasets: 0 };
+            let answer = HarvestedEntries { kept: &kept, entries, new_datasets: 0 };
             let now = Timestamp::from_millis(1);
-            let verdict = judge(&answer, &Memory::default(), Duration::ZERO, now);
+            let verdict = judge(&answer, &GuardState::default(), Duration::ZERO, now);
             assert_eq!(verdict.withdraw.len(), withdrawn);
         }
     }

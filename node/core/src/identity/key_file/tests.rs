@@ -69,7 +69,7 @@ fn what_would_keep_the_machine_busy_is_not_tried() {
     let asking = |cost_parameter, block_size, parallelization| {
         let kdf = ScryptParams { cost_parameter, block_size, parallelization, ..scrypt };
         let parameters = Parameters { kdf: Kdf::Scrypt(kdf), encryption: usual.encryption };
-        demand_moderate(&EncryptionScheme::from(parameters), folder.path())
+        ensure_moderate_cost(&EncryptionScheme::from(parameters), folder.path())
     };
     assert!(asking(SCRYPT_N, SCRYPT_R, SCRYPT_P).is_ok());
     assert!(asking(1 << 17, 8, 1).is_ok(), "the strongest of the recommended ones");

@@ -4,7 +4,7 @@ use dela_catalogue::language::Language;
 use dela_files::Condition;
 use dela_protocol::api::{HealthCheck, HealthState};
 
-use super::Say;
+use super::Localiser;
 use crate::publish::PublishError;
 use crate::publish::own_files::{BadFile, FileCheck};
 
@@ -17,7 +17,7 @@ pub fn checks(
     is_recovering: bool,
     language: Language,
 ) -> Vec<HealthCheck> {
-    let say = Say(language);
+    let say = Localiser(language);
     match check {
         Ok(check) => vec![files(check, is_recovering, say), trash(check, say)],
         Err(error) => {
@@ -34,7 +34,7 @@ pub fn checks(
     }
 }
 
-fn files(check: &FileCheck, is_recovering: bool, say: Say) -> HealthCheck {
+fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck {
     let result = |state, text, hint| HealthCheck::new("files", state, text, hint);
     let (all, unchecked, bad) = (check.editions, check.unchecked, check.bad.len());
     if bad > 0 {
@@ -80,7 +80,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Say) -> HealthCheck {
     result(HealthState::Good, text, None)
 }
 
-fn name(bad: &BadFile, say: Say) -> String {
+fn name(bad: &BadFile, say: Localiser) -> String {
     let fault = match bad.condition {
         Condition::Missing => say.of("saknas", "missing"),
         _ => say.of("skadad", "damaged"),
@@ -97,7 +97,7 @@ fn name(bad: &BadFile, say: Say) -> String {
     )
 }
 
-fn trash(check: &FileCheck, say: Say) -> HealthCheck {
+fn trash(check: &FileCheck, say: Localiser) -> HealthCheck {
     if check.trashed == 0 {
         let text = say.of("Papperskorgen är tom.", "The trash is empty.");
         return HealthCheck::new("trash", HealthState::Good, text, None);

@@ -7,7 +7,7 @@ use dela_files::Condition;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::EntityId;
 
-use super::{OwnFiles, Standing, TrashEntry};
+use super::{DatasetVisibility, OwnFiles, TrashEntry};
 use crate::publish::PublishError;
 
 /// How long a hash counts for a file whose metadata are unchanged. Every file is therefore read
@@ -81,7 +81,7 @@ impl OwnFiles {
             trashed_bytes: trash.iter().map(TrashEntry::bytes).sum(),
         };
         for (dataset, files) in self.all_signed()? {
-            if !matches!(self.standing(&dataset)?, Standing::Public(_)) {
+            if !matches!(self.standing(&dataset)?, DatasetVisibility::Public(_)) {
                 continue;
             }
             for file in files {

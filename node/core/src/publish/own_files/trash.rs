@@ -30,7 +30,7 @@ const COLUMNS_LISTED: usize = 8;
 /// Why a file is in the trash.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Reason {
+pub(crate) enum TrashReason {
     /// Its dataset was withdrawn.
     Withdrawn,
     /// Its dataset is not public.
@@ -40,7 +40,7 @@ pub(crate) enum Reason {
     Unlisted,
 }
 
-impl Reason {
+impl TrashReason {
     const fn name(self) -> &'static str {
         match self {
             Self::Withdrawn => "withdrawn",
@@ -52,14 +52,14 @@ impl Reason {
 
 /// Where a file in the trash came from.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Origin {
+pub(crate) struct TrashOrigin {
     pub(crate) dataset: EntityId,
     /// The dataset's last encoded description, in Base64.
     pub(super) description: Option<String>,
     pub(crate) file: DataFile,
 }
 
-impl Origin {
+impl TrashOrigin {
     /// Returns the last description of the dataset, if it is known.
     pub(crate) fn description(&self) -> Option<Description> {
         let body = data_encoding::BASE64.decode(self.description.as_ref()?.as_bytes()).ok()?;
@@ -68,9 +68,9 @@ impl Origin {
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct Label {
-    origin: Option<Origin>,
-    reason: Reason,
+struct TrashMetadata {
+    origin: Option<TrashOrigin>,
+    reason: TrashReason,
     trashed_at: Timestamp,
 }
 
@@ -81,13 +81,13 @@ pub(crate) struct TrashEntry {
     /// The editions whose bytes are in the entry, newest first.
     pub(crate) editions: Vec<FileId>,
     folder: PathBuf,
-    label: Label,
+    label: TrashMetadata,
 }
 
 impl TrashEntry {
     fn read(folder: PathBuf) -> io::Result<Self> {
         // Without a readable label the bytes are still listed, as of unknown origin.
-        let label: Label = state_file::read(&folder.join(LABEL), FORM).unwrap_or_default();
+        let label: TrashMetadata = state_file::read(&folder.join(LABEL), FORM).unwrap_or_default();
         let mut editions = Vec::new();
         for entry in fs::read_dir(&folder)? {
             editions.extend(entry?.file_name().to_string_lossy().parse::<FileId>().ok());
@@ -99,7 +99,7 @@ impl TrashEntry {
         Ok(Self { id, editions, folder, label })
     }
 
-    pub(crate) fn origin(&self) -> Option<&Origin> {
+    pub(crate) fn origin(&self) -> Option<&TrashOrigin> {
         self.label.origin.as_ref()
     }
 
@@ -129,7 +129,7 @@ impl TrashEntry {
         view.id.clone_from(&self.id);
         view.name = self.origin().map(|origin| origin.file.name.clone());
         view.dataset = self.origin().map(|origin| origin.dataset);
-        view.title = self.origin().and_then(Origin::description).as_ref().map(title_of);
+        view.title = self.origin().and_then(TrashOrigin::description).as_ref().map(title_of);
         view.editions.clone_from(&self.editions);
         view.bytes = self.bytes();
         view.columns = columns.map(|column| column.name).collect();
@@ -171,8 +171,8 @@ impl Trash {
         &self,
         files: &Files,
         editions: &[FileId],
-        origin: Option<Origin>,
-        reason: Reason,
+        origin: Option<TrashOrigin>,
+        reason: TrashReason,
     ) -> io::Result<()> {
         if editions.iter().all(|edition| files.find(edition).is_none()) {
             return Ok(());
@@ -180,7 +180,11 @@ impl Trash {
         let folder = self.0.join(id_of(editions, origin.as_ref()));
         create_private(&folder)?;
         let name = origin.as_ref().map(|origin| origin.file.name.clone());
-        state_file::write(&folder.join(LABEL), FORM, &Label { origin, reason, trashed_at: now() })?;
+        state_file::write(
+            &folder.join(LABEL),
+            FORM,
+            &TrashMetadata { origin, reason, trashed_at: now() },
+        )?;
         for edition in editions {
             files.link_into(edition, &folder)?;
         }
@@ -196,9 +200,9 @@ impl Trash {
 }
 
 /// Returns the id of an entry. That of a file of unknown origin is the start of its hash.
-fn id_of(editions: &[FileId], origin: Option<&Origin>) -> String {
+fn id_of(editions: &[FileId], origin: Option<&TrashOrigin>) -> String {
     let mut id = editions.iter().map(FileId::to_string).collect::<String>();
-    if let Some(Origin { dataset, file, .. }) = origin {
+    if let Some(TrashOrigin { dataset, file, .. }) = origin {
         id = blake3::hash(format!("{dataset}/{}/{id}", file.name).as_bytes()).to_string();
     }
     id.truncate(ID_DIGITS);

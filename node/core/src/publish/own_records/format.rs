@@ -24,7 +24,7 @@ pub(super) const END: u8 = b'E';
 
 /// Facts about the node at the time of the backup.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(super) struct Label {
+pub(super) struct BackupMetadata {
     /// The federation that the records are signed for; `None` if none is signed.
     pub(super) federation: Option<FederationId>,
     /// Whether the node had replicated with another agency's node.
