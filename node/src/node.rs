@@ -244,14 +244,14 @@ impl Node {
         let keeper = keeper(&config, publisher.clone(), agency, stop.clone())?;
         let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());
         let access = access(&config, &identity, address)?;
-        let app = App::new(index, publisher, access, Metrics::new(), stop.clone()).taking(caller);
-        let app = app.keeping(keeper).withdrawing(withdrawals).governing(council).copying(copies);
+        let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
+        let app = app.with_inbound_peers(caller).with_scheduler(keeper).with_council(council);
+        let app = app.with_withdrawals(withdrawals).with_file_cache(copies);
         let letters = Inbox::open(config.data.join(data_folder::INBOX));
         let letters = letters.map_err(system("opening the inbox"))?;
         tokio::spawn(letters.clone().tidy(stop.clone()));
-        let app = app.receiving(letters);
-        let app = app.linking(links).counting(counting.clone()).looking_like(config.site()?);
-        let app = app.examining(DataFolder::new(&config.data));
+        let app = app.with_inbox(letters).with_links(links).with_usage_counter(counting.clone());
+        let app = app.with_site(config.site()?).with_data_folder(DataFolder::new(&config.data));
         tell(&config, &app, &stop)?;
         let server = tokio::spawn(dela_http::serve(listener, dela_http::router(app), stop.clone()));
         let parts = DriverParts {
@@ -658,7 +658,7 @@ fn first_look(
     })
 }
 
-/// Runs the loop on a thread of its own; see [`crate::driver`].
+/// Runs the loop on a thread of its own; see [`dela_core::driver`].
 fn start_driver(
     driver: Driver,
     stop: CancellationToken,

@@ -63,12 +63,12 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
-    pub(crate) doing: Arc<Doing>,
+    pub(crate) doing: Arc<Activity>,
 }
 
 /// What happens on a connection.
 #[derive(Debug)]
-pub(crate) struct Doing {
+pub(crate) struct Activity {
     client: Client,
     begun: Instant,
     /// How many requests are worked on.
@@ -82,19 +82,19 @@ pub(crate) struct Doing {
 }
 
 /// Something that goes on until it is dropped.
-pub(crate) struct GoingOn {
-    doing: Arc<Doing>,
-    what: fn(&Doing) -> &AtomicUsize,
+pub(crate) struct ActivityGuard {
+    doing: Arc<Activity>,
+    what: fn(&Activity) -> &AtomicUsize,
 }
 
-impl Drop for GoingOn {
+impl Drop for ActivityGuard {
     fn drop(&mut self) {
         self.doing.serve();
         (self.what)(&self.doing).fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Doing {
+impl Activity {
     fn new(client: Client) -> Self {
         Self {
             client,
@@ -107,18 +107,18 @@ impl Doing {
     }
 
     /// Notes that a request is worked on.
-    pub(crate) fn work(self: &Arc<Self>) -> GoingOn {
+    pub(crate) fn work(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.working)
     }
 
     /// Notes that the work waits for the client.
-    pub(crate) fn wait(self: &Arc<Self>) -> GoingOn {
+    pub(crate) fn wait(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.waiting)
     }
 
-    fn go_on(self: &Arc<Self>, what: fn(&Self) -> &AtomicUsize) -> GoingOn {
+    fn go_on(self: &Arc<Self>, what: fn(&Self) -> &AtomicUsize) -> ActivityGuard {
         what(self).fetch_add(1, Ordering::Relaxed);
-        GoingOn { doing: Arc::clone(self), what }
+        ActivityGuard { doing: Arc::clone(self), what }
     }
 
     /// Notes that the client was served something.
@@ -140,7 +140,7 @@ impl Doing {
 #[derive(Debug, Default)]
 struct Open {
     next: u64,
-    connections: BTreeMap<u64, Arc<Doing>>,
+    connections: BTreeMap<u64, Arc<Activity>>,
 }
 
 type Shared = Arc<Mutex<Open>>;
@@ -152,7 +152,7 @@ fn locked(open: &Shared) -> MutexGuard<'_, Open> {
 impl Open {
     /// Takes in a connection, if there is room, or one that can give way; returns its
     /// number.
-    fn add(&mut self, doing: &Arc<Doing>) -> Option<u64> {
+    fn add(&mut self, doing: &Arc<Activity>) -> Option<u64> {
         let client = doing.client;
         let own = self.connections.values().filter(|open| open.client == client).count();
         if own >= CONNECTIONS_PER_CLIENT_MAX {
@@ -168,7 +168,7 @@ impl Open {
 
     /// Ends the connection that has waited longest for its client, of those that `may`
     /// give way.
-    fn make_room(&mut self, may: impl Fn(&Doing) -> bool) -> Option<()> {
+    fn make_room(&mut self, may: impl Fn(&Activity) -> bool) -> Option<()> {
         let waiting = self.connections.iter().filter(|(_, open)| may(open));
         let waiting = waiting.filter_map(|(number, open)| Some((open.waits_since()?, *number)));
         let (_, longest) = waiting.min()?;
@@ -190,7 +190,7 @@ impl Listener for Bounded {
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         loop {
             let (stream, address) = Listener::accept(&mut self.listener).await;
-            let doing = Arc::new(Doing::new(Client::at(address.ip())));
+            let doing = Arc::new(Activity::new(Client::at(address.ip())));
             let Some(number) = locked(&self.open).add(&doing) else {
                 tracing::debug!(%address, "rejected a connection: all open connections are busy");
                 continue;
@@ -219,7 +219,7 @@ impl Connected<IncomingStream<'_, Bounded>> for Peer {
 /// A connection that ends when it waits too long for its client, or has to give way.
 struct Connection {
     stream: TcpStream,
-    doing: Arc<Doing>,
+    doing: Arc<Activity>,
     ended: Pin<Box<WaitForCancellationFutureOwned>>,
     look: Pin<Box<Sleep>>,
     number: u64,
@@ -316,8 +316,8 @@ impl AsyncWrite for Connection {
 mod tests {
     use super::*;
 
-    fn doing(address: &str) -> Arc<Doing> {
-        Arc::new(Doing::new(Client::at(address.parse().unwrap())))
+    fn doing(address: &str) -> Arc<Activity> {
+        Arc::new(Activity::new(Client::at(address.parse().unwrap())))
     }
 
     #[tokio::test(start_paused = true)]
@@ -341,7 +341,9 @@ mod tests {
         open.add(&other).unwrap();
         for number in 0..2_000_u32 {
             tokio::time::advance(Duration::from_millis(1)).await;
-            open.add(&Arc::new(Doing::new(Client::at(core::net::Ipv4Addr::from(number).into()))));
+            open.add(&Arc::new(Activity::new(Client::at(
+                core::net::Ipv4Addr::from(number).into(),
+            ))));
         }
         assert_eq!(open.connections.len(), CONNECTIONS_MAX);
         assert!(!busy.end.is_cancelled());

@@ -114,7 +114,7 @@ impl Kind {
     }
 
     /// Returns what to say where a layer refused without a word.
-    pub(crate) fn of_status(status: StatusCode) -> Refusal {
+    pub(crate) fn of_status(status: StatusCode) -> ApiError {
         let (kind, detail, hint) = match status {
             StatusCode::UNAUTHORIZED => (Self::Unauthorized, "no token was sent", HINT_TOKEN),
             StatusCode::FORBIDDEN => (Self::Forbidden, "this request is not allowed", HINT_TOKEN),
@@ -143,7 +143,7 @@ impl Kind {
             }
             _ => (Self::Internal, "an internal error occurred", HINT_LOG),
         };
-        let mut refusal = Refusal::new(kind, detail, hint);
+        let mut refusal = ApiError::new(kind, detail, hint);
         refusal.problem.status = status.as_u16();
         refusal
     }
@@ -169,12 +169,12 @@ pub(crate) const HINT_FORMATS: &str = "set the format with Content-Type or ?form
 
 /// An error on its way to the client.
 #[derive(Debug, Clone)]
-pub(crate) struct Refusal {
+pub(crate) struct ApiError {
     pub(crate) problem: Box<Problem>,
     headers: HeaderMap,
 }
 
-impl Refusal {
+impl ApiError {
     /// Says what happened and what to do.
     pub(crate) fn new(kind: Kind, detail: impl Into<String>, hint: impl Into<String>) -> Self {
         let (problem_type, title) = kind.name();
@@ -250,7 +250,7 @@ impl core::fmt::Display for Causes<'_> {
     }
 }
 
-impl IntoResponse for Refusal {
+impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let status = self.status();
         let body = serde_json::to_vec(&self.problem).unwrap_or_default();
@@ -260,15 +260,14 @@ impl IntoResponse for Refusal {
     }
 }
 
-impl From<IndexError> for Refusal {
+/// The hint for requests that arrive while the index is being rebuilt.
+const HINT_REBUILDING: &str = "retry in a few seconds; GET /readyz reports when the node is ready";
+
+impl From<IndexError> for ApiError {
     fn from(error: IndexError) -> Self {
         let detail = error.to_string();
         match &error {
-            IndexError::Rebuilding { .. } => Self::new(
-                Kind::Unavailable,
-                detail,
-                "retry in a few seconds; GET /readyz reports when the node is ready",
-            ),
+            IndexError::Rebuilding { .. } => Self::new(Kind::Unavailable, detail, HINT_REBUILDING),
             IndexError::OutOfStep(_) => Self::new(Kind::Unavailable, detail, HINT_CLOCK),
             IndexError::Recovering { .. } => Self::new(Kind::Recovering, detail, HINT_RECOVERING),
             IndexError::NotFound(_) => Self::new(
@@ -336,7 +335,7 @@ impl From<IndexError> for Refusal {
     }
 }
 
-impl From<PublishError> for Refusal {
+impl From<PublishError> for ApiError {
     fn from(error: PublishError) -> Self {
         let detail = error.to_string();
         match error {
@@ -403,7 +402,7 @@ impl From<PublishError> for Refusal {
 }
 
 /// Says why a file is not shared, or not taken back.
-fn no_file(error: &PublishError) -> Refusal {
+fn no_file(error: &PublishError) -> ApiError {
     let (kind, hint) = match error {
         PublishError::FileName(_) => {
             let hint = "rename it, for example to prover-2026.csv: use letters, digits, spaces and \
@@ -420,10 +419,10 @@ fn no_file(error: &PublishError) -> Refusal {
         PublishError::Disk(_) => (Kind::Unavailable, HINT_DISK),
         _ => (Kind::BadContent, "name one of your agency's datasets"),
     };
-    Refusal::new(kind, error.to_string(), hint)
+    ApiError::new(kind, error.to_string(), hint)
 }
 
-impl From<UploadError> for Refusal {
+impl From<UploadError> for ApiError {
     fn from(error: UploadError) -> Self {
         let (kind, hint) = match &error {
             UploadError::TooLarge => (
@@ -467,7 +466,7 @@ fn sensitive(found: &dela_tables::Finding, language: Language) -> Finding {
     }
 }
 
-impl From<CacheError> for Refusal {
+impl From<CacheError> for ApiError {
     fn from(error: CacheError) -> Self {
         let hint = match &error {
             CacheError::Nowhere(_) => {
@@ -485,7 +484,7 @@ impl From<CacheError> for Refusal {
     }
 }
 
-impl From<PublishRefused> for Refusal {
+impl From<PublishRefused> for ApiError {
     fn from(refused: PublishRefused) -> Self {
         let detail = refused.to_string();
         match &refused {

@@ -1,4 +1,4 @@
-//! Fuzz targets for query strings, paths and headers. See [`crate::fuzz`].
+//! Fuzz targets for query strings, paths and headers.
 
 use axum::http::header::{
     ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE, IF_MODIFIED_SINCE, IF_NONE_MATCH,
@@ -6,9 +6,9 @@ use axum::http::header::{
 use axum::http::{HeaderMap, HeaderValue};
 use dela_core::query::DatasetName;
 
+use crate::access::Access;
 use crate::api::{datasets, imports, rdf};
 use crate::feeds::{hydra, ldes};
-use crate::middleware::auth::Access;
 use crate::request;
 use crate::request::{Parameters, Segment, json, media_type, shown};
 use crate::response::conditional;

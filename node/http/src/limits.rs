@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 
 /// Who asks, as far as shares go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -42,7 +42,7 @@ impl Client {
 
 /// Something of which there is so much.
 #[derive(Debug)]
-pub(crate) struct Allowance {
+pub(crate) struct ConcurrencyLimit {
     all: Arc<Semaphore>,
     each: u32,
     clients: Mutex<HashMap<Client, Weak<Semaphore>>>,
@@ -50,13 +50,13 @@ pub(crate) struct Allowance {
 
 /// What was taken of it, until this is dropped.
 #[derive(Debug)]
-pub(crate) struct Taken {
+pub(crate) struct Permit {
     own: OwnedSemaphorePermit,
     /// Of what all strangers share.
     all: Option<OwnedSemaphorePermit>,
 }
 
-impl Taken {
+impl Permit {
     /// Joins two things taken by one client.
     pub(crate) fn merge(&mut self, other: Self) {
         self.own.merge(other.own);
@@ -69,7 +69,7 @@ impl Taken {
 /// So many clients are remembered before those are forgotten that hold nothing.
 const CLIENTS_KEPT: usize = 1_024;
 
-impl Allowance {
+impl ConcurrencyLimit {
     /// Allows so much in all, and so much of it to each.
     pub(crate) fn new(all: u32, each: u32) -> Self {
         let all = Arc::new(Semaphore::new(usize::try_from(all).unwrap_or(usize::MAX)));
@@ -92,25 +92,25 @@ impl Allowance {
     }
 
     /// Waits for one; clients that wait are served in turn.
-    pub(crate) async fn wait(&self, client: Client) -> Option<Taken> {
+    pub(crate) async fn wait(&self, client: Client) -> Option<Permit> {
         // First of its own share, so that one client waits for the others only once.
         let own = self.share(client).acquire_owned().await.ok()?;
         if client == Client::Agency {
-            return Some(Taken { own, all: None });
+            return Some(Permit { own, all: None });
         }
         let all = Arc::clone(&self.all).acquire_owned().await.ok()?;
-        Some(Taken { own, all: Some(all) })
+        Some(Permit { own, all: Some(all) })
     }
 
     /// Takes so much, if it is there; who wants more than a share gets all of one.
-    pub(crate) fn take(&self, client: Client, amount: usize) -> Option<Taken> {
+    pub(crate) fn take(&self, client: Client, amount: usize) -> Option<Permit> {
         let amount = u32::try_from(amount).unwrap_or(u32::MAX).min(self.each);
         let own = self.share(client).try_acquire_many_owned(amount).ok()?;
         if client == Client::Agency {
-            return Some(Taken { own, all: None });
+            return Some(Permit { own, all: None });
         }
         let all = Arc::clone(&self.all).try_acquire_many_owned(amount).ok()?;
-        Some(Taken { own, all: Some(all) })
+        Some(Permit { own, all: Some(all) })
     }
 }
 
@@ -124,36 +124,36 @@ pub(crate) fn kibibytes(bytes: usize) -> usize {
 
 /// All that clients share.
 #[derive(Debug)]
-pub(crate) struct Allowances {
+pub(crate) struct Limits {
     /// Threads that read the disk or search: more than there are processors, since
     /// some of them wait, and few enough that each goes on.
-    pub(crate) work: Allowance,
+    pub(crate) work: ConcurrencyLimit,
     /// Answers that may be as long as a whole catalogue, while they are made: with
     /// its graph, one of the largest Swedish publisher takes a hundred megabytes.
-    pub(crate) large: Allowance,
+    pub(crate) large: ConcurrencyLimit,
     /// Files of strangers that are checked: each may take a reader's gigabyte.
-    pub(crate) checks: Allowance,
+    pub(crate) checks: ConcurrencyLimit,
     /// Kibibytes of what clients send, from its first byte until it has been dealt
     /// with: one of the longest files, and half of another.
-    pub(crate) sent: Allowance,
+    pub(crate) sent: ConcurrencyLimit,
     /// Kibibytes of long answers that are on their way; what several clients read
     /// counts once.
-    pub(crate) answered: Allowance,
+    pub(crate) answered: ConcurrencyLimit,
     /// Clients that follow events: each costs a connection and a look at the log of
     /// changes per change.
-    pub(crate) followers: Allowance,
+    pub(crate) followers: ConcurrencyLimit,
 }
 
-impl Default for Allowances {
+impl Default for Limits {
     fn default() -> Self {
         let mebibytes = |number: u32| number * 1_024;
         Self {
-            work: Allowance::new(32, 16),
-            large: Allowance::new(1, 1),
-            checks: Allowance::new(2, 1),
-            sent: Allowance::new(mebibytes(96), mebibytes(65)),
-            answered: Allowance::new(mebibytes(96), mebibytes(65)),
-            followers: Allowance::new(256, 64),
+            work: ConcurrencyLimit::new(32, 16),
+            large: ConcurrencyLimit::new(1, 1),
+            checks: ConcurrencyLimit::new(2, 1),
+            sent: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
+            answered: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
+            followers: ConcurrencyLimit::new(256, 64),
         }
     }
 }
@@ -164,33 +164,35 @@ const TURN_WITHIN: Duration = Duration::from_secs(20);
 
 /// Whose request a task works on.
 #[derive(Debug, Clone)]
-pub(crate) struct Asker {
+pub(crate) struct RequestContext {
     pub(crate) client: Client,
-    pub(crate) allowances: Arc<Allowances>,
+    pub(crate) limits: Arc<Limits>,
 }
 
 tokio::task_local! {
     /// Known to all that is done for a request, so that no handler has to hand it on.
-    static ASKER: Asker;
+    static CONTEXT: RequestContext;
 }
 
-impl Asker {
+impl RequestContext {
     /// Works on a request for it.
     pub(crate) async fn serve<T>(self, work: impl Future<Output = T>) -> T {
-        ASKER.scope(self, work).await
+        CONTEXT.scope(self, work).await
     }
 
     /// Returns whose request this task works on, if it does.
     pub(crate) fn here() -> Option<Self> {
-        ASKER.try_with(Clone::clone).ok()
+        CONTEXT.try_with(Clone::clone).ok()
     }
 }
 
 /// Waits for this task's turn at something; there is none to wait for where no
 /// client asked.
-pub(crate) async fn turn(of: impl Fn(&Allowances) -> &Allowance) -> Result<Option<Taken>, Refusal> {
-    let Some(asker) = Asker::here() else { return Ok(None) };
-    let waiting = of(&asker.allowances).wait(asker.client);
+pub(crate) async fn turn(
+    of: impl Fn(&Limits) -> &ConcurrencyLimit,
+) -> Result<Option<Permit>, ApiError> {
+    let Some(context) = RequestContext::here() else { return Ok(None) };
+    let waiting = of(&context.limits).wait(context.client);
     match tokio::time::timeout(TURN_WITHIN, waiting).await {
         Ok(taken) => Ok(taken),
         Err(_) => Err(busy("the node is busy with other requests")),
@@ -198,9 +200,16 @@ pub(crate) async fn turn(of: impl Fn(&Allowances) -> &Allowance) -> Result<Optio
 }
 
 /// Says that there is no room now.
-pub(crate) fn busy(detail: &str) -> Refusal {
-    Refusal::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
+pub(crate) fn busy(detail: &str) -> ApiError {
+    ApiError::new(Kind::Unavailable, detail, "retry in a few seconds, and request less at a time")
 }
+
+/// How long an import of what a client sends may take: a million records are
+/// parsed and signed in some minutes.
+pub(crate) const IMPORT_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+
+/// The longest JSON body: a dataset with a thousand distributions.
+pub(crate) const JSON_BYTES_MAX: usize = 1024 * 1024;
 
 #[cfg(test)]
 mod tests {
@@ -220,7 +229,7 @@ mod tests {
 
     #[tokio::test]
     async fn who_takes_its_share_leaves_the_others_theirs() {
-        let allowance = Allowance::new(4, 2);
+        let allowance = ConcurrencyLimit::new(4, 2);
         let (greedy, other) = (client("192.0.2.1"), client("192.0.2.2"));
         let held = [allowance.take(greedy, 1).unwrap(), allowance.take(greedy, 1).unwrap()];
         assert!(allowance.take(greedy, 1).is_none());
@@ -235,7 +244,7 @@ mod tests {
 
     #[test]
     fn clients_that_hold_nothing_are_forgotten() {
-        let allowance = Allowance::new(4, 2);
+        let allowance = ConcurrencyLimit::new(4, 2);
         let held = allowance.take(client("198.51.100.1"), 1);
         for number in 0..5_000_u32 {
             drop(allowance.take(Client::at(core::net::Ipv4Addr::from(number).into()), 1));

@@ -3,16 +3,16 @@
 //! Feeds, catalogue pages and sitemaps are stored and followed elsewhere, so their links must be
 //! absolute. Behind a reverse proxy the node cannot see its own URL, so the `public_url` setting
 //! supplies it. Otherwise the URL comes from the request's host, which
-//! [`check_host`](super::access::check_host) has validated. Forwarding headers are not trusted,
-//! because a proxy may or may not have set them.
+//! [`check_host`](crate::middleware::auth::check_host) has validated. Forwarding headers are not
+//! trusted, because a proxy may or may not have set them.
 
 use axum::extract::FromRequestParts;
 use axum::http::header::HOST;
 use axum::http::request::Parts;
 use axum::http::uri::Authority;
 
-use crate::App;
-use crate::error::Refusal;
+use crate::app::App;
+use crate::error::ApiError;
 
 /// The scheme and authority of this node's addresses, and the path they begin
 /// with, without a slash at the end: `https://data.example.org`.
@@ -40,9 +40,9 @@ impl PublicAddress {
 }
 
 impl FromRequestParts<App> for PublicAddress {
-    type Rejection = Refusal;
+    type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Refusal> {
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, ApiError> {
         Ok(Self::called(parts, app))
     }
 }

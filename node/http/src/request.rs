@@ -18,10 +18,8 @@ use axum::http::{HeaderMap, StatusCode};
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 
-use crate::JSON_BYTES_MAX;
-use crate::error::{HINT_API, HINT_SPLIT, Kind, Refusal};
-use crate::limits::{Taken, busy, turn};
-use crate::middleware::request_context::SendError;
+use crate::error::{ApiError, HINT_API, HINT_SPLIT, Kind};
+use crate::limits::{JSON_BYTES_MAX, Permit, busy, turn};
 
 /// The most parameters one query may have: a facet with every value chosen has
 /// some hundred.
@@ -35,16 +33,16 @@ pub(crate) struct Parameters {
 }
 
 impl<S: Sync> FromRequestParts<S> for Parameters {
-    type Rejection = Refusal;
+    type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Refusal> {
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
         Self::read(parts.uri.query().unwrap_or_default())
     }
 }
 
 impl Parameters {
     /// Decodes a query.
-    pub(crate) fn read(query: &str) -> Result<Self, Refusal> {
+    pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
             pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
@@ -67,7 +65,7 @@ impl Parameters {
     }
 
     /// Returns the value of a parameter that may occur once; empty is none.
-    pub(crate) fn one(&mut self, name: &'static str) -> Result<Option<String>, Refusal> {
+    pub(crate) fn one(&mut self, name: &'static str) -> Result<Option<String>, ApiError> {
         let mut values = self.many(name);
         if values.len() > 1 {
             return Err(bad(format!("{name} is given {} times", values.len()), "give it once"));
@@ -80,7 +78,7 @@ impl Parameters {
         &mut self,
         name: &'static str,
         expected: &str,
-    ) -> Result<Option<T>, Refusal>
+    ) -> Result<Option<T>, ApiError>
     where
         T: FromStr<Err: Display>,
     {
@@ -95,13 +93,13 @@ impl Parameters {
         &mut self,
         name: &'static str,
         words: &[(&str, T)],
-    ) -> Result<Option<T>, Refusal> {
+    ) -> Result<Option<T>, ApiError> {
         let Some(text) = self.one(name)? else { return Ok(None) };
         word(name, &text, words).map(Some)
     }
 
     /// Returns a number between two bounds.
-    pub(crate) fn limit(&mut self, default: usize, most: usize) -> Result<usize, Refusal> {
+    pub(crate) fn limit(&mut self, default: usize, most: usize) -> Result<usize, ApiError> {
         let expected = format!("a number from 1 to {most}");
         let limit: usize = self.parsed("limit", &expected)?.unwrap_or(default);
         if limit == 0 || limit > most {
@@ -114,7 +112,7 @@ impl Parameters {
     }
 
     /// Returns a flag: absent is no; present without a value is yes.
-    pub(crate) fn flag(&mut self, name: &'static str) -> Result<bool, Refusal> {
+    pub(crate) fn flag(&mut self, name: &'static str) -> Result<bool, ApiError> {
         if self.given.iter().any(|(key, value)| key == name && value.is_empty()) {
             self.many(name);
             return Ok(true);
@@ -123,7 +121,7 @@ impl Parameters {
     }
 
     /// Refuses what was given and not asked for.
-    pub(crate) fn finish(self) -> Result<(), Refusal> {
+    pub(crate) fn finish(self) -> Result<(), ApiError> {
         // An empty value means the same as none, as HTML forms send it.
         let Some((name, _)) = self.given.iter().find(|(_, value)| !value.is_empty()) else {
             return Ok(());
@@ -138,7 +136,7 @@ impl Parameters {
 }
 
 /// Finds a word among those possible.
-pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, Refusal> {
+pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Result<T, ApiError> {
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let words: Vec<_> = words.iter().map(|(word, _)| *word).collect();
         bad(
@@ -150,7 +148,7 @@ pub(crate) fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> Resu
 
 /// Reads a moment as harvesters write it: a date, or a date and time, of UTC
 /// unless it says otherwise.
-pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, Refusal> {
+pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, ApiError> {
     let text = text.trim();
     // A plus sign that was not percent-encoded is a space by now.
     let ways = [
@@ -168,8 +166,8 @@ pub(crate) fn moment(name: &str, text: &str) -> Result<Timestamp, Refusal> {
     })
 }
 
-fn bad(detail: impl Into<String>, hint: impl Into<String>) -> Refusal {
-    Refusal::new(Kind::BadRequest, detail, hint)
+fn bad(detail: impl Into<String>, hint: impl Into<String>) -> ApiError {
+    ApiError::new(Kind::BadRequest, detail, hint)
 }
 
 /// Shortens what a stranger wrote to what fits a message.
@@ -182,9 +180,9 @@ pub(crate) fn shown(text: &str) -> String {
 pub(crate) struct Segment(pub(crate) String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Segment {
-    type Rejection = Refusal;
+    type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
         let Segments(segments) = Segments::from_request_parts(parts, state).await?;
         Ok(Self(segments.into_iter().next().unwrap_or_default()))
     }
@@ -195,9 +193,9 @@ impl<S: Send + Sync> FromRequestParts<S> for Segment {
 pub(crate) struct Segments(pub(crate) Vec<String>);
 
 impl<S: Send + Sync> FromRequestParts<S> for Segments {
-    type Rejection = Refusal;
+    type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
         let segments = RawPathParams::from_request_parts(parts, state)
             .await
             .map_err(|_| bad("the path is not UTF-8 when percent-decoded", "encode it as UTF-8"))?;
@@ -216,7 +214,7 @@ pub(crate) async fn body(
     headers: &HeaderMap,
     body: Body,
     bytes_max: usize,
-) -> Result<Bytes, Refusal> {
+) -> Result<Bytes, ApiError> {
     let read = body_if_any(headers, body, bytes_max).await?;
     if read.is_empty() {
         return Err(bad("the request body is empty", HINT_API));
@@ -224,10 +222,10 @@ pub(crate) async fn body(
     Ok(read)
 }
 
-async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, Refusal> {
+async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
     let too_large = || {
         let mebibytes = bytes_max / (1024 * 1024);
-        Refusal::new(
+        ApiError::new(
             Kind::TooLarge,
             format!("the request body exceeds this path's limit of {mebibytes} MiB"),
             HINT_SPLIT,
@@ -258,7 +256,7 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> Resul
 const BELIEVED_BYTES: usize = 4 * 1024 * 1024;
 
 /// Says why what a client sends was not taken to its end.
-pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> Refusal {
+pub(crate) fn not_taken(error: &(dyn std::error::Error + 'static)) -> ApiError {
     let mut cause = Some(error);
     while let Some(error) = cause {
         match error.downcast_ref::<SendError>() {
@@ -275,7 +273,7 @@ pub(crate) async fn sent<T: serde::de::DeserializeOwned>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
-) -> Result<T, Refusal> {
+) -> Result<T, ApiError> {
     parameters.finish()?;
     json(&body(headers, stream, JSON_BYTES_MAX).await?)
 }
@@ -286,7 +284,7 @@ pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
     parameters: Parameters,
     headers: &HeaderMap,
     stream: Body,
-) -> Result<T, Refusal> {
+) -> Result<T, ApiError> {
     parameters.finish()?;
     let bytes = body_if_any(headers, stream, JSON_BYTES_MAX).await?;
     if bytes.is_empty() { Ok(T::default()) } else { json(&bytes) }
@@ -296,10 +294,10 @@ pub(crate) async fn sent_or_default<T: serde::de::DeserializeOwned + Default>(
 /// client's turn.
 pub(crate) async fn blocking<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, Refusal>
+) -> Result<T, ApiError>
 where
     T: Send + 'static,
-    E: Into<Refusal> + Send + 'static,
+    E: Into<ApiError> + Send + 'static,
 {
     in_turn(turn(|all| &all.work).await?, work).await
 }
@@ -307,21 +305,21 @@ where
 /// The same for what may have a whole catalogue in memory.
 pub(crate) async fn blocking_large<T, E>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, Refusal>
+) -> Result<T, ApiError>
 where
     T: Send + 'static,
-    E: Into<Refusal> + Send + 'static,
+    E: Into<ApiError> + Send + 'static,
 {
     in_turn(turn(|all| &all.large).await?, work).await
 }
 
 async fn in_turn<T, E>(
-    turn: Option<Taken>,
+    turn: Option<Permit>,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, Refusal>
+) -> Result<T, ApiError>
 where
     T: Send + 'static,
-    E: Into<Refusal> + Send + 'static,
+    E: Into<ApiError> + Send + 'static,
 {
     let done = tokio::task::spawn_blocking(move || {
         let done = work();
@@ -331,35 +329,35 @@ where
     });
     match done.await {
         Ok(done) => done.map_err(Into::into),
-        Err(error) => Err(Refusal::internal(&error)),
+        Err(error) => Err(ApiError::internal(&error)),
     }
 }
 
 /// Does what goes on to its end even if the client goes away.
 pub(crate) async fn to_the_end<T, E>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
-) -> Result<T, Refusal>
+) -> Result<T, ApiError>
 where
     T: Send + 'static,
-    E: Into<Refusal> + Send + 'static,
+    E: Into<ApiError> + Send + 'static,
 {
     match tokio::spawn(work).await {
         Ok(done) => done.map_err(Into::into),
-        Err(error) => Err(Refusal::internal(&error)),
+        Err(error) => Err(ApiError::internal(&error)),
     }
 }
 
 /// Gives up on what takes longer than it may.
 pub(crate) async fn in_time<T>(
     limit: Duration,
-    work: impl Future<Output = Result<T, Refusal>>,
-) -> Result<T, Refusal> {
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
     let ended = tokio::time::timeout(limit, work).await;
     ended.unwrap_or_else(|_| Err(Kind::of_status(StatusCode::REQUEST_TIMEOUT)))
 }
 
 /// An answer that cannot fail to be made.
-impl From<Infallible> for Refusal {
+impl From<Infallible> for ApiError {
     fn from(never: Infallible) -> Self {
         match never {}
     }
@@ -367,11 +365,11 @@ impl From<Infallible> for Refusal {
 
 /// The status a JSON error deserves: 400 where it is not JSON at all, 422
 /// where it is JSON of another shape.
-pub(crate) fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, Refusal> {
+pub(crate) fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
     // A list would be read as an object whose members are left out.
     let first = bytes.iter().find(|byte| !byte.is_ascii_whitespace());
     if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {
-        return Err(Refusal::new(
+        return Err(ApiError::new(
             Kind::BadContent,
             "the request body is not a JSON object",
             HINT_API,
@@ -380,8 +378,25 @@ pub(crate) fn json<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, Re
     serde_json::from_slice(bytes).map_err(|error| {
         let line = u64::try_from(error.line()).ok();
         let kind = if error.is_data() { Kind::BadContent } else { Kind::BadRequest };
-        Refusal::new(kind, format!("invalid JSON: {error}"), HINT_API).at_line(line)
+        ApiError::new(kind, format!("invalid JSON: {error}"), HINT_API).at_line(line)
     })
+}
+
+/// How long a client may take for the next piece of what it sends.
+pub(crate) const PIECE_WITHIN: Duration = Duration::from_secs(30);
+
+/// Why what a client sends was not taken to its end.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SendError {
+    /// The client was too slow.
+    #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
+    Slow,
+    /// There is no room for it.
+    #[error("the node has reached its memory limit for request bodies")]
+    NoRoom,
+    /// The connection broke.
+    #[error(transparent)]
+    Broken(#[from] axum::Error),
 }
 
 #[cfg(test)]

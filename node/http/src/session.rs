@@ -9,6 +9,7 @@
 //! - The number of sessions, their workspaces and failed sign-in attempts are all limited.
 //! - This module never reads a clock.
 
+use core::any::Any;
 use core::fmt;
 use core::net::{IpAddr, Ipv6Addr};
 use core::time::Duration;
@@ -85,6 +86,19 @@ impl fmt::Debug for Secret {
     }
 }
 
+/// A session's workspace with its type erased, so that the shared state does not depend on the
+/// web UI, which defines the contents.
+#[derive(Debug, Default)]
+pub(crate) struct AnyWorkspace(Option<Box<dyn Any + Send>>);
+
+impl AnyWorkspace {
+    /// Returns the contents, which are created on first use. Returns `None` if they were created
+    /// with another type.
+    pub(crate) fn contents<T: Any + Send + Default>(&mut self) -> Option<&mut T> {
+        self.0.get_or_insert_with(|| Box::new(T::default())).downcast_mut()
+    }
+}
+
 /// The sessions, each with a desk on which the page keeps what is being worked
 /// on. Cloning shares them.
 #[derive(Debug)]
@@ -113,11 +127,11 @@ struct State<Workspace> {
 
 #[derive(Debug)]
 struct Session<Workspace> {
-    form_secret: Secret,
+    csrf_token: Secret,
     /// The hash of the token it was begun with: as long as that opens something, it does.
     token: blake3::Hash,
     used_at: Timestamp,
-    desk: Workspace,
+    workspace: Workspace,
 }
 
 /// The wrong tries of one client.
@@ -138,7 +152,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         token: blake3::Hash,
         now: Timestamp,
     ) -> Result<Secret, getrandom::Error> {
-        let (secret, form_secret) = (Secret::new()?, Secret::new()?);
+        let (secret, csrf_token) = (Secret::new()?, Secret::new()?);
         let mut state = self.state();
         state.forget_idle(now);
         if state.open.len() >= SESSIONS_MAX {
@@ -147,7 +161,7 @@ impl<Workspace: Default> Sessions<Workspace> {
                 state.open.remove(&key);
             }
         }
-        let session = Session { form_secret, token, used_at: now, desk: Workspace::default() };
+        let session = Session { csrf_token, token, used_at: now, workspace: Workspace::default() };
         state.open.insert(SessionKey::of(secret.reveal()), session);
         Ok(secret)
     }
@@ -164,7 +178,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         state.forget_idle(now);
         let session = state.open.get_mut(&key)?;
         session.used_at = session.used_at.max(now);
-        Some((key, session.form_secret.clone(), session.token))
+        Some((key, session.csrf_token.clone(), session.token))
     }
 
     /// Ends a session.
@@ -173,18 +187,18 @@ impl<Workspace: Default> Sessions<Workspace> {
     }
 
     /// Looks at what lies on the desk of a session; `None` where it has ended.
-    pub(crate) fn at_desk<T>(
+    pub(crate) fn with_workspace<T>(
         &self,
         key: &SessionKey,
         look: impl FnOnce(&mut Workspace) -> T,
     ) -> Option<T> {
-        self.state().open.get_mut(key).map(|session| look(&mut session.desk))
+        self.state().open.get_mut(key).map(|session| look(&mut session.workspace))
     }
 
     /// Looks at every desk, for what all together may not be too much of.
-    pub(crate) fn at_every_desk(&self, mut look: impl FnMut(&mut Workspace)) {
+    pub(crate) fn for_each_workspace(&self, mut look: impl FnMut(&mut Workspace)) {
         for session in self.state().open.values_mut() {
-            look(&mut session.desk);
+            look(&mut session.workspace);
         }
     }
 
@@ -249,11 +263,11 @@ mod tests {
         assert!(form.is(form.reveal()) && !form.is(secret.reveal()) && !form.is(""));
         assert!(sessions.find("", at(1)).is_none());
         assert!(sessions.find(form.reveal(), at(1)).is_none());
-        sessions.at_desk(&key, |desk| desk.push(7)).unwrap();
-        assert_eq!(sessions.at_desk(&key, |desk| desk.clone()), Some(vec![7]));
+        sessions.with_workspace(&key, |workspace| workspace.push(7)).unwrap();
+        assert_eq!(sessions.with_workspace(&key, |workspace| workspace.clone()), Some(vec![7]));
         sessions.end(&key);
         assert!(sessions.find(secret.reveal(), at(1)).is_none());
-        assert_eq!(sessions.at_desk(&key, |_| ()), None);
+        assert_eq!(sessions.with_workspace(&key, |_| ()), None);
     }
 
     #[test]

@@ -19,6 +19,7 @@ use components::{layout, visualisation};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
 use dela_core::query::{Index, NotesRequest, SearchRequest};
+use dela_core::reports::annual::AnnualReport;
 use dela_core::site::{Accent, OwnPage, Site};
 use dela_core::usage::UsageKind;
 use dela_os::clock::now;
@@ -30,32 +31,24 @@ use dela_search::{Filters, Term, kind_name};
 use maud::Markup;
 use public::{about, agency, council, dataset, federation, notes, quality, search, statistics};
 
-use crate::App;
 use crate::api::rows::Question;
 use crate::api::{agencies, datasets, notes as asked_notes, rdf, rows};
-use crate::error::{HINT_PATHS, Kind, Refusal};
-use crate::middleware::usage::{Slip, Use};
+use crate::app::App;
+use crate::error::{ApiError, HINT_PATHS, Kind};
+use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, Segment, blocking};
-use crate::response::conditional::Asked;
-use crate::ui::i18n::language::Spoken as _;
+use crate::response::conditional::Preconditions;
+use crate::ui::i18n::language::Localised as _;
 mod admin;
 pub(crate) mod components;
 pub(crate) mod public;
 use public::{sources, start, table};
 mod i18n;
-pub(crate) use admin::{
-    ForOne, Workspace, changes_something, is_behind_sign_in, routes as share_routes,
-    slow_routes as share_slow_routes, who_is_signed_in,
-};
+pub(crate) use admin::{routes as share_routes, slow_routes as share_slow_routes};
 use components::layout::{Frame, Masthead};
 use i18n::language::Language;
 use public::annual_report;
-pub(crate) use public::council::of_kind as motion_name;
-
-/// What the page may load: its own script, style and pictures, and nothing else.
-pub(crate) const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
-     style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The one script.
 const SCRIPT: &str = include_str!("ui/assets/script.js");
@@ -98,7 +91,7 @@ const NOTES_SHOWN: usize = 5;
 /// How many datasets of an agency are shown on its page.
 const NEWEST_SHOWN: usize = 5;
 
-/// Chooses the language by a header, whatever stands in it. See [`crate::fuzz`].
+/// Chooses the language by a header, whatever stands in it. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(headers: &HeaderMap) {
     Language::choose(None, headers);
@@ -140,13 +133,13 @@ impl PageRequest {
     async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame) -> Result<Markup, Refusal> + Send + 'static,
+        make: impl FnOnce(&Index, &Frame) -> Result<Markup, ApiError> + Send + 'static,
     ) -> Response {
         let masthead = Masthead::from(&self);
         let around = masthead.clone();
         let shown = blocking(move || {
             let frame = Frame::new(&app.index, around)?;
-            make(&app.index, &frame.with_sources(app.sources_status()))
+            make(&app.index, &frame.with_sources(app.reporter().sources_status()))
         });
         respond(shown.await, masthead)
     }
@@ -155,8 +148,8 @@ impl PageRequest {
     async fn show_asked<T: Send + 'static>(
         self,
         app: App,
-        asked: Result<T, Refusal>,
-        make: impl FnOnce(&Index, &Frame, T) -> Result<Markup, Refusal> + Send + 'static,
+        asked: Result<T, ApiError>,
+        make: impl FnOnce(&Index, &Frame, T) -> Result<Markup, ApiError> + Send + 'static,
     ) -> Response {
         self.show(app, move |index, frame| make(index, frame, asked?)).await
     }
@@ -165,7 +158,9 @@ impl PageRequest {
     async fn show_of(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Markup, Refusal> + Send + 'static,
+        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Markup, ApiError>
+        + Send
+        + 'static,
     ) -> Response {
         let agency = Parameters::read(&self.query).and_then(|mut asked| asked.one("agency"));
         self.show_asked(app, agency, move |index, frame, agency| {
@@ -218,7 +213,7 @@ async fn about_site(app: App, visit: PageRequest, page: OwnPage) -> Response {
 pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Response {
     let asked = Parameters::read(&visit.query)
         .and_then(|mut parameters| datasets::search_request(&mut parameters));
-    let slip = Slip::here();
+    let slip = UsageRecorder::here();
     visit
         .show_asked(app, asked, move |index, frame, asked| {
             let found = index.search(&asked)?;
@@ -234,8 +229,8 @@ pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Respon
 /// accepts.
 pub(crate) async fn dataset_or_graph(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
-    asked: Asked,
+    segment: Result<Segment, ApiError>,
+    asked: Preconditions,
     visit: PageRequest,
 ) -> Response {
     let id = match segment {
@@ -253,9 +248,9 @@ pub(crate) async fn dataset_or_graph(
         }
         Ok((id, None)) => match datasets::name(id) {
             Ok(name) => {
-                let secret = admin::secret_of(&app, &visit.headers);
+                let secret = admin::csrf_token_of(&app, &visit.headers);
                 let is_for_one = secret.is_some();
-                let (shelves, slip) = (app.clone(), Slip::here());
+                let (shelves, slip) = (app.clone(), UsageRecorder::here());
                 let response = visit
                     .show(app, move |index, frame| {
                         let (view, quality) = index.dataset_scored(&name, frame.language)?;
@@ -290,7 +285,7 @@ pub(crate) async fn dataset_or_graph(
                         ))
                     })
                     .await;
-                if is_for_one { admin::for_one(response) } else { response }
+                if is_for_one { admin::mark_private(response) } else { response }
             }
             Err(refusal) => respond(Err(refusal), &visit),
         },
@@ -300,14 +295,14 @@ pub(crate) async fn dataset_or_graph(
 /// A table in a file of a dataset.
 pub(crate) async fn table(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
+    segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
     let asked = async {
         let name = datasets::name(&segment?.0)?;
         let mut question = Question::read(&visit.query)?;
         question.take("lang");
-        let picture = visualisation::Asked::take(&mut question);
+        let picture = visualisation::ChartOptions::take(&mut question);
         let (shared, table) = rows::find(&app, name.clone(), &question).await?;
         Ok((name, (question, picture), shared.name, table))
     };
@@ -325,7 +320,7 @@ pub(crate) async fn table(
 
 /// Takes the extension off an id, and finds the form in which it is wanted;
 /// `None` for the page.
-fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Format>), Refusal> {
+fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Format>), ApiError> {
     // An IRI may contain dots; an id does not.
     if id.contains(':') {
         return Ok((id, rdf::negotiate(headers, None)?));
@@ -335,7 +330,7 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
         Some((id, "html")) => Ok((id, None)),
         Some((bare, _)) => match Format::from_file_name(id) {
             Some(format) => Ok((bare, Some(format))),
-            None => Err(Refusal::new(
+            None => Err(ApiError::new(
                 Kind::NotFound,
                 "datasets are not available with that file extension",
                 "use .ttl, .rdf, .jsonld, .nt, .nq, .trig or no extension",
@@ -346,8 +341,8 @@ fn form_of<'a>(id: &'a str, headers: &HeaderMap) -> Result<(&'a str, Option<Form
 
 /// What people know about data.
 pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Response {
-    let asked =
-        Parameters::read(&visit.query).and_then(|mut asked| asked_notes::Asked::read(&mut asked));
+    let asked = Parameters::read(&visit.query)
+        .and_then(|mut asked| asked_notes::NotesQuery::read(&mut asked));
     visit
         .show_asked(app, asked, move |index, frame, asked| {
             let about = asked.about.clone();
@@ -370,16 +365,16 @@ pub(crate) async fn notes(State(app): State<App>, visit: PageRequest) -> Respons
 /// One note.
 pub(crate) async fn note(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
+    segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
     let name = segment.and_then(|Segment(id)| datasets::name(&id));
-    let may_answer = admin::secret_of(&app, &visit.headers).is_some();
+    let may_answer = admin::csrf_token_of(&app, &visit.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer))
     };
     let response = visit.show_asked(app, name, make).await;
-    if may_answer { admin::for_one(response) } else { response }
+    if may_answer { admin::mark_private(response) } else { response }
 }
 
 /// The charter and the council.
@@ -406,7 +401,7 @@ pub(crate) async fn agency_list(State(app): State<App>, visit: PageRequest) -> R
 /// One agency.
 pub(crate) async fn agency(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
+    segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
     visit
@@ -425,7 +420,7 @@ pub(crate) async fn agency(
             let (asks, tells) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
             let asked = NotesRequest::newest(&asks, NOTES_SHOWN).about([profile_iri(&id)]);
             let told = NotesRequest::newest(&tells, NOTES_SHOWN).signed_by(&id);
-            let shown = agency::Shown {
+            let shown = agency::AgencyView {
                 agency,
                 insight: index.insight(Some(&id), frame.language)?,
                 newest: index.search(&newest)?,
@@ -449,13 +444,13 @@ pub(crate) async fn agency(
 /// What an agency shares and who uses it, on one sheet of paper.
 pub(crate) async fn year(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
+    segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
     visit
         .show_asked(app, segment.map(|Segment(id)| id), |index, frame, id| {
             let id = index.agency_named(&id)?;
-            Ok(annual_report::page(frame, &annual_report::Year::of(index, &id, frame.language)?))
+            Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
         })
         .await
 }
@@ -465,14 +460,14 @@ pub(crate) async fn year_picture(
     State(app): State<App>,
     Segment(id): Segment,
     visit: PageRequest,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let language = visit.language;
     let drawn = blocking(move || {
         let id = app.index.agency_named(&id)?;
-        let year = annual_report::Year::of(&app.index, &id, language)?;
+        let year = AnnualReport::new(&app.index, &id, language)?;
         let nothing = "this agency has no data to chart yet";
         annual_report::picture(&year, language)
-            .ok_or_else(|| Refusal::new(Kind::NotFound, nothing, "try again once it shares data"))
+            .ok_or_else(|| ApiError::new(Kind::NotFound, nothing, "try again once it shares data"))
     });
     Ok(([(CONTENT_TYPE, "image/svg+xml")], drawn.await?.into_string()).into_response())
 }
@@ -486,7 +481,7 @@ pub(crate) async fn federation(State(app): State<App>, visit: PageRequest) -> Re
             let report = index.federation()?;
             // Forks are rare, and who looks for them asks for nothing else.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
-            let shown = federation::Shown {
+            let shown = federation::FederationView {
                 list: index.agencies(&request)?,
                 request,
                 forked,
@@ -568,7 +563,7 @@ pub(crate) async fn quality(State(app): State<App>, visit: PageRequest) -> Respo
 
 /// The sources.
 pub(crate) async fn sources(State(app): State<App>, visit: PageRequest) -> Response {
-    let listed = app.keeper.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
+    let listed = app.scheduler.as_ref().map(|keeper| keeper.sources().list()).unwrap_or_default();
     visit.show(app, move |_, frame| Ok(sources::page(frame, &listed))).await
 }
 
@@ -606,7 +601,7 @@ fn still(media_type: &'static str, body: impl IntoResponse) -> Response {
 }
 
 /// Answers with a page, also where something failed.
-fn respond(shown: Result<Markup, Refusal>, masthead: impl Into<Masthead>) -> Response {
+fn respond(shown: Result<Markup, ApiError>, masthead: impl Into<Masthead>) -> Response {
     let mut response = match shown {
         Ok(page) => visible(page.into_string()).into_response(),
         Err(refusal) => {
@@ -635,7 +630,7 @@ fn visible(page: String) -> String {
 pub(crate) fn nothing_there(visit: &PageRequest) -> Option<Response> {
     let reads_pages = visit.headers.get(ACCEPT)?.to_str().ok()?.contains("text/html");
     reads_pages.then(|| {
-        let refusal = Refusal::new(Kind::NotFound, "page not found", HINT_PATHS);
+        let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
         respond(Err(refusal), visit)
     })
 }

@@ -55,6 +55,22 @@ pub(crate) fn in_language(here: &str, tag: &str) -> String {
     with_query(path, pairs.chain([("lang", tag)]))
 }
 
+/// Returns the query of another page of the same list.
+pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> String {
+    let kept = form_urlencoded::parse(query.as_bytes())
+        .filter(|(name, value)| !matches!(&**name, "page" | "after") && !value.is_empty());
+    let mut other = form_urlencoded::Serializer::new(String::new());
+    other.extend_pairs(kept);
+    if page > 1 {
+        other.append_pair("page", &page.to_string());
+    }
+    if let Some(after) = after {
+        other.append_pair("after", &after.to_string());
+    }
+    let other = other.finish();
+    if other.is_empty() { other } else { format!("?{other}") }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

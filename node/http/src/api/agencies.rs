@@ -7,10 +7,10 @@ use dela_core::query::AgencyRequest;
 use dela_protocol::api::{AgencyList, AgencySort, AgencyState, AgencySummary};
 
 use super::rdf;
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, Segment, blocking, word};
-use crate::response::conditional::Asked;
+use crate::response::conditional::Preconditions;
 
 /// The most agencies in one page: as many as a country has.
 pub(crate) const LIMIT_MAX: usize = 1_000;
@@ -54,7 +54,7 @@ pub(crate) const STATES: [(&str, AgencyState); 5] = [
 pub(crate) async fn agencies(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<AgencyList>, Refusal> {
+) -> Result<Json<AgencyList>, ApiError> {
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let request = request(&mut parameters, limit)?;
     parameters.finish()?;
@@ -62,7 +62,10 @@ pub(crate) async fn agencies(
 }
 
 /// Reads which agencies are asked for.
-pub(crate) fn request(parameters: &mut Parameters, limit: usize) -> Result<AgencyRequest, Refusal> {
+pub(crate) fn request(
+    parameters: &mut Parameters,
+    limit: usize,
+) -> Result<AgencyRequest, ApiError> {
     let states = parameters.many("state");
     let states = states.iter().map(|state| word("state", state, &STATES));
     Ok(AgencyRequest {
@@ -86,7 +89,7 @@ pub(crate) async fn agency(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<AgencySummary>, Refusal> {
+) -> Result<Json<AgencySummary>, ApiError> {
     parameters.finish()?;
     blocking(move || app.index.agency(&app.index.agency_named(&id)?)).await.map(Json)
 }
@@ -122,9 +125,9 @@ pub(crate) async fn agency(
 pub(crate) async fn catalogue(
     State(app): State<App>,
     Segment(id): Segment,
-    asked: Asked,
+    asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let chosen = rdf::chosen(&mut parameters, &asked.headers)?;
     let index = app.index.clone();
     let agency = blocking(move || index.agency_named(&id)).await?;

@@ -13,10 +13,10 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::imports::format_and_base;
 use super::rdf;
-use crate::error::{Problems, Refusal};
-use crate::limits::turn;
+use crate::app::App;
+use crate::error::{ApiError, Problems};
+use crate::limits::{IMPORT_TIMEOUT, turn};
 use crate::request::{Parameters, body, in_time};
-use crate::{App, IMPORT_TIMEOUT};
 
 /// Validate a catalogue file
 ///
@@ -49,13 +49,13 @@ pub(crate) async fn check(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<CheckReport>, Refusal> {
+) -> Result<Json<CheckReport>, ApiError> {
     let options = check_options(&mut parameters, &headers)?;
     if let Some(address) = parameters.one("address")? {
         parameters.finish()?;
         // Or anybody could have the node ask whatever it can reach.
         app.access.demand(&headers, Role::Publish)?;
-        let read = app.keeper()?.read_once(&address, Some(options)).await??;
+        let read = app.scheduler()?.read_once(&address, Some(options)).await??;
         return Ok(Json(read.account.check.unwrap_or_default()));
     }
     let (form, base) = format_and_base(&mut parameters, &headers)?;
@@ -74,7 +74,7 @@ pub(crate) async fn check(
 pub(crate) fn check_options(
     parameters: &mut Parameters,
     headers: &HeaderMap,
-) -> Result<CheckOptions, Refusal> {
+) -> Result<CheckOptions, ApiError> {
     let profile = rdf::profile(parameters)?;
     Ok(CheckOptions { profile, language: language_of(parameters, headers)? })
 }
@@ -84,7 +84,7 @@ pub(crate) fn check_options(
 pub(crate) fn language_of(
     parameters: &mut Parameters,
     headers: &HeaderMap,
-) -> Result<Language, Refusal> {
+) -> Result<Language, ApiError> {
     let languages = [Language::Swedish, Language::English].map(|known| (known.tag(), known));
     let asked = parameters.word("language", &languages)?;
     let header = || headers.get(ACCEPT_LANGUAGE)?.to_str().ok();

@@ -16,16 +16,16 @@ use dela_protocol::api::{
     Resignation, Voted, WhoseDomain,
 };
 
-use crate::App;
-use crate::error::{HINT_API, HINT_LOG, Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, HINT_API, HINT_LOG, Kind, Problems};
 use crate::middleware::auth::About;
 use crate::request::{Parameters, blocking, sent, sent_or_default};
 
 impl App {
     /// Returns who tells of the council.
-    pub(crate) fn council(&self) -> Result<Council, Refusal> {
+    pub(crate) fn council(&self) -> Result<Council, ApiError> {
         self.council.clone().ok_or_else(|| {
-            Refusal::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
+            ApiError::new(Kind::Unavailable, "this node is not part of a federation", HINT_API)
         })
     }
 }
@@ -46,10 +46,10 @@ impl App {
 pub(crate) async fn council(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<CouncilReport>, Refusal> {
+) -> Result<Json<CouncilReport>, ApiError> {
     parameters.finish()?;
     let council = app.council()?;
-    blocking(move || Ok::<_, Refusal>(council.report())).await.map(Json)
+    blocking(move || Ok::<_, ApiError>(council.report())).await.map(Json)
 }
 
 /// List the council's signed acts
@@ -66,10 +66,10 @@ pub(crate) async fn council(
 pub(crate) async fn acts(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<ActList>, Refusal> {
+) -> Result<Json<ActList>, ApiError> {
     parameters.finish()?;
     let council = app.council()?;
-    blocking(move || Ok::<_, Refusal>(council.acts())).await.map(Json)
+    blocking(move || Ok::<_, ApiError>(council.acts())).await.map(Json)
 }
 
 /// Get this agency's card
@@ -90,7 +90,7 @@ pub(crate) async fn acts(
 pub(crate) async fn card(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<CardText>, Refusal> {
+) -> Result<Json<CardText>, ApiError> {
     let to_found = parameters.flag("to_found")?;
     parameters.finish()?;
     let council = app.council()?;
@@ -127,12 +127,12 @@ pub(crate) async fn motion(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Voted>), Refusal> {
+) -> Result<(StatusCode, Json<Voted>), ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_motion(new, now())?));
+        let foreseen = blocking(move || Ok::<_, ApiError>(council.foresee_motion(new, now())?));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     let voted = council.move_motion(new, now()).await?;
@@ -169,12 +169,12 @@ pub(crate) async fn vote(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Voted>), Refusal> {
+) -> Result<(StatusCode, Json<Voted>), ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_vote(&new, now())?));
+        let foreseen = blocking(move || Ok::<_, ApiError>(council.foresee_vote(&new, now())?));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     let voted = council.vote(new, now()).await?;
@@ -213,12 +213,13 @@ pub(crate) async fn resignation(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Resignation>), Refusal> {
+) -> Result<(StatusCode, Json<Resignation>), ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewResignation = sent_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let foreseen = blocking(move || Ok::<_, Refusal>(council.foresee_resignation(new, now())?));
+        let foreseen =
+            blocking(move || Ok::<_, ApiError>(council.foresee_resignation(new, now())?));
         return Ok((StatusCode::OK, Json(foreseen.await?)));
     }
     Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
@@ -244,7 +245,7 @@ pub(crate) async fn key(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<KeyChange>), Refusal> {
+) -> Result<(StatusCode, Json<KeyChange>), ApiError> {
     let new: NewKey = sent_or_default(parameters, &headers, stream).await?;
     Ok((StatusCode::CREATED, Json(app.council()?.rotate(new, now()).await?)))
 }
@@ -268,10 +269,10 @@ pub(crate) async fn domain(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<Json<DomainCheck>, Refusal> {
+) -> Result<Json<DomainCheck>, ApiError> {
     let whose: WhoseDomain = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let check = move || Ok::<_, Refusal>(council.check_domain(&whose.agency, now())?);
+    let check = move || Ok::<_, ApiError>(council.check_domain(&whose.agency, now())?);
     blocking(check).await.map(Json)
 }
 
@@ -289,7 +290,7 @@ pub(crate) async fn domain(
 pub(crate) async fn policy(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<NodePolicy>, Refusal> {
+) -> Result<Json<NodePolicy>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.council()?.policy()))
 }
@@ -313,7 +314,7 @@ pub(crate) async fn set_policy(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<Json<NodePolicy>, Refusal> {
+) -> Result<Json<NodePolicy>, ApiError> {
     let new: NodePolicy = sent(parameters, &headers, stream).await?;
     Ok(Json(app.council()?.set_policy(new).await?))
 }
@@ -338,10 +339,10 @@ pub(crate) async fn well_known(State(app): State<App>) -> Json<DomainProof> {
 pub(crate) async fn invitation(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<InvitationText>, Refusal> {
+) -> Result<Json<InvitationText>, ApiError> {
     parameters.finish()?;
     let council = app.council()?;
-    blocking(move || Ok::<_, Refusal>(council.invitation())).await.map(Json)
+    blocking(move || Ok::<_, ApiError>(council.invitation())).await.map(Json)
 }
 
 /// Join the federation in an invitation
@@ -369,10 +370,10 @@ pub(crate) async fn join(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Moving>), Refusal> {
+) -> Result<(StatusCode, Json<Moving>), ApiError> {
     let join: Join = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let moving = blocking(move || Ok::<_, Refusal>(council.join(&join.invitation)?)).await?;
+    let moving = blocking(move || Ok::<_, ApiError>(council.join(&join.invitation)?)).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }
 
@@ -399,10 +400,10 @@ pub(crate) async fn found(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<Moving>), Refusal> {
+) -> Result<(StatusCode, Json<Moving>), ApiError> {
     let new: NewFederation = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
-    let moving = blocking(move || Ok::<_, Refusal>(council.found(&new, now())?)).await?;
+    let moving = blocking(move || Ok::<_, ApiError>(council.found(&new, now())?)).await?;
     Ok((StatusCode::ACCEPTED, Json(moving)))
 }
 
@@ -423,7 +424,7 @@ const HINT_HIDDEN: &str = "`dela hide` (GET /api/v1/hidden) lists the hidden ent
 
 const HINT_STATUS: &str = "`dela status` (GET /api/v1/status) shows what the node is waiting for";
 
-impl From<CouncilError> for Refusal {
+impl From<CouncilError> for ApiError {
     fn from(error: CouncilError) -> Self {
         let detail = error.to_string();
         let (kind, hint) = match error {

@@ -18,15 +18,14 @@ use dela_search::kind_name;
 
 use super::datasets::filters;
 use super::openapi::Filters;
-use crate::App;
-use crate::error::{Problems, Refusal};
-use crate::feeds::hydra::query_of;
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking_large};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
 use crate::response::csv;
 use crate::response::csv::Table;
-use crate::url::followable;
+use crate::url::{followable, query_of};
 
 /// The most rows of one table: Sweden's datasets fit, and take a node some seconds.
 const ROWS_MAX: usize = 10_000;
@@ -87,9 +86,9 @@ const COLUMNS: [&str; 18] = [
 pub(crate) async fn table(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let search = filters(&mut parameters)?;
     let rows_max = parameters.limit(ROWS_MAX, ROWS_MAX)?;
     let after = parameters.parsed("after", "the last id on the previous page")?;
@@ -120,7 +119,7 @@ pub(crate) async fn table(
         if let Some(Ok(link)) = link {
             headers.insert(LINK, link);
         }
-        Ok::<_, Refusal>(response)
+        Ok::<_, ApiError>(response)
     })
     .await
 }
@@ -145,7 +144,7 @@ impl<'a> Rows<'a> {
         search: SearchRequest,
         rows_max: usize,
         after: Option<EntityId>,
-    ) -> Result<Option<EntityId>, Refusal> {
+    ) -> Result<Option<EntityId>, ApiError> {
         let mut request = ListRequest { search, after, ..ListRequest::default() };
         let mut left = rows_max;
         loop {
@@ -162,7 +161,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    fn write(&mut self, entry: &Listed) -> Result<(), Refusal> {
+    fn write(&mut self, entry: &Listed) -> Result<(), ApiError> {
         let resource = Resource::of(&entry.description);
         if !self.names.contains_key(&entry.agency) {
             self.names.insert(entry.agency, self.app.index.profile(&entry.agency)?.name);

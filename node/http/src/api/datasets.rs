@@ -10,8 +10,8 @@ use dela_protocol::api::{DatasetKind, DatasetView, Problem, Proof, SearchPage, S
 use dela_protocol::note::NoteKind;
 use dela_search::{Filters, Matching, Term};
 
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, Segment, blocking, word};
 
 /// How many hits a page has unless asked otherwise.
@@ -100,7 +100,7 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
 pub(crate) async fn search(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<SearchPage>, Refusal> {
+) -> Result<Json<SearchPage>, ApiError> {
     let iri = parameters.one("iri")?;
     if let Some(iri) = iri {
         // There is nothing to search for, so nothing else may be asked.
@@ -113,7 +113,7 @@ pub(crate) async fn search(
 }
 
 /// Reads what is searched for from a query.
-pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, Refusal> {
+pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let filters = filters(parameters)?;
     Ok(SearchRequest {
         matching: parameters.word("match", &MATCHINGS)?.unwrap_or(Matching::Most),
@@ -126,7 +126,7 @@ pub(crate) fn search_request(parameters: &mut Parameters) -> Result<SearchReques
 
 /// Reads words and filters from a query, and not how to page through what they
 /// find.
-pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, Refusal> {
+pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiError> {
     let mut filters = Filters::default();
     for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
         let mut values = parameters.many(term.name());
@@ -153,7 +153,7 @@ pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, Refu
 }
 
 /// Reads by what a dataset is asked for.
-pub(crate) fn name(segment: &str) -> Result<DatasetName, Refusal> {
+pub(crate) fn name(segment: &str) -> Result<DatasetName, ApiError> {
     segment.parse().map_err(|error: dela_core::query::IndexError| error.into())
 }
 
@@ -182,7 +182,7 @@ pub(crate) async fn dataset(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<DatasetView>, Refusal> {
+) -> Result<Json<DatasetView>, ApiError> {
     parameters.finish()?;
     let name = name(&id)?;
     blocking(move || app.index.dataset(&name)).await.map(Json)
@@ -206,7 +206,7 @@ pub(crate) async fn proof(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<Proof>, Refusal> {
+) -> Result<Json<Proof>, ApiError> {
     parameters.finish()?;
     let name = name(&id)?;
     blocking(move || app.index.proof(&name)).await.map(Json)
@@ -232,7 +232,7 @@ pub(crate) async fn record(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     let name = name(&id)?;
     let record = blocking(move || app.index.record(&name)).await?;

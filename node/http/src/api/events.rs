@@ -17,9 +17,9 @@ use dela_protocol::api::{Event, EventDetails, EventList, Extended, Problem};
 use futures::stream::{self, Stream};
 use tokio::sync::watch;
 
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
-use crate::limits::{Asker, Taken};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::limits::{Permit, RequestContext};
 use crate::request::{Parameters, blocking, shown};
 
 /// How many changes are looked at in one go: some 100 KB of events.
@@ -56,13 +56,13 @@ pub(crate) async fn events(
     State(app): State<App>,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let asked: Option<u64> = parameters.parsed("after", "an event number")?;
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(asked);
-    let place = Asker::here().map(|asker| {
-        asker.allowances.followers.take(asker.client, 1).ok_or_else(|| {
-            Refusal::new(
+    let place = RequestContext::here().map(|context| {
+        context.limits.followers.take(context.client, 1).ok_or_else(|| {
+            ApiError::new(
                 Kind::Unavailable,
                 "the node has reached its limit of event streams",
                 "subscribe on another node, or retry later",
@@ -123,7 +123,7 @@ const LATEST_MAX: usize = 100;
 pub(crate) async fn latest(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<FullEventList>, Refusal> {
+) -> Result<Json<FullEventList>, ApiError> {
     let agency = parameters.one("agency")?;
     let limit = parameters.limit(LATEST, LATEST_MAX)?;
     parameters.finish()?;
@@ -136,11 +136,11 @@ pub(crate) async fn latest(
     .map(Json)
 }
 
-fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Refusal> {
+fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>, ApiError> {
     let Some(value) = headers.get("last-event-id") else { return Ok(None) };
     let text = value.to_str().unwrap_or("?");
     text.parse().map(Some).map_err(|_| {
-        Refusal::new(
+        ApiError::new(
             Kind::BadRequest,
             format!("invalid Last-Event-ID {}", shown(text)),
             "expected an event number",
@@ -154,7 +154,7 @@ struct Follower {
     live: watch::Receiver<DriverStatus>,
     through: u64,
     more: bool,
-    _place: Option<Taken>,
+    _place: Option<Permit>,
 }
 
 impl Follower {

@@ -4,8 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use dela_protocol::api::FederationReport;
 
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking};
 
 /// Get the federation's status as seen from this node
@@ -25,7 +25,7 @@ use crate::request::{Parameters, blocking};
 pub(crate) async fn federation(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<FederationReport>, Refusal> {
+) -> Result<Json<FederationReport>, ApiError> {
     parameters.finish()?;
     blocking(move || app.index.federation()).await.map(Json)
 }

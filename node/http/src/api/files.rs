@@ -35,21 +35,16 @@ use tower_http::services::ServeFile;
 
 use super::check::language_of;
 use super::{datasets, uploads};
-use crate::error::{Kind, Problems, Refusal};
-use crate::middleware::request_context::Counted;
-use crate::middleware::usage::{Slip, Use};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::limits::IMPORT_TIMEOUT;
+use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
 use crate::request::{
     Parameters, Segment, Segments, blocking, in_time, media_type, not_taken, to_the_end,
 };
-use crate::{App, IMPORT_TIMEOUT, url};
-
-/// Returns whether this is where files are sent, which are written to the disk as they come.
-pub(crate) fn takes_files(path: &str) -> bool {
-    path.starts_with("/api/v1/datasets/") && path.ends_with("/files")
-        || path.starts_with("/api/v1/uploads/")
-        || path == "/share/files/send"
-}
+use crate::response::Accounted;
+use crate::url;
 
 /// Upload a file to a dataset
 ///
@@ -95,7 +90,7 @@ pub(crate) async fn put(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<UploadReport>, Refusal> {
+) -> Result<Json<UploadReport>, ApiError> {
     let name = named(&mut parameters)?;
     let new = NewEdition {
         dataset: datasets::name(&id)?,
@@ -127,10 +122,10 @@ pub(crate) fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64
 }
 
 /// Returns the name of a file, which has to be given.
-pub(crate) fn named(parameters: &mut Parameters) -> Result<String, Refusal> {
+pub(crate) fn named(parameters: &mut Parameters) -> Result<String, ApiError> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
-        Refusal::new(Kind::BadRequest, "the file has no name", hint)
+        ApiError::new(Kind::BadRequest, "the file has no name", hint)
     })
 }
 
@@ -139,7 +134,7 @@ pub(crate) async fn write<E: std::error::Error + 'static>(
     files: &Files,
     pieces: impl Stream<Item = Result<Bytes, E>>,
     declared: u64,
-) -> Result<Received, Refusal> {
+) -> Result<Received, ApiError> {
     if declared > SHARED_FILE_BYTES_MAX {
         return Err(UploadError::TooLarge.into());
     }
@@ -156,8 +151,8 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
     pieces: impl Stream<Item = Result<Bytes, E>>,
     mut file: tokio::fs::File,
     bytes_max: u64,
-    too_many: impl Fn() -> Refusal,
-) -> Result<u64, Refusal> {
+    too_many: impl Fn() -> ApiError,
+) -> Result<u64, ApiError> {
     let (mut pieces, mut bytes) = (core::pin::pin!(pieces), 0_u64);
     while let Some(piece) = pieces.next().await {
         let piece = piece.map_err(|error| not_taken(&error))?;
@@ -190,11 +185,11 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
     ),
     responses((status = 204, description = "The file or edition was removed"), Problems)
 )]
-pub(crate) async fn take_back(
+pub(crate) async fn remove(
     State(app): State<App>,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<StatusCode, Refusal> {
+) -> Result<StatusCode, ApiError> {
     let name = named(&mut parameters)?;
     let only: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     parameters.finish()?;
@@ -232,7 +227,7 @@ pub(crate) async fn file(
     Segments(segments): Segments,
     mut parameters: Parameters,
     mut request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let [id, name] = <[String; 2]>::try_from(segments).unwrap_or_default();
     let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     // The language is that of the page, which has links to here.
@@ -244,7 +239,7 @@ pub(crate) async fn file(
     let shelf = app.shelf(&shared).await?;
     let edition = &shared.edition;
     let gone = || {
-        Refusal::new(
+        ApiError::new(
             Kind::Unavailable,
             "the file was just removed from this node",
             "retry the request",
@@ -262,7 +257,7 @@ pub(crate) async fn file(
     let media_type =
         edition.media_type.parse().unwrap_or(mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
-    let mut response = served.map_err(|error| Refusal::internal(&error))?.into_response();
+    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
     let headers = response.headers_mut();
     let mut set = |header, value: &str| {
         if let Ok(value) = HeaderValue::from_str(value) {
@@ -275,8 +270,8 @@ pub(crate) async fn file(
     // An edition never changes, but it can be taken back: caches must revalidate.
     set(CACHE_CONTROL, "no-cache");
     // It is read from the disk as it is sent, and takes no memory.
-    response.extensions_mut().insert(Counted);
-    Slip::here().put(Use::Of(shared.named.dataset, UsageKind::File));
+    response.extensions_mut().insert(Accounted);
+    UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));
     Ok(response)
 }
 
@@ -427,9 +422,9 @@ impl Shared {
 impl App {
     /// Returns the folder that holds an intact copy of a file. A missing or damaged file is
     /// repaired from this disk or fetched from other nodes first.
-    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, Refusal> {
+    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, ApiError> {
         let (own, hash) = (self.publisher.files(), shared.edition.file);
-        let copies = self.copies.as_ref().map(|copies| copies.files().clone());
+        let copies = self.file_cache.as_ref().map(|copies| copies.files().clone());
         let is_own = shared.named.agency == self.index.own();
         let (own_shelf, copy_shelf) = (own.clone(), copies.clone());
         let found = blocking(move || {
@@ -452,20 +447,20 @@ impl App {
     }
 
     /// Fetches a file from other nodes. The agency's own file is stored among its files again.
-    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, Refusal> {
+    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, ApiError> {
         let Shared { named, name, edition } = shared;
         let repair = || self.publisher.repair(named.dataset, name, edition);
         if is_own && repair().await? {
             return Ok(self.publisher.files().clone());
         }
-        let fetched = match &self.copies {
+        let fetched = match &self.file_cache {
             Some(copies) => copies.fetch(*named, name, edition).await.map(|()| copies.files()),
             None => Err(CacheError::Nowhere(0)),
         };
         match fetched {
             Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
             Ok(copies) => Ok(copies.clone()),
-            Err(CacheError::Nowhere(_)) if is_own => Err(Refusal::new(
+            Err(CacheError::Nowhere(_)) if is_own => Err(ApiError::new(
                 Kind::Unavailable,
                 "the file is missing or damaged on its publisher's node, and no connected node \
                  has a copy",
@@ -477,7 +472,7 @@ impl App {
 
     /// Returns the first table of a file that is here, without fetching or waiting.
     pub(crate) fn table_at_hand(&self, file: &FileId) -> Option<Arc<dela_tables::Table>> {
-        let copies = self.copies.as_ref().map(dela_core::files::cache::FileCache::files);
+        let copies = self.file_cache.as_ref().map(dela_core::files::cache::FileCache::files);
         let shelves = [Some(self.publisher.files()), copies];
         shelves.into_iter().flatten().find_map(|files| files.table_at_hand(file))
     }
@@ -490,7 +485,7 @@ pub(crate) fn edition(
     dataset: &dela_core::query::DatasetName,
     name: Option<&str>,
     wanted: Option<&FileId>,
-) -> Result<Shared, Refusal> {
+) -> Result<Shared, ApiError> {
     let view = app.index.dataset(dataset)?;
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let files = view.files;
@@ -508,7 +503,7 @@ pub(crate) fn edition(
         } else {
             format!("the dataset's files are: {}", names())
         };
-        return Err(Refusal::new(Kind::NotFound, detail, hint));
+        return Err(ApiError::new(Kind::NotFound, detail, hint));
     };
     let mut editions = file.editions.iter();
     match wanted {
@@ -518,7 +513,7 @@ pub(crate) fn edition(
     .map(|edition| Shared { named, name: file.name.clone(), edition: edition.clone() })
     .ok_or_else(|| {
         let hint = "older editions are kept for a limited time; omit `edition` to get the newest";
-        Refusal::new(Kind::Gone, "this edition is no longer available", hint)
+        ApiError::new(Kind::Gone, "this edition is no longer available", hint)
     })
 }
 

@@ -8,8 +8,8 @@ use dela_os::clock::now;
 use dela_protocol::api::{HiddenEntry, HiddenList, NewHidden};
 
 use super::datasets;
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, Segment, blocking, sent};
 
 /// List the entries hidden on this node
@@ -26,7 +26,7 @@ use crate::request::{Parameters, Segment, blocking, sent};
 pub(crate) async fn list(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<HiddenList>, Refusal> {
+) -> Result<Json<HiddenList>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.index.hidden().list()))
 }
@@ -54,11 +54,11 @@ pub(crate) async fn hide(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<Json<HiddenEntry>, Refusal> {
+) -> Result<Json<HiddenEntry>, ApiError> {
     let new: NewHidden = sent(parameters, &headers, stream).await?;
     let (name, council) = (datasets::name(&id)?, app.council()?);
     let finder = council.clone();
-    let find = move || Ok::<_, Refusal>(finder.to_hide(&name, &new.reason, now())?);
+    let find = move || Ok::<_, ApiError>(finder.to_hide(&name, &new.reason, now())?);
     let entry = blocking(find).await?;
     Ok(Json(council.hide(entry).await?))
 }
@@ -79,11 +79,11 @@ pub(crate) async fn hide(
         Problems
     )
 )]
-pub(crate) async fn show(
+pub(crate) async fn unhide(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<HiddenEntry>, Refusal> {
+) -> Result<Json<HiddenEntry>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.council()?.show_again(&datasets::name(&id)?).await?))
 }

@@ -11,9 +11,10 @@ use dela_protocol::api::{ImportReport, Problem};
 use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::check::check_options;
-use crate::error::{HINT_FORMATS, Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, HINT_FORMATS, Kind, Problems};
+use crate::limits::IMPORT_TIMEOUT;
 use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
-use crate::{App, IMPORT_TIMEOUT};
 
 /// Import a catalogue file
 ///
@@ -76,7 +77,7 @@ pub(crate) async fn import(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<ImportOutcome>, Refusal> {
+) -> Result<Json<ImportOutcome>, ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     let allow_shrink = parameters.flag("allow_shrink")?;
     let strict = parameters.flag("strict")?;
@@ -113,14 +114,14 @@ async fn import_from(
     address: String,
     request: ImportRequest,
     uploads: UploadPolicy,
-) -> Result<ImportOutcome, Refusal> {
-    let keeper = app.keeper()?.clone();
+) -> Result<ImportOutcome, ApiError> {
+    let keeper = app.scheduler()?.clone();
     let publisher = app.publisher.clone();
     to_the_end(async move {
         let check = Some(request.check).filter(|_| request.strict);
         let read = keeper.read_once(&address, check).await??;
         refuse_errors(read.account.findings(), request.check.profile)?;
-        Ok::<_, Refusal>(publisher.import_read_with(read, &request, uploads).await?)
+        Ok::<_, ApiError>(publisher.import_read_with(read, &request, uploads).await?)
     })
     .await
 }
@@ -129,12 +130,12 @@ async fn import_from(
 pub(crate) fn format_and_base(
     parameters: &mut Parameters,
     headers: &HeaderMap,
-) -> Result<(Option<Form>, Option<String>), Refusal> {
+) -> Result<(Option<Form>, Option<String>), ApiError> {
     let base = parameters.one("base")?;
     if let Some(base) = &base
         && oxiri::Iri::parse(base.as_str()).is_err()
     {
-        return Err(Refusal::new(
+        return Err(ApiError::new(
             Kind::BadRequest,
             format!("base={} is not an absolute IRI", shown(base)),
             "expected the URL that the file comes from, such as https://example.org/catalogue",
@@ -151,7 +152,7 @@ pub(crate) fn format_and_base(
         Some(text) if text.eq_ignore_ascii_case("text/plain") => Ok((None, base)),
         Some(media_type) => match Format::from_media_type(media_type) {
             Some(format) => Ok((Some(format.into()), base)),
-            None => Err(Refusal::new(
+            None => Err(ApiError::new(
                 Kind::UnsupportedMediaType,
                 format!("Content-Type {} is not a supported catalogue format", shown(media_type)),
                 HINT_FORMATS,
@@ -161,12 +162,12 @@ pub(crate) fn format_and_base(
 }
 
 /// Finds the form of that name, media type or file extension.
-fn form_named(name: &str) -> Result<Form, Refusal> {
+fn form_named(name: &str) -> Result<Form, ApiError> {
     let rdf =
         || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));
     Form::from_name(name).or_else(|| rdf().map(Form::Rdf)).ok_or_else(|| {
         let names = Form::ALL.map(Form::name).join(", ");
-        Refusal::new(
+        ApiError::new(
             Kind::BadRequest,
             format!("unknown value in format={}", shown(name)),
             format!("expected one of {names}"),

@@ -11,16 +11,16 @@ use dela_core::publish::ImportOutcome;
 use dela_os::clock::now;
 use dela_protocol::api::{LinkList, LinkState, LinksChange};
 
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, blocking, sent};
 
 impl App {
     /// Returns what is known of the links.
-    pub(crate) fn links(&self) -> Result<&Links, Refusal> {
+    pub(crate) fn links(&self) -> Result<&Links, ApiError> {
         self.links.as_ref().ok_or_else(|| {
             let hint = "upload the files instead: POST /api/v1/datasets/{id}/files";
-            Refusal::new(Kind::Unavailable, "this node has no link checker", hint)
+            ApiError::new(Kind::Unavailable, "this node has no link checker", hint)
         })
     }
 
@@ -51,7 +51,7 @@ impl App {
 pub(crate) async fn links(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<LinkList>, Refusal> {
+) -> Result<Json<LinkList>, ApiError> {
     let gone = parameters.flag("gone")?;
     parameters.finish()?;
     let mut list = app.links()?.list();
@@ -72,17 +72,17 @@ pub(crate) async fn links(
     request_body(content = LinksChange, description = "Whether link checking is on"),
     responses((status = 200, body = LinkList, description = "The links"), Problems)
 )]
-pub(crate) async fn turn(
+pub(crate) async fn set_link_checking(
     State(app): State<App>,
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<Json<LinkList>, Refusal> {
+) -> Result<Json<LinkList>, ApiError> {
     let change: LinksChange = sent(parameters, &headers, stream).await?;
     let links = app.links()?.clone();
     blocking(move || {
-        links.turn(change.is_on, now()).map_err(|error| Refusal::internal(&error))?;
-        Ok::<_, Refusal>(links.list())
+        links.turn(change.is_on, now()).map_err(|error| ApiError::internal(&error))?;
+        Ok::<_, ApiError>(links.list())
     })
     .await
     .map(Json)

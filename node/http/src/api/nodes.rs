@@ -4,8 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use dela_protocol::api::NodeList;
 
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::Parameters;
 
 /// List known nodes, whether connected or not
@@ -19,7 +19,7 @@ use crate::request::Parameters;
 pub(crate) async fn nodes(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<NodeList>, Refusal> {
+) -> Result<Json<NodeList>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.index.nodes()))
 }

@@ -13,10 +13,11 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::datasets::{LIMIT, LIMIT_MAX, name};
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
+use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::{Parameters, Segment, blocking, body, json, to_the_end, word};
-use crate::{App, JSON_BYTES_MAX};
 
 /// Returns the routes.
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -56,8 +57,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 pub(crate) async fn notes(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<NoteList>, Refusal> {
-    let asked = Asked::read(&mut parameters)?;
+) -> Result<Json<NoteList>, ApiError> {
+    let asked = NotesQuery::read(&mut parameters)?;
     parameters.finish()?;
     blocking(move || app.index.notes(&asked.request(&app.index)?)).await.map(Json)
 }
@@ -84,7 +85,7 @@ pub(crate) async fn note(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<NoteView>, Refusal> {
+) -> Result<Json<NoteView>, ApiError> {
     parameters.finish()?;
     let name = name(&id)?;
     blocking(move || app.index.note(&name)).await.map(Json)
@@ -117,7 +118,7 @@ pub(crate) async fn write(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<NoteOutcome>, Refusal> {
+) -> Result<Json<NoteOutcome>, ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let new: NewNote = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
@@ -128,15 +129,15 @@ pub(crate) async fn write(
 
 /// Which notes somebody asks for, before what they are about was looked up.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Asked {
+pub(crate) struct NotesQuery {
     notes: NotesRequest,
     /// What they are about, as it was named.
     pub(crate) about: Vec<String>,
 }
 
-impl Asked {
+impl NotesQuery {
     /// Reads what is asked for from a query.
-    pub(crate) fn read(parameters: &mut Parameters) -> Result<Self, Refusal> {
+    pub(crate) fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
         let kinds = parameters.many("kind");
         for kind in &kinds {
             word("kind", kind, &NoteKind::ALL.map(|kind| (kind.name(), ())))?;

@@ -7,8 +7,8 @@ use dela_catalogue::language::Language;
 use dela_core::telemetry::METRICS_MEDIA_TYPE;
 use dela_protocol::api::Problem;
 
-use crate::App;
-use crate::error::Refusal;
+use crate::app::App;
+use crate::error::ApiError;
 use crate::request::blocking;
 
 /// Check that the process is alive
@@ -42,7 +42,7 @@ pub(crate) async fn healthz() -> &'static str {
             description = "The node is not ready")
     )
 )]
-pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Refusal> {
+pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
     blocking(move || app.index.demand_in_step().and_then(|()| app.index.demand_ready())).await?;
     Ok("ready\n")
 }
@@ -58,16 +58,16 @@ pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Refus
             description = "The metrics"),
     )
 )]
-pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, Refusal> {
+pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError> {
     let text = blocking(move || {
-        let status = app.status()?;
-        let sources = app.keeper.as_ref().map(|keeper| keeper.sources().list());
+        let status = app.reporter().status()?;
+        let sources = app.scheduler.as_ref().map(|keeper| keeper.sources().list());
         let sources = sources.unwrap_or_default();
-        let health = app.health_with(&status, Language::English);
+        let health = app.reporter().health_with(&status, Language::English);
         for check in &health.more.checks {
             app.metrics.set_health(&check.part, check.state);
         }
-        Ok::<_, Refusal>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
+        Ok::<_, ApiError>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
     });
     Ok(([(CONTENT_TYPE, METRICS_MEDIA_TYPE)], text.await?).into_response())
 }

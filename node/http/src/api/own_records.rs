@@ -9,10 +9,10 @@ use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::own_records;
 use tokio_util::io::ReaderStream;
 
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
-use crate::middleware::request_context::Counted;
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, blocking_large};
+use crate::response::Accounted;
 
 /// Export the agency's signed records
 ///
@@ -33,13 +33,13 @@ use crate::request::{Parameters, blocking_large};
 pub(crate) async fn export_records(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     let live = app.index.live().borrow().clone();
     let lack = if live.is_recovering() { live.reason() } else { live.lacks_its_own() };
     if let Some(reason) = lack {
         let hint = "back up again when `dela status` shows that the node is ready";
-        return Err(Refusal::new(Kind::Recovering, reason, hint));
+        return Err(ApiError::new(Kind::Recovering, reason, hint));
     }
     let export = move || {
         // A catalogue may be larger than the memory that a request is allowed.
@@ -52,7 +52,7 @@ pub(crate) async fn export_records(
         Ok::<_, io::Error>((file, bytes))
     };
     let (file, bytes) =
-        blocking_large(move || export().map_err(|it| Refusal::internal(&it))).await?;
+        blocking_large(move || export().map_err(|it| ApiError::internal(&it))).await?;
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
         (CONTENT_LENGTH, bytes.to_string()),
@@ -61,6 +61,6 @@ pub(crate) async fn export_records(
     let body = Body::from_stream(ReaderStream::new(tokio::fs::File::from_std(file)));
     let mut response = (headers, body).into_response();
     // It is streamed from the disk, so it does not count against the client's memory.
-    response.extensions_mut().insert(Counted);
+    response.extensions_mut().insert(Accounted);
     Ok(response)
 }

@@ -4,8 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use dela_protocol::api::PeerList;
 
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::Parameters;
 
 /// List connected peers
@@ -19,7 +19,7 @@ use crate::request::Parameters;
 pub(crate) async fn peers(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<PeerList>, Refusal> {
+) -> Result<Json<PeerList>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.index.peers()))
 }

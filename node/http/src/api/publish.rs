@@ -11,10 +11,11 @@ use dela_protocol::api::{ImportReport, NewDataset, Problem, PublishReport};
 use super::check::{check_options, language_of};
 use super::imports::format_and_base;
 use super::{datasets, files, uploads};
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::{Parameters, Segment, body, json, media_type, to_the_end};
-use crate::{App, JSON_BYTES_MAX};
 
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
 const REASON_CHARS_MAX: usize = 1_000;
@@ -61,7 +62,7 @@ pub(crate) async fn publish(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<PublishReport>, Refusal> {
+) -> Result<Json<PublishReport>, ApiError> {
     let is_json =
         media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
     let options = check_options(&mut parameters, &headers)?;
@@ -121,12 +122,12 @@ pub(crate) async fn withdraw(
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<PublishReport>, Refusal> {
+) -> Result<Json<PublishReport>, ApiError> {
     let reason = parameters.one("reason")?.unwrap_or_default();
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
     if reason.chars().count() > REASON_CHARS_MAX {
-        return Err(Refusal::new(
+        return Err(ApiError::new(
             Kind::BadRequest,
             "the reason is too long",
             format!("use at most {REASON_CHARS_MAX} characters"),
@@ -156,7 +157,7 @@ pub(crate) async fn withdraw(
 pub(crate) async fn withdraw_all(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<ImportOutcome>, Refusal> {
+) -> Result<Json<ImportOutcome>, ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
     let publisher = app.publisher.clone();

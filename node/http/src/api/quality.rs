@@ -7,8 +7,8 @@ use dela_protocol::api::{DatasetQuality, QualityReport};
 
 use super::check::language_of;
 use super::datasets;
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, Segment, blocking};
 
 /// Get metadata quality scores
@@ -35,7 +35,7 @@ pub(crate) async fn quality(
     State(app): State<App>,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<QualityReport>, Refusal> {
+) -> Result<Json<QualityReport>, ApiError> {
     let agency = parameters.one("agency")?;
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
@@ -66,7 +66,7 @@ pub(crate) async fn dataset_quality(
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<DatasetQuality>, Refusal> {
+) -> Result<Json<DatasetQuality>, ApiError> {
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
     let name = datasets::name(&id)?;

@@ -11,12 +11,12 @@ use dela_protocol::agency::profile_iri;
 use dela_protocol::id::AgencyId;
 
 use super::files;
-use crate::App;
-use crate::error::{HINT_ANSWER_FORMATS, Kind, Problems, Refusal};
-use crate::limits::Asker;
+use crate::app::App;
+use crate::error::{ApiError, HINT_ANSWER_FORMATS, Kind, Problems};
+use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking, blocking_large, shown};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
 
 /// Finds the form in which `accept` wants the answer most: one of RDF, or
 /// `None` for a page.
@@ -26,7 +26,7 @@ use crate::response::conditional::{Asked, Version};
 pub(crate) fn negotiate(
     headers: &HeaderMap,
     anything: Option<Format>,
-) -> Result<Option<Format>, Refusal> {
+) -> Result<Option<Format>, ApiError> {
     negotiate_among(headers, anything, &Format::ALL)
 }
 
@@ -35,7 +35,7 @@ pub(crate) fn negotiate_among(
     headers: &HeaderMap,
     anything: Option<Format>,
     offered: &[Format],
-) -> Result<Option<Format>, Refusal> {
+) -> Result<Option<Format>, ApiError> {
     let Some(accept) = headers.get(ACCEPT) else { return Ok(anything) };
     let accept = accept.to_str().unwrap_or_default();
     let mut best: Option<(u16, Option<Format>)> = None;
@@ -65,7 +65,7 @@ pub(crate) fn negotiate_among(
         }
     }
     best.map(|(_, wanted)| wanted).ok_or_else(|| {
-        Refusal::new(
+        ApiError::new(
             Kind::NotAcceptable,
             format!("none of the accepted formats is available: {}", shown(accept)),
             if offered.len() < Format::ALL.len() {
@@ -94,12 +94,12 @@ fn thousandths(text: &str) -> u16 {
 }
 
 /// Finds the format of that name, media type or file extension.
-pub(crate) fn format_named(name: &str) -> Result<Format, Refusal> {
+pub(crate) fn format_named(name: &str) -> Result<Format, ApiError> {
     Format::from_name(name)
         .or_else(|| Format::from_media_type(name))
         .or_else(|| Format::from_file_name(&format!("x.{name}")))
         .ok_or_else(|| {
-            Refusal::new(
+            ApiError::new(
                 Kind::BadRequest,
                 format!("unknown value in format={}", shown(name)),
                 "expected one of turtle, rdf-xml, json-ld, n-triples, n-quads, trig",
@@ -116,7 +116,7 @@ pub(crate) fn media_type(format: Format) -> &'static str {
 }
 
 /// Reads in the words of which profile the answer is wanted.
-pub(crate) fn profile(parameters: &mut Parameters) -> Result<Profile, Refusal> {
+pub(crate) fn profile(parameters: &mut Parameters) -> Result<Profile, ApiError> {
     Ok(parameters.word("profile", &Profile::NAMES)?.unwrap_or_default())
 }
 
@@ -124,13 +124,13 @@ pub(crate) fn profile(parameters: &mut Parameters) -> Result<Profile, Refusal> {
 pub(crate) async fn catalogue(
     app: App,
     agency: AgencyId,
-    asked: Asked,
+    asked: Preconditions,
     (format, profile): (Format, Profile),
-) -> Result<Response, Refusal> {
-    let asker = Asker::here();
+) -> Result<Response, ApiError> {
+    let context = RequestContext::here();
     blocking_large(move || {
         let version = version_in(&app, &agency, "catalogue", (format, profile))?;
-        let shared = (&app.answers, asker.as_ref());
+        let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&asked, media_type(format), shared, || {
             let descriptions = app.index.descriptions(&agency)?;
             Ok(Document::of(&descriptions).in_profile(profile).write(format))
@@ -145,12 +145,12 @@ fn version_in(
     agency: &AgencyId,
     kind: &str,
     (format, profile): (Format, Profile),
-) -> Result<Version, Refusal> {
+) -> Result<Version, ApiError> {
     Ok(version_of(app, agency, kind)?.with(format.name()).with(profile.name()))
 }
 
 /// Returns the version of an answer of this kind that is made of an agency's catalogue.
-pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Version, Refusal> {
+pub(crate) fn version_of(app: &App, agency: &AgencyId, kind: &str) -> Result<Version, ApiError> {
     let state = app.index.now()?;
     let catalogue = app.index.whole_catalogue(agency)?;
     let version = Version::of(kind).with(agency.as_bytes());
@@ -168,8 +168,8 @@ pub(crate) async fn dataset(
     app: App,
     name: DatasetName,
     format: Format,
-    asked: Asked,
-) -> Result<Response, Refusal> {
+    asked: Preconditions,
+) -> Result<Response, ApiError> {
     let mut parameters = Parameters::read(&asked.query)?;
     let profile = profile(&mut parameters)?;
     // The language is that of the page, which has links to here.
@@ -223,16 +223,16 @@ pub(crate) async fn dataset(
 pub(crate) async fn own_catalogue(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let (format, profile) = chosen(&mut parameters, &asked.headers)?;
-    let asker = Asker::here();
+    let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();
         let address = here.of("/datasets/dcat");
         let version = version_in(&app, &own, "portal", (format, profile))?.with(&address);
-        let shared = (&app.answers, asker.as_ref());
+        let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&asked, media_type(format), shared, || {
             let said = app.index.profile(&own)?;
             let agency = portal::Agency {
@@ -254,7 +254,7 @@ pub(crate) async fn own_catalogue(
 pub(crate) fn chosen(
     parameters: &mut Parameters,
     headers: &HeaderMap,
-) -> Result<(Format, Profile), Refusal> {
+) -> Result<(Format, Profile), ApiError> {
     let named = parameters.one("format")?;
     let profile = profile(parameters)?;
     core::mem::take(parameters).finish()?;

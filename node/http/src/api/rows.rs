@@ -16,12 +16,12 @@ use serde_json::json;
 
 use super::files::Shared;
 use super::{datasets, files};
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
-use crate::middleware::usage::{Slip, Use};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking, blocking_large, word};
-use crate::response::conditional::Asked;
+use crate::response::conditional::Preconditions;
 
 /// The most rows of one answer, but for CSV, which people take as a whole.
 const ROWS_MAX: usize = 1_000;
@@ -69,7 +69,7 @@ enum Form {
 
 impl Form {
     /// Takes the parameters that choose the form out of a question.
-    fn take_from(question: &mut Question) -> Result<Self, Refusal> {
+    fn take_from(question: &mut Question) -> Result<Self, ApiError> {
         let form = match question.take("_format") {
             Some(name) => word("_format", &name, &FORMS)?,
             None => Self::Json,
@@ -117,7 +117,7 @@ const EDITION: &str = "_edition";
 impl Question {
     /// Reads the parameters of an address. Names with `_` in front are ours, all others are
     /// of columns.
-    pub(crate) fn read(query: &str) -> Result<Self, Refusal> {
+    pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
         let mut question = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
@@ -127,7 +127,7 @@ impl Question {
                 "_table" => {
                     question.table = value.parse().map_err(|_| {
                         let hint = "use _table=0 for the file's first table, or omit the parameter";
-                        Refusal::new(Kind::BadRequest, "_table is not a number", hint)
+                        ApiError::new(Kind::BadRequest, "_table is not a number", hint)
                     })?;
                 }
                 _ => question.rest.push((name.into_owned(), value.into_owned())),
@@ -143,18 +143,18 @@ impl Question {
     }
 
     /// Returns the question to the table.
-    pub(crate) fn query(&self) -> Result<Query, Refusal> {
+    pub(crate) fn query(&self) -> Result<Query, ApiError> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
     /// Returns which edition is asked, if it is not the newest.
-    fn edition(&self) -> Result<Option<FileId>, Refusal> {
+    fn edition(&self) -> Result<Option<FileId>, ApiError> {
         let named = self.asked().find(|(name, _)| *name == EDITION);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
                 newest";
-            Refusal::new(Kind::BadRequest, "_edition is not the hash of an edition", hint)
+            ApiError::new(Kind::BadRequest, "_edition is not the hash of an edition", hint)
         })
     }
 
@@ -168,18 +168,18 @@ impl Question {
 }
 
 /// Says why a question has no answer.
-pub(crate) fn refused(refusal: &dela_tables::Refusal) -> Refusal {
+pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
     let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
-    Refusal::new(Kind::BadRequest, refusal.message.to_string(), hint)
+    ApiError::new(Kind::BadRequest, refusal.message.to_string(), hint)
 }
 
 /// Says why a table that is here cannot be asked.
-fn unread(error: &io::Error) -> Refusal {
+fn unread(error: &io::Error) -> ApiError {
     if error.kind() != io::ErrorKind::FileTooLarge {
-        return Refusal::internal(error);
+        return ApiError::internal(error);
     }
     let hint = "download the file instead";
-    Refusal::new(Kind::BadRequest, "the table is too large to query on a node", hint)
+    ApiError::new(Kind::BadRequest, "the table is too large to query on a node", hint)
 }
 
 /// Finds a table, and has its file fetched where it is not here.
@@ -187,7 +187,7 @@ pub(crate) async fn find(
     app: &App,
     dataset: dela_core::query::DatasetName,
     question: &Question,
-) -> Result<(Shared, Arc<Table>), Refusal> {
+) -> Result<(Shared, Arc<Table>), ApiError> {
     let (finder, file, edition) = (app.clone(), question.file.clone(), question.edition()?);
     let find = move || files::edition(&finder, &dataset, file.as_deref(), edition.as_ref());
     let shared = blocking(find).await?;
@@ -201,9 +201,9 @@ pub(crate) async fn find(
     let table = table.ok_or_else(|| {
         let hint = "download the file instead, or choose one of the tables in its edition's \
             `tables`";
-        Refusal::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
+        ApiError::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
     })?;
-    Slip::here().put(Use::Of(shared.dataset(), UsageKind::Table));
+    UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
     Ok((shared, table))
 }
 
@@ -257,8 +257,8 @@ pub(crate) async fn rows(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
-    asked: Asked,
-) -> Result<Response, Refusal> {
+    asked: Preconditions,
+) -> Result<Response, ApiError> {
     let mut question = Question::read(&asked.query)?;
     let form = Form::take_from(&mut question)?;
     let is_limited = question.rest.iter().any(|(name, _)| name == "_limit");
@@ -289,8 +289,8 @@ pub(crate) fn rows_max(columns: usize) -> usize {
 }
 
 /// Says that an answer is longer than one may be, and by which parameter it has fewer rows.
-pub(crate) fn too_long(limit: &str) -> Refusal {
-    Refusal::new(
+pub(crate) fn too_long(limit: &str) -> ApiError {
+    ApiError::new(
         Kind::BadRequest,
         format!("the response is larger than {} MiB", ANSWER_BYTES_MAX >> 20),
         format!("request fewer rows ({limit}) or columns, or download the file instead"),
@@ -309,7 +309,7 @@ fn answer(
     form: Form,
     name: &str,
     next: Option<String>,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let mut body = Answer::default();
     let written = match form {
         Form::Csv(csv) => write_csv(page, csv, &mut body),

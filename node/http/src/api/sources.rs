@@ -17,16 +17,16 @@ use dela_protocol::api::{
     SourceReport,
 };
 
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::auth::About;
 use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
 
 impl App {
     /// Returns who asks the sources.
-    pub(crate) fn keeper(&self) -> Result<&Scheduler, Refusal> {
-        self.keeper.as_ref().ok_or_else(|| {
-            Refusal::new(
+    pub(crate) fn scheduler(&self) -> Result<&Scheduler, ApiError> {
+        self.scheduler.as_ref().ok_or_else(|| {
+            ApiError::new(
                 Kind::Unavailable,
                 "this node cannot fetch from URLs",
                 "send the file in the request body instead: POST /api/v1/imports",
@@ -34,8 +34,8 @@ impl App {
         })
     }
 
-    fn sources(&self) -> Result<Sources, Refusal> {
-        Ok(self.keeper()?.sources().clone())
+    fn sources(&self) -> Result<Sources, ApiError> {
+        Ok(self.scheduler()?.sources().clone())
     }
 }
 
@@ -62,7 +62,7 @@ pub(crate) struct FullSourceList {
 pub(crate) async fn sources(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<FullSourceList>, Refusal> {
+) -> Result<Json<FullSourceList>, ApiError> {
     parameters.finish()?;
     let all = app.sources()?;
     let sources = all.list().into_iter().map(|source| all.with_files(source)).collect();
@@ -98,7 +98,7 @@ pub(crate) async fn add(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<FullSource>), Refusal> {
+) -> Result<(StatusCode, Json<FullSource>), ApiError> {
     let withdraw_files = parameters.flag("withdraw_files")?;
     let new: NewSource = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
@@ -125,7 +125,7 @@ pub(crate) async fn source(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<FullSource>, Refusal> {
+) -> Result<Json<FullSource>, ApiError> {
     parameters.finish()?;
     let sources = app.sources()?;
     Ok(Json(sources.with_files(sources.source(&id)?)))
@@ -153,7 +153,7 @@ pub(crate) async fn change(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<FullSource>, Refusal> {
+) -> Result<Json<FullSource>, ApiError> {
     let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
     let change: SourceChange = sent(parameters, &headers, stream).await?;
     let sources = app.sources()?;
@@ -183,7 +183,7 @@ pub(crate) async fn remove(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<Source>, Refusal> {
+) -> Result<Json<Source>, ApiError> {
     parameters.finish()?;
     let sources = app.sources()?;
     blocking(move || sources.remove(&id)).await.map(Json)
@@ -212,11 +212,11 @@ pub(crate) async fn run(
     State(app): State<App>,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, ApiError> {
     let dry_run = parameters.flag("dry_run")?;
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
-    let keeper = app.keeper()?.clone();
+    let keeper = app.scheduler()?.clone();
     to_the_end(async move { keeper.run_with(&id, dry_run, uploads).await }).await.map(Json)
 }
 
@@ -236,7 +236,7 @@ pub(crate) async fn cancel(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<Source>, Refusal> {
+) -> Result<Json<Source>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.sources()?.cancel(&id)?))
 }
@@ -263,14 +263,14 @@ pub(crate) async fn accept(
     State(app): State<App>,
     Segment(id): Segment,
     mut parameters: Parameters,
-) -> Result<Json<Extended<SourceReport, ImportFiles>>, Refusal> {
+) -> Result<Json<Extended<SourceReport, ImportFiles>>, ApiError> {
     let uploads = UploadPolicy::from_flag(parameters.flag("withdraw_files")?);
     parameters.finish()?;
-    let keeper = app.keeper()?.clone();
+    let keeper = app.scheduler()?.clone();
     to_the_end(async move { keeper.accept_with(&id, uploads).await }).await.map(Json)
 }
 
-impl From<SourceFault> for Refusal {
+impl From<SourceFault> for ApiError {
     fn from(fault: SourceFault) -> Self {
         let detail = fault.to_string();
         match fault {
@@ -319,7 +319,7 @@ impl From<SourceFault> for Refusal {
     }
 }
 
-impl From<Unreadable> for Refusal {
+impl From<Unreadable> for ApiError {
     fn from(error: Unreadable) -> Self {
         // The address itself may be at fault, and not who is there.
         let kind = if error.is_refused { Kind::BadContent } else { Kind::BadSource };

@@ -19,8 +19,8 @@ use dela_protocol::id::AgencyId;
 
 use super::check::language_of;
 use super::usage;
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, Segment, blocking, shown};
 use crate::response::csv;
 use crate::response::csv::Table;
@@ -63,7 +63,7 @@ pub(crate) async fn insight(
     State(app): State<App>,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<InsightReport>, Refusal> {
+) -> Result<Json<InsightReport>, ApiError> {
     let agency = parameters.one("agency")?;
     let language = language_of(&mut parameters, &headers)?;
     parameters.finish()?;
@@ -97,7 +97,7 @@ pub(crate) async fn insight(
 pub(crate) async fn agencies(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<AgencyInsightList>, Refusal> {
+) -> Result<Json<AgencyInsightList>, ApiError> {
     let sort = parameters.word("sort", &SORTS)?.unwrap_or_default();
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     let after: Option<AgencyId> =
@@ -143,12 +143,12 @@ pub(crate) async fn table(
     Segment(name): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let known = SUBJECTS.iter().find(|(known, _)| *known == name);
     let (name, subject) = known.copied().ok_or_else(|| {
         let names: Vec<&str> = SUBJECTS.iter().map(|(name, _)| *name).collect();
         let hint = format!("the available tables are {}", names.join(", "));
-        Refusal::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
+        ApiError::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
     })?;
     let agency = match subject {
         Subject::Agencies | Subject::Sought => None,

@@ -2,27 +2,11 @@
 
 use axum::Json;
 use axum::extract::State;
-use dela_core::query::IndexError;
-use dela_protocol::api::{SourcesStatus, Status};
+use dela_protocol::api::Status;
 
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking};
-
-impl App {
-    /// Returns how the node is: what it holds, and how its sources are.
-    pub(crate) fn status(&self) -> Result<Status, IndexError> {
-        let mut status = self.index.status()?;
-        status.sources = self.sources_status();
-        status.backed_up_at = self.folder.backed_up_at();
-        Ok(status)
-    }
-
-    /// Returns how the sources are.
-    pub(crate) fn sources_status(&self) -> SourcesStatus {
-        self.keeper.as_ref().map(|keeper| keeper.sources().status()).unwrap_or_default()
-    }
-}
 
 /// Get the node's status
 ///
@@ -38,7 +22,7 @@ impl App {
 pub(crate) async fn status(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<Status>, Refusal> {
+) -> Result<Json<Status>, ApiError> {
     parameters.finish()?;
-    blocking(move || app.status()).await.map(Json)
+    blocking(move || app.reporter().status()).await.map(Json)
 }

@@ -10,9 +10,10 @@ use dela_protocol::api::{MadeToken, NamedToken, NewToken, Problem, TokenFile, To
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
-use crate::middleware::auth::{About, ClientAddress, is_local};
+use crate::access::ClientAddress;
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::middleware::auth::{About, is_local};
 use crate::request::{Parameters, Segment, blocking, sent};
 
 /// How many deeds an answer has, where no number is asked for.
@@ -46,12 +47,12 @@ pub(crate) async fn token_file(
     client: Option<Extension<ClientAddress>>,
     headers: HeaderMap,
     parameters: Parameters,
-) -> Result<Json<TokenFile>, Refusal> {
+) -> Result<Json<TokenFile>, ApiError> {
     parameters.finish()?;
     if is_local(client.map(|Extension(address)| address), &headers) {
         return Ok(Json(TokenFile { path: app.access.token_file() }));
     }
-    Err(Refusal::new(
+    Err(ApiError::new(
         Kind::Forbidden,
         "the path of the token file is only available to clients on the node's machine",
         "get a token from the node's operator, and pass it explicitly",
@@ -72,7 +73,7 @@ pub(crate) async fn token_file(
 pub(crate) async fn list(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<TokenList>, Refusal> {
+) -> Result<Json<TokenList>, ApiError> {
     parameters.finish()?;
     Ok(Json(app.access.tokens().list(now())))
 }
@@ -100,7 +101,7 @@ pub(crate) async fn add(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<(StatusCode, Json<MadeToken>), Refusal> {
+) -> Result<(StatusCode, Json<MadeToken>), ApiError> {
     let new: NewToken = sent(parameters, &headers, stream).await?;
     about.is(format_args!("{}: {}", new.name, new.role));
     let tokens = app.access.tokens().clone();
@@ -124,7 +125,7 @@ pub(crate) async fn revoke(
     State(app): State<App>,
     Segment(name): Segment,
     parameters: Parameters,
-) -> Result<Json<NamedToken>, Refusal> {
+) -> Result<Json<NamedToken>, ApiError> {
     parameters.finish()?;
     let tokens = app.access.tokens().clone();
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
@@ -150,16 +151,16 @@ pub(crate) async fn revoke(
 pub(crate) async fn trace(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<Trace>, Refusal> {
+) -> Result<Json<Trace>, ApiError> {
     let limit = parameters.limit(DEEDS, DEEDS_MAX)?;
     let after = parameters.parsed("after", "the `next` value of the previous page")?;
     parameters.finish()?;
     let trace = app.access.trace().clone();
-    let read = move || trace.read(after, limit).map_err(|error| Refusal::internal(&error));
+    let read = move || trace.read(after, limit).map_err(|error| ApiError::internal(&error));
     blocking(read).await.map(Json)
 }
 
-impl From<TokenFault> for Refusal {
+impl From<TokenFault> for ApiError {
     fn from(fault: TokenFault) -> Self {
         let detail = fault.to_string();
         let (kind, hint) = match fault {

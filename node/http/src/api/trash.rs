@@ -16,10 +16,10 @@ use utoipa_axum::routes;
 use super::check::language_of;
 use super::datasets;
 use super::files::saved_as;
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
-use crate::middleware::request_context::Counted;
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, Segment, blocking, to_the_end};
+use crate::response::Accounted;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -43,7 +43,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 async fn list_trash(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<TrashList>, Refusal> {
+) -> Result<Json<TrashList>, ApiError> {
     parameters.finish()?;
     blocking(move || app.publisher.trash()).await.map(Json)
 }
@@ -62,7 +62,7 @@ async fn list_trash(
 async fn empty_trash(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<TrashList>, Refusal> {
+) -> Result<Json<TrashList>, ApiError> {
     parameters.finish()?;
     to_the_end(async move { app.publisher.delete_trashed(None).await }).await.map(Json)
 }
@@ -91,23 +91,23 @@ async fn download_trashed_file(
     Segment(id): Segment,
     parameters: Parameters,
     request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     download(&app, &id, request).await
 }
 
 /// Responds with the newest edition of a file in the trash.
-pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, Refusal> {
+pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, ApiError> {
     let (file, path) = app.publisher.trashed_file(id).await?;
     let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = served.try_call(request).await;
-    let mut response = served.map_err(|error| Refusal::internal(&error))?.into_response();
+    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
     if let Ok(name) = HeaderValue::from_str(&saved_as(file.name.as_ref().unwrap_or(&file.id))) {
         response.headers_mut().insert(CONTENT_DISPOSITION, name);
     }
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     // It is streamed from the disk, so it does not count against the client's memory.
-    response.extensions_mut().insert(Counted);
+    response.extensions_mut().insert(Accounted);
     Ok(response)
 }
 
@@ -130,7 +130,7 @@ async fn delete_trashed_file(
     State(app): State<App>,
     Segment(id): Segment,
     parameters: Parameters,
-) -> Result<Json<TrashList>, Refusal> {
+) -> Result<Json<TrashList>, ApiError> {
     parameters.finish()?;
     to_the_end(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
 }
@@ -169,7 +169,7 @@ async fn restore_trashed_file(
     Segment(id): Segment,
     headers: HeaderMap,
     mut parameters: Parameters,
-) -> Result<Json<UploadReport>, Refusal> {
+) -> Result<Json<UploadReport>, ApiError> {
     let request = RecoverRequest {
         dataset: parameters.one("dataset")?.map(|name| datasets::name(&name)).transpose()?,
         name: parameters.one("name")?,
@@ -180,7 +180,7 @@ async fn restore_trashed_file(
     to_the_end(async move { app.publisher.recover_trashed(&id, request).await }).await.map(Json)
 }
 
-impl From<TrashError> for Refusal {
+impl From<TrashError> for ApiError {
     fn from(error: TrashError) -> Self {
         let detail = error.to_string();
         let (kind, hint) = match error {

@@ -15,8 +15,8 @@ use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 
 use super::files::{number, pour};
-use crate::App;
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, Segment, blocking, media_type};
 
 const VERSION: &str = "1.0.0";
@@ -65,7 +65,7 @@ pub(crate) async fn begin(
     headers: HeaderMap,
     mut parameters: Parameters,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     // Some clients send an empty chunked body. Unless its end is read, the server closes the
     // connection on which they are about to send the file.
     drop(to_bytes(body, 0).await);
@@ -73,7 +73,7 @@ pub(crate) async fn begin(
     parameters.finish()?;
     let bytes = number(&headers, LENGTH).ok_or_else(|| {
         let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
-        Refusal::new(Kind::BadRequest, "the file size is missing", hint)
+        ApiError::new(Kind::BadRequest, "the file size is missing", hint)
     })?;
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
@@ -101,7 +101,7 @@ pub(crate) async fn begin(
 pub(crate) async fn offset(
     State(app): State<App>,
     Segment(id): Segment,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let id: UploadId = id.parse()?;
     let uploads = app.publisher.uploads().clone();
     let bytes = id.bytes;
@@ -132,16 +132,16 @@ pub(crate) async fn offset(
         Problems
     )
 )]
-pub(crate) async fn go_on(
+pub(crate) async fn append_upload(
     State(app): State<App>,
     Segment(id): Segment,
     headers: HeaderMap,
     stream: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let id: UploadId = id.parse()?;
     if media_type(&headers) != Some(MEDIA_TYPE) {
         let hint = format!("send the data as `Content-Type: {MEDIA_TYPE}`");
-        return Err(Refusal::new(
+        return Err(ApiError::new(
             Kind::UnsupportedMediaType,
             "wrong Content-Type for upload data",
             hint,
@@ -149,12 +149,12 @@ pub(crate) async fn go_on(
     }
     let offset = number(&headers, OFFSET).ok_or_else(|| {
         let hint = "send `Upload-Offset`; a HEAD request returns the number of bytes received";
-        Refusal::new(Kind::BadRequest, "the upload offset is missing", hint)
+        ApiError::new(Kind::BadRequest, "the upload offset is missing", hint)
     })?;
     let missing = id.bytes.saturating_sub(offset);
     let too_many = || {
         let hint = "start a new upload with the file's full size";
-        Refusal::new(Kind::TooLarge, "the data exceeds the upload's declared size", hint)
+        ApiError::new(Kind::TooLarge, "the data exceeds the upload's declared size", hint)
     };
     if number(&headers, CONTENT_LENGTH).is_some_and(|length| length > missing) {
         return Err(too_many());
@@ -175,10 +175,10 @@ pub(crate) async fn go_on(
     params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
     responses((status = 204, description = "The upload was deleted"), Problems)
 )]
-pub(crate) async fn give_up(
+pub(crate) async fn abort_upload(
     State(app): State<App>,
     Segment(id): Segment,
-) -> Result<StatusCode, Refusal> {
+) -> Result<StatusCode, ApiError> {
     let (id, uploads): (UploadId, _) = (id.parse()?, app.publisher.uploads().clone());
     blocking(move || uploads.arrived(&id).map(|_| uploads.forget(&id))).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -196,7 +196,7 @@ pub(crate) async fn give_up(
             extensions"),
     )
 )]
-pub(crate) async fn ability() -> Response {
+pub(crate) async fn tus_options() -> Response {
     let said = [
         ("tus-version", VERSION.to_owned()),
         ("tus-extension", "creation,termination".to_owned()),
@@ -206,12 +206,12 @@ pub(crate) async fn ability() -> Response {
 }
 
 /// Returns the upload that is named in place of a file.
-pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, Refusal> {
+pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
     parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
 }
 
 /// Takes up an upload that has come whole.
-pub(crate) async fn whole(app: &App, id: UploadId) -> Result<Received, Refusal> {
+pub(crate) async fn whole(app: &App, id: UploadId) -> Result<Received, ApiError> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
 }

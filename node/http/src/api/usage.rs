@@ -7,8 +7,8 @@ use dela_os::clock::now;
 use dela_protocol::api::{CountReport, DayList, SoughtList};
 
 use super::datasets;
-use crate::App;
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking};
 
 /// The most datasets that are named, and how many unless asked otherwise.
@@ -41,7 +41,7 @@ const LIMIT: usize = 20;
 pub(crate) async fn counts(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<CountReport>, Refusal> {
+) -> Result<Json<CountReport>, ApiError> {
     let (agency, dataset) = (parameters.one("agency")?, parameters.one("dataset")?);
     let limit = parameters.limit(LIMIT, LIMIT_MAX)?;
     parameters.finish()?;
@@ -73,7 +73,7 @@ pub(crate) async fn counts(
 pub(crate) async fn searches(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<SoughtList>, Refusal> {
+) -> Result<Json<SoughtList>, ApiError> {
     parameters.finish()?;
     let found = blocking(move || app.index.sought(Day::of(now())));
     Ok(Json(SoughtList { searches: found.await?.to_vec() }))
@@ -92,8 +92,8 @@ pub(crate) async fn searches(
 pub(crate) async fn days(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<DayList>, Refusal> {
+) -> Result<Json<DayList>, ApiError> {
     parameters.finish()?;
-    let days = app.counting.as_ref().map(dela_core::usage::UsageCounter::days);
+    let days = app.usage_counter.as_ref().map(dela_core::usage::UsageCounter::days);
     Ok(Json(DayList { days: days.unwrap_or_default() }))
 }

@@ -22,7 +22,7 @@ use axum::routing::{MethodRouter, get};
 use dela_core::query::IndexError;
 use dela_search::LIMIT_MAX;
 
-use crate::App;
+use crate::app::App;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking, blocking_large, shown};
 
@@ -65,12 +65,6 @@ pub(crate) fn routes() -> Router<App> {
         .route("/api/3/openapi.json", get(description))
         .route("/api/3/action/{name}", action())
         .route("/api/action/{name}", action())
-}
-
-/// Returns whether a path is an action: what other sites may ask with POST,
-/// because nothing is changed by it.
-pub(crate) fn is_action(path: &str) -> bool {
-    path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
 }
 
 async fn version() -> Response {
@@ -184,7 +178,7 @@ fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
     }
 }
 
-/// What must hold for whatever stands in a query. See [`crate::fuzz`].
+/// What must hold for whatever stands in a query. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(text: &str) {
     let body = axum::body::Bytes::copy_from_slice(text.as_bytes());

@@ -4,14 +4,14 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::export;
 
-use crate::App;
 use crate::api::files;
 use crate::api::rdf::version_of;
-use crate::error::{Problems, Refusal};
-use crate::limits::Asker;
+use crate::app::App;
+use crate::error::{ApiError, Problems};
+use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking_large};
-use crate::response::conditional::Asked;
+use crate::response::conditional::Preconditions;
 
 /// Export this agency's datasets as DCAT-US 1.1
 ///
@@ -33,17 +33,17 @@ use crate::response::conditional::Asked;
 pub(crate) async fn data_json(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
-    let asker = Asker::here();
+    let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();
         let address = here.of("/data.json");
         let name = app.index.profile(&own)?.name;
         let version = version_of(&app, &own, "data.json")?.with(&address).with(&name);
-        let shared = (&app.answers, asker.as_ref());
+        let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&asked, "application/json", shared, || {
             Ok(export::data_json(&files::descriptions(&app.index, &here, &own)?, &name, &address))
         })

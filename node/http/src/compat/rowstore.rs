@@ -1,7 +1,7 @@
 //! A read-only implementation of EntryScape's RowStore API.
 //!
 //! Most tables that Swedish agencies offer as an API are served by RowStore, and existing clients
-//! only need to change the host name. `place` maps a RowStore id to the file with the same data.
+//! only need to change the host name. [`resolve`] maps an id to the file with the same data.
 //!
 //! Invariants:
 //! - Responses have RowStore's structure and names: column names are lower case, and values are
@@ -15,7 +15,8 @@ use std::time::Instant;
 use axum::extract::State;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Redirect, Response};
-use dela_core::query::DatasetName;
+use dela_core::query::{DatasetName, IndexError};
+use dela_core::reports::rowstore::{ResolveError, resolve};
 use dela_tables::{Comparison, Filter, Page, Query, Table};
 use serde_json::{Value, json};
 
@@ -23,13 +24,12 @@ use super::ckan::{called_back, is_callback};
 use crate::api::files::Shared;
 use crate::api::rows;
 use crate::api::rows::{Answer, Question, rows_max, too_long};
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, Segments, blocking, shown};
-use crate::response::conditional::Asked;
-use crate::{App, url};
-
-mod place;
+use crate::response::conditional::Preconditions;
+use crate::url;
 
 /// How many rows are answered unless asked otherwise, as by the original.
 const ROWS: usize = 100;
@@ -49,7 +49,7 @@ struct Asking {
 }
 
 impl Asking {
-    fn read(query: &str) -> Result<Self, Refusal> {
+    fn read(query: &str) -> Result<Self, ApiError> {
         let mut asking = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let (name, value) = (name.trim(), value.trim());
@@ -63,7 +63,7 @@ impl Asking {
                 "_callback" => {
                     let hint = "give the name of a function, such as callback";
                     let detail = "_callback is not a valid function name";
-                    return Err(Refusal::new(Kind::BadRequest, detail, hint));
+                    return Err(ApiError::new(Kind::BadRequest, detail, hint));
                 }
                 "_file" => asking.file = Some(value.to_owned()),
                 _ => asking.columns.push((name.to_lowercase(), value.to_owned())),
@@ -73,13 +73,13 @@ impl Asking {
     }
 
     /// Returns the question to a table.
-    fn query(&self, names: &[String], table: &Table) -> Result<Query, Refusal> {
+    fn query(&self, names: &[String], table: &Table) -> Result<Query, ApiError> {
         let filters = self.columns.iter().map(|(name, value)| {
             let column = names.iter().position(|one| one == name);
             let column = column.and_then(|index| table.columns().get(index)).ok_or_else(|| {
                 let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
                 let hint = format!("the columns are: {names}");
-                Refusal::new(Kind::BadRequest, format!("there is no column {}", shown(name)), hint)
+                ApiError::new(Kind::BadRequest, format!("there is no column {}", shown(name)), hint)
             })?;
             let (comparison, value) = match value.strip_prefix('~') {
                 Some(value) => (Comparison::Matches, value),
@@ -89,7 +89,7 @@ impl Asking {
             Ok(Filter { column: column.key().to_owned(), comparison, value: value.to_owned() })
         });
         let limit = self.limit.unwrap_or(ROWS).min(rows_max(table.columns().len()));
-        let filters = filters.collect::<Result<_, Refusal>>()?;
+        let filters = filters.collect::<Result<_, ApiError>>()?;
         Ok(Query { filters, limit, after: self.offset, ..Query::default() })
     }
 }
@@ -98,10 +98,10 @@ impl Asking {
 const COLUMNS_CHARS_MAX: usize = 400;
 
 /// Reads a number; what is less than nothing is none, as the original has it.
-fn number(name: &str, value: &str) -> Result<Option<usize>, Refusal> {
+fn number(name: &str, value: &str) -> Result<Option<usize>, ApiError> {
     let number: i64 = value.parse().map_err(|_| {
         let detail = format!("{name}={} is not a number", shown(value));
-        Refusal::new(Kind::BadRequest, detail, format!("use a whole number, such as {name}=100"))
+        ApiError::new(Kind::BadRequest, detail, format!("use a whole number, such as {name}=100"))
     })?;
     Ok(usize::try_from(number).ok())
 }
@@ -158,8 +158,8 @@ pub(crate) async fn rows(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
-    asked: Asked,
-) -> Result<Response, Refusal> {
+    asked: Preconditions,
+) -> Result<Response, ApiError> {
     let accept = asked.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
     answer(app, id, if is_browser { "html" } else { "json" }, here, asked).await
@@ -193,8 +193,8 @@ pub(crate) async fn form(
     State(app): State<App>,
     Segments(segments): Segments,
     here: PublicAddress,
-    asked: Asked,
-) -> Result<Response, Refusal> {
+    asked: Preconditions,
+) -> Result<Response, ApiError> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
     answer(app, id, &form, here, asked).await
 }
@@ -204,11 +204,14 @@ async fn answer(
     id: String,
     form: &str,
     here: PublicAddress,
-    asked: Asked,
-) -> Result<Response, Refusal> {
+    asked: Preconditions,
+) -> Result<Response, ApiError> {
     let asking = Asking::read(&asked.query)?;
     let (index, wanted, named) = (app.index.clone(), id.clone(), asking.file.clone());
-    let (dataset, file) = blocking(move || place::find(&index, &wanted, named)).await?;
+    let (dataset, file) = blocking(move || {
+        resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
+    })
+    .await?;
     let question = Question { file, ..Question::default() };
     let (shared, table) = rows::find(&app, DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
@@ -223,23 +226,23 @@ async fn answer(
             return Ok(Redirect::to(&page).into_response());
         }
         "info" => {
-            let make = move || Ok::<_, Refusal>(info(&id, &shared, &table, &here.of(&path)));
+            let make = move || Ok::<_, ApiError>(info(&id, &shared, &table, &here.of(&path)));
             blocking(make).await?
         }
         "swagger" => {
-            let make = move || Ok::<_, Refusal>(swagger(&id, &table, &here.of("/rowstore")));
+            let make = move || Ok::<_, ApiError>(swagger(&id, &table, &here.of("/rowstore")));
             blocking(make).await?
         }
         _ => {
             let detail = format!("unknown table representation {}", shown(form));
-            return Err(Refusal::new(Kind::NotFound, detail, "use json, info, swagger or html"));
+            return Err(ApiError::new(Kind::NotFound, detail, "use json, info, swagger or html"));
         }
     };
     Ok(([(CONTENT_TYPE, "application/json")], told.to_string()).into_response())
 }
 
 /// Answers with rows.
-fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Response, Refusal> {
+fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Response, ApiError> {
     let names = names(table);
     let query_of_table = asking.query(&names, table)?;
     let began = Instant::now();
@@ -351,6 +354,26 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
         "basePath": format!("/{path}"),
         "paths": { format!("/dataset/{id}"): { "get": get } },
     })
+}
+
+/// Returns the problem for a RowStore id that does not resolve to exactly one file.
+fn unresolved(error: ResolveError, id: &str) -> ApiError {
+    let detail = error.to_string();
+    match error {
+        ResolveError::NotFound => ApiError::new(
+            Kind::NotFound,
+            format!("no dataset with a shared table has the URL …/rowstore/dataset/{}", shown(id)),
+            "the dataset's agency can share the file with `dela put`; a Dela dataset id also works \
+             here",
+        ),
+        ResolveError::SeveralDatasets(ids) => IndexError::Ambiguous { name: shown(id), ids }.into(),
+        ResolveError::SeveralTables(names) => ApiError::new(
+            Kind::Ambiguous,
+            detail,
+            format!("add _file= with one of {}", names.join(", ")),
+        ),
+        ResolveError::Index(error) => error.into(),
+    }
 }
 
 #[cfg(test)]

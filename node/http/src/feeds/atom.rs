@@ -24,14 +24,14 @@ use dela_protocol::dcat::Text;
 use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Key, Order, Selection, Term};
 
-use crate::App;
 use crate::api::datasets::search_request;
+use crate::app::App;
 use crate::compat::ckan::failure::Failure;
 use crate::compat::ckan::fields::{Fields, packages};
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, Segment, blocking, shown};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
 use crate::url::{entry_page, followable, with_query};
 
 mod document;
@@ -63,7 +63,11 @@ struct Topic {
     page: String,
 }
 
-async fn everything(State(app): State<App>, address: PublicAddress, asked: Asked) -> Answer {
+async fn everything(
+    State(app): State<App>,
+    address: PublicAddress,
+    asked: Preconditions,
+) -> Answer {
     feed(app, address, asked, |_, _| {
         let page = with_query("/search", [("sort", "modified")]);
         Ok(Topic { title: String::new(), condition: packages(), key: "dataset".to_owned(), page })
@@ -71,7 +75,7 @@ async fn everything(State(app): State<App>, address: PublicAddress, asked: Asked
     .await
 }
 
-async fn custom(State(app): State<App>, address: PublicAddress, asked: Asked) -> Answer {
+async fn custom(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
     feed(app, address, asked, |index, query| {
         let mut q = String::new();
         let mut filters = Vec::new();
@@ -96,7 +100,7 @@ async fn custom(State(app): State<App>, address: PublicAddress, asked: Asked) ->
     .await
 }
 
-async fn search(State(app): State<App>, address: PublicAddress, asked: Asked) -> Answer {
+async fn search(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
     feed(app, address, asked, |index, query| {
         let mut parameters = Parameters::read(query)?;
         let request = search_request(&mut parameters)?;
@@ -115,7 +119,7 @@ async fn tag(
     State(app): State<App>,
     address: PublicAddress,
     Segment(name): Segment,
-    asked: Asked,
+    asked: Preconditions,
 ) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(app, address, asked, move |_, _| {
@@ -132,7 +136,7 @@ async fn organization(
     State(app): State<App>,
     address: PublicAddress,
     Segment(name): Segment,
-    asked: Asked,
+    asked: Preconditions,
 ) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(app, address, asked, move |index, _| {
@@ -153,7 +157,7 @@ async fn group(
     State(app): State<App>,
     address: PublicAddress,
     Segment(name): Segment,
-    asked: Asked,
+    asked: Preconditions,
 ) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(app, address, asked, move |_, _| {
@@ -170,12 +174,12 @@ async fn group(
 }
 
 /// What waits for the council: votes and applications.
-async fn council(State(app): State<App>, address: PublicAddress, asked: Asked) -> Answer {
+async fn council(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
     blocking(move || {
         let is_english = form_urlencoded::parse(asked.query.as_bytes())
             .any(|(name, to)| name == "lang" && to == "en");
         let language = if is_english { Language::English } else { Language::Swedish };
-        let notices = app.waiting_for_council(language);
+        let notices = app.reporter().waiting_for_council(language);
         let own = app.index.profile(&app.index.own())?.name;
         // What is decided leaves, so the time of the last change is not known.
         let mut version = Version::of("council").with(address.of(&asked.path)).with(&own);
@@ -211,7 +215,7 @@ async fn council(State(app): State<App>, address: PublicAddress, asked: Asked) -
                 links: vec![Link::new("self", "application/atom+xml", itself), page()],
                 entries: notices.iter().map(item).collect(),
             };
-            feed.write().map_err(|error| Refusal::internal(&error))
+            feed.write().map_err(|error| ApiError::internal(&error))
         })
     })
     .await
@@ -219,14 +223,14 @@ async fn council(State(app): State<App>, address: PublicAddress, asked: Asked) -
 
 const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the federation's council");
 
-type Answer = Result<Response, Refusal>;
+type Answer = Result<Response, ApiError>;
 
 /// Answers with a page of the feed about what `topic` finds out of the query.
 async fn feed(
     app: App,
     address: PublicAddress,
-    asked: Asked,
-    topic: impl FnOnce(&Index, &str) -> Result<Topic, Refusal> + Send + 'static,
+    asked: Preconditions,
+    topic: impl FnOnce(&Index, &str) -> Result<Topic, ApiError> + Send + 'static,
 ) -> Answer {
     blocking(move || {
         let page = page_number(&asked.query)?;
@@ -260,7 +264,7 @@ async fn feed(
 struct Reader<'a> {
     app: &'a App,
     address: &'a PublicAddress,
-    asked: &'a Asked,
+    asked: &'a Preconditions,
     page: usize,
 }
 
@@ -271,7 +275,7 @@ impl Reader<'_> {
         own: &str,
         found: &Entries,
         updated: Option<Timestamp>,
-    ) -> Result<Vec<u8>, Refusal> {
+    ) -> Result<Vec<u8>, ApiError> {
         let mut links = vec![
             Link::new("self", "application/atom+xml", self.address_of(self.page)),
             Link::new("alternate", "text/html", self.address.of(&topic.page)),
@@ -291,7 +295,7 @@ impl Reader<'_> {
             links,
             entries: found.entries.iter().map(|entry| self.item(entry)).collect(),
         };
-        feed.write().map_err(|error| Refusal::internal(&error))
+        feed.write().map_err(|error| ApiError::internal(&error))
     }
 
     /// Returns the address of a page of the same feed.
@@ -370,7 +374,7 @@ fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
 
 /// Returns what a search is called: its words, then the agencies, then the other
 /// filters.
-fn title(index: &Index, request: &SearchRequest) -> Result<String, Refusal> {
+fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
     let mut parts = Vec::new();
     if !request.words.is_empty() {
         parts.push(request.words.clone());
@@ -385,21 +389,21 @@ fn title(index: &Index, request: &SearchRequest) -> Result<String, Refusal> {
 }
 
 /// Returns which page is asked for, from 1.
-fn page_number(query: &str) -> Result<usize, Refusal> {
+fn page_number(query: &str) -> Result<usize, ApiError> {
     let page = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "page");
     let Some((_, page)) = page.filter(|(_, value)| !value.is_empty()) else { return Ok(1) };
     page.parse().ok().filter(|page| *page > 0).ok_or_else(|| {
         let detail = format!("invalid value in page={}", shown(&page));
-        Refusal::new(Kind::BadRequest, detail, "expected a page number, starting at 1")
+        ApiError::new(Kind::BadRequest, detail, "expected a page number, starting at 1")
     })
 }
 
-fn without_extension(name: &str) -> Result<&str, Refusal> {
+fn without_extension(name: &str) -> Result<&str, ApiError> {
     name.strip_suffix(".atom").filter(|name| !name.is_empty()).ok_or_else(|| nothing_there(name))
 }
 
-fn nothing_there(name: &str) -> Refusal {
-    Refusal::new(
+fn nothing_there(name: &str) -> ApiError {
+    ApiError::new(
         Kind::NotFound,
         format!("there is no feed {}", shown(name)),
         "feeds are at /feeds/dataset.atom, /feeds/search.atom?q=, /feeds/tag/TAG.atom, \
@@ -407,7 +411,7 @@ fn nothing_there(name: &str) -> Refusal {
     )
 }
 
-impl From<Failure> for Refusal {
+impl From<Failure> for ApiError {
     fn from(failure: Failure) -> Self {
         let hint = "docs/reference/ckan.md describes the query language; /feeds/search.atom \
             accepts plain search terms";

@@ -21,14 +21,15 @@ use dela_protocol::dcat::term;
 use dela_protocol::description::Object;
 use dela_protocol::id::EntityId;
 
-use crate::App;
 use crate::api::datasets::filters;
 use crate::api::openapi::Filters;
 use crate::api::{files, rdf};
-use crate::error::{Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking_large, moment};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
+use crate::url::query_of;
 
 /// How many entries a page has unless asked otherwise: as many as CKAN's.
 const LIMIT: usize = 100;
@@ -88,9 +89,9 @@ const PLACES: [[&str; 2]; 4] = [
 pub(crate) async fn pages(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     mut parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let format = match asked.path.rsplit_once('.') {
         Some((_, extension)) => rdf::format_named(extension)?,
         None => rdf::negotiate(&asked.headers, Some(Format::RdfXml))?.unwrap_or(Format::RdfXml),
@@ -129,7 +130,7 @@ struct Page {
 }
 
 impl Page {
-    fn read(parameters: &mut Parameters) -> Result<Self, Refusal> {
+    fn read(parameters: &mut Parameters) -> Result<Self, ApiError> {
         let filters = filters(parameters)?;
         let search = SearchRequest { limit: parameters.limit(LIMIT, LIMIT_MAX)?, ..filters };
         let since = parameters.one("modified_since")?;
@@ -150,9 +151,9 @@ impl Page {
         &self,
         app: &App,
         here: &PublicAddress,
-        asked: &Asked,
+        asked: &Preconditions,
         listing: &'a Listing,
-    ) -> Result<Document<'a>, Refusal> {
+    ) -> Result<Document<'a>, ApiError> {
         let entries = &listing.entries;
         let all = Document::of(entries.iter().map(|entry| &entry.description));
         let mut document = all.in_profile(self.profile);
@@ -182,7 +183,7 @@ impl Page {
         &self,
         document: &mut Document<'_>,
         here: &PublicAddress,
-        asked: &Asked,
+        asked: &Preconditions,
         listing: &Listing,
     ) {
         let query = if asked.query.is_empty() { "" } else { "?" };
@@ -215,22 +216,6 @@ impl Page {
     }
 }
 
-/// Returns the query of another page of the same list.
-pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> String {
-    let kept = form_urlencoded::parse(query.as_bytes())
-        .filter(|(name, value)| !matches!(&**name, "page" | "after") && !value.is_empty());
-    let mut other = form_urlencoded::Serializer::new(String::new());
-    other.extend_pairs(kept);
-    if page > 1 {
-        other.append_pair("page", &page.to_string());
-    }
-    if let Some(after) = after {
-        other.append_pair("after", &after.to_string());
-    }
-    let other = other.finish();
-    if other.is_empty() { other } else { format!("?{other}") }
-}
-
 /// Describes the catalogue of all that this node holds. It has no licence: each
 /// agency gives its own.
 fn introduce(
@@ -238,7 +223,7 @@ fn introduce(
     app: &App,
     here: &PublicAddress,
     whole: &str,
-) -> Result<(), Refusal> {
+) -> Result<(), ApiError> {
     let own = app.index.own();
     let profile = app.index.profile(&own)?;
     let publisher = profile_iri(&own);
@@ -259,7 +244,7 @@ fn introduce(
 }
 
 /// Reads which page is wanted and names another, whatever the query. See
-/// [`crate::fuzz`].
+/// the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(query: &str) {
     let Ok(mut parameters) = Parameters::read(query) else { return };

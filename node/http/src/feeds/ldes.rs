@@ -23,12 +23,12 @@ use dela_protocol::description::{Node, Object, Triple};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
-use crate::App;
 use crate::api::rdf::{media_type, negotiate_among};
-use crate::error::{Kind, Problems, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, Segment, blocking_large, shown};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
 
 /// How many changes a page is about: some 300 KB of ordinary descriptions.
 const PAGE_CHANGES: u64 = 100;
@@ -64,9 +64,9 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
 pub(crate) async fn root(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     answer(app, here, asked, None).await
 }
@@ -76,9 +76,9 @@ pub(crate) async fn part(
     State(app): State<App>,
     Segment(name): Segment,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     answer(app, here, asked, Some(name)).await
 }
@@ -86,9 +86,9 @@ pub(crate) async fn part(
 async fn answer(
     app: App,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     name: Option<String>,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     let format = negotiate_among(&asked.headers, Some(Format::TriG), &FORMS)?;
     let format = format.unwrap_or(Format::TriG);
     blocking_large(move || {
@@ -129,9 +129,9 @@ enum Part {
 
 impl Part {
     /// Reads the name of a part: that of the log, and which part of it.
-    fn named(name: &str, reach: &Reach) -> Result<Self, Refusal> {
+    fn named(name: &str, reach: &Reach) -> Result<Self, ApiError> {
         let nothing = || {
-            Refusal::new(
+            ApiError::new(
                 Kind::NotFound,
                 format!("{} is not a page of the feed", shown(name)),
                 "start at /feed and follow its relations",
@@ -157,7 +157,7 @@ impl Part {
             }
         };
         if origin != origin_of(reach) || is_gone {
-            return Err(Refusal::new(
+            return Err(ApiError::new(
                 Kind::Gone,
                 format!("the changes in {} are no longer retained", shown(name)),
                 "start again at /feed, which has the latest version of every dataset",
@@ -221,7 +221,7 @@ impl Feed {
     }
 
     /// Writes a part: what the feed is, and what the part has.
-    fn write(&mut self, index: &Index, part: &Part) -> Result<(), Refusal> {
+    fn write(&mut self, index: &Index, part: &Part) -> Result<(), ApiError> {
         self.introduce();
         let page = self.address(*part);
         match *part {
@@ -285,7 +285,7 @@ impl Feed {
         number: impl Fn(u64) -> u64,
         branch: impl Fn(u64) -> Part,
         (first, last): (u64, u64),
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ApiError> {
         let first = first.max(self.reach.first);
         let last = last.min(self.reach.last);
         if first > last {
@@ -398,7 +398,7 @@ fn moment(at: Timestamp) -> Object {
 }
 
 /// Reads the name of a part, whatever it is; one that is read is written the
-/// same. See [`crate::fuzz`].
+/// same. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(name: &str) {
     let reach = Reach { origin: 0xab, first: 20_050, last: 1_000_000 };

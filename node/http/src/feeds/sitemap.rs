@@ -9,11 +9,11 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_protocol::time::Timestamp;
 
-use crate::App;
-use crate::error::{HINT_PATHS, Kind, Refusal};
+use crate::app::App;
+use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, Segment, blocking};
-use crate::response::conditional::{Asked, Version};
+use crate::response::conditional::{Preconditions, Version};
 use crate::url::entry_page;
 
 /// How many pages a part names: a fifth of what is allowed, because each is read
@@ -27,9 +27,9 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 /// the API.
 pub(crate) async fn robots(
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     let sitemap = here.of("/sitemap.xml");
     // Searches once stood at the start page, which has a language in its address.
@@ -45,9 +45,9 @@ pub(crate) async fn robots(
 pub(crate) async fn index(
     State(app): State<App>,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     blocking(move || {
         app.index.demand_ready()?;
@@ -71,12 +71,12 @@ pub(crate) async fn part(
     State(app): State<App>,
     Segment(name): Segment,
     here: PublicAddress,
-    asked: Asked,
+    asked: Preconditions,
     parameters: Parameters,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ApiError> {
     parameters.finish()?;
     let number = name.strip_suffix(".xml").and_then(|number| number.parse::<usize>().ok());
-    let nothing = || Refusal::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
+    let nothing = || ApiError::new(Kind::NotFound, "the sitemap has no such part", HINT_PATHS);
     let number = number.ok_or_else(nothing)?;
     blocking(move || {
         app.index.demand_ready()?;
@@ -105,7 +105,7 @@ pub(crate) async fn part(
     .await
 }
 
-fn version_of(app: &App, here: &PublicAddress, asked: &Asked) -> Result<Version, Refusal> {
+fn version_of(app: &App, here: &PublicAddress, asked: &Preconditions) -> Result<Version, ApiError> {
     let state = app.index.now()?;
     Ok(Version::of("sitemap")
         .with(here.of(&asked.path))

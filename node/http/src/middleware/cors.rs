@@ -7,7 +7,7 @@
 //! Invariants:
 //! - A script on any site can read anything that is public, in every way that the path supports.
 //! - No response allows a method that changes data. A cross-site write that needs no preflight is
-//!   rejected by [`within_share`](super::asking::within_share).
+//!   rejected by [`limit_per_client`](super::request_context::within_share).
 
 use axum::extract::Request;
 use axum::http::header::{
@@ -19,8 +19,7 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
-use crate::compat::ckan;
-use crate::ui;
+use crate::paths;
 
 /// How a path is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,9 +34,11 @@ enum Reading {
 
 impl Reading {
     fn of(path: &str) -> Self {
-        if ckan::is_action(path) {
+        if paths::is_ckan_action(path) {
             Self::Ckan
-        } else if ui::is_behind_sign_in(path) || matches!(path, "/api/v1/token-file" | "/metrics") {
+        } else if paths::is_behind_sign_in(path)
+            || matches!(path, "/api/v1/token-file" | "/metrics")
+        {
             Self::HereOnly
         } else {
             Self::Plain
@@ -54,7 +55,7 @@ impl Reading {
 }
 
 /// Lets scripts of other sites read what is open.
-pub(crate) async fn let_read(request: Request, next: Next) -> Response {
+pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response {
     let reading = Reading::of(request.uri().path());
     let asks_first = request.method() == Method::OPTIONS
         && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);

@@ -8,7 +8,6 @@
 use core::net::IpAddr;
 use core::pin::Pin;
 use core::task::{Context, Poll};
-use core::time::Duration;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::body::{Body, Bytes, HttpBody};
@@ -22,41 +21,23 @@ use dela_core::fetch::Networks;
 use futures::{StreamExt as _, TryStreamExt as _};
 use http_body::{Frame, SizeHint};
 
-use super::auth::is_own;
-use crate::api::files;
-use crate::compat::ckan;
-use crate::connection::{Doing, Peer};
-use crate::error::{Kind, Refusal};
-use crate::limits::{Asker, Client, Taken, busy, kibibytes};
-use crate::{App, ClientAddress, ui};
-
-/// How long a client may take for the next piece of what it sends.
-const PIECE_WITHIN: Duration = Duration::from_secs(30);
+use super::auth::is_same_origin;
+use super::signed_in::who_is_signed_in;
+use crate::access::ClientAddress;
+use crate::app::App;
+use crate::connection::{Activity, Peer};
+use crate::error::{ApiError, Kind};
+use crate::limits::{Client, Permit, RequestContext, busy, kibibytes};
+use crate::paths;
+use crate::request::{PIECE_WITHIN, SendError};
+use crate::response::Accounted;
 
 /// The shortest answer that is counted: shorter ones are bounded by the connections
 /// there can be.
 const LONG_ANSWER_BYTES: u64 = 64 * 1024;
 
-/// A mark on an answer whose bytes are counted already, because others read them too.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Counted;
-
-/// Why what a client sends was not taken to its end.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum SendError {
-    /// The client was too slow.
-    #[error("the request body stalled for {} seconds", PIECE_WITHIN.as_secs())]
-    Slow,
-    /// There is no room for it.
-    #[error("the node has reached its memory limit for request bodies")]
-    NoRoom,
-    /// The connection broke.
-    #[error(transparent)]
-    Broken(#[from] axum::Error),
-}
-
 /// Serves a request within its client's share.
-pub(crate) async fn within_share(
+pub(crate) async fn limit_per_client(
     State(app): State<App>,
     mut request: Request,
     next: Next,
@@ -68,7 +49,7 @@ pub(crate) async fn within_share(
     }
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
-        return Refusal::new(
+        return ApiError::new(
             Kind::BadRequest,
             "the request has more than one Host header",
             "send `Host` once",
@@ -76,10 +57,10 @@ pub(crate) async fn within_share(
         .into_response();
     }
     let has_token = app.access.who(headers).is_ok();
-    let is_of_agency = has_token || ui::who_is_signed_in(&app, headers).is_some();
+    let is_of_agency = has_token || who_is_signed_in(&app, headers).is_some();
     let (mut parts, body) = request.into_parts();
-    if !has_token && changes(&parts) && !is_own(&mut parts, &app).await {
-        return Refusal::new(
+    if !has_token && changes(&parts) && !is_same_origin(&mut parts, &app).await {
+        return ApiError::new(
             Kind::Forbidden,
             "cross-site requests that can change data are not allowed",
             "other sites can only read open data; to publish, use the node's web UI, `dela`, or \
@@ -97,30 +78,30 @@ pub(crate) async fn within_share(
     } else {
         Client::at(behind_proxies(address.ip(), request.headers(), app.access.proxies()))
     };
-    let asker = Asker { client, allowances: Arc::clone(&app.allowances) };
+    let context = RequestContext { client, limits: Arc::clone(&app.limits) };
     let doing = peer.map(|peer| peer.doing);
     // Held until the answer begins: by then what was sent has been dealt with.
     let held = Arc::new(Mutex::new(None));
-    let is_file = is_of_agency && files::takes_files(request.uri().path());
+    let is_file = is_of_agency && paths::takes_files(request.uri().path());
     let request = if request.body().is_end_stream() {
         request
     } else {
-        let (asker, doing) = (asker.clone(), doing.clone());
+        let (context, doing) = (context.clone(), doing.clone());
         // A file takes none of the memory: it is written as it comes.
         let held = (!is_file).then(|| Arc::clone(&held));
-        request.map(|body| received(body, asker, held, doing))
+        request.map(|body| received(body, context, held, doing))
     };
-    let working = doing.as_ref().map(Doing::work);
-    let response = asker.clone().serve(next.run(request)).await;
+    let working = doing.as_ref().map(Activity::work);
+    let response = context.clone().serve(next.run(request)).await;
     drop((working, held));
-    within_room(response, &asker)
+    within_room(response, &context)
 }
 
 /// Returns whether a request may change something, or have a file read. The forms of
 /// the page look for themselves, and explain it to people.
 fn changes(request: &Parts) -> bool {
     let path = request.uri.path();
-    !request.method.is_safe() && !ckan::is_action(path) && !ui::is_behind_sign_in(path)
+    !request.method.is_safe() && !paths::is_ckan_action(path) && !paths::is_behind_sign_in(path)
 }
 
 /// Returns the address of who asks: where proxies that are trusted hand requests on,
@@ -142,16 +123,21 @@ pub(crate) fn behind_proxies(peer: IpAddr, headers: &HeaderMap, proxies: &Networ
 }
 
 /// What a client has sent so far takes this much.
-type Held = Arc<Mutex<Option<Taken>>>;
+type Held = Arc<Mutex<Option<Permit>>>;
 
 /// Takes what a client sends, as it comes: within its share of the memory, and no
 /// slower than it may be.
-fn received(body: Body, asker: Asker, held: Option<Held>, doing: Option<Arc<Doing>>) -> Body {
+fn received(
+    body: Body,
+    context: RequestContext,
+    held: Option<Held>,
+    doing: Option<Arc<Activity>>,
+) -> Body {
     let pieces = body.into_data_stream().map_err(SendError::from);
     let taken = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
-        let (asker, held, doing) = (asker.clone(), held.clone(), doing.clone());
+        let (context, held, doing) = (context.clone(), held.clone(), doing.clone());
         async move {
-            let waiting = doing.as_ref().map(Doing::wait);
+            let waiting = doing.as_ref().map(Activity::wait);
             let next = tokio::time::timeout(PIECE_WITHIN, pieces.next()).await;
             drop(waiting);
             let Some(piece) = next.map_err(|_| SendError::Slow)? else {
@@ -159,8 +145,9 @@ fn received(body: Body, asker: Asker, held: Option<Held>, doing: Option<Arc<Doin
             };
             let piece: Bytes = piece?;
             let Some(held) = held else { return Ok(Some((piece, pieces))) };
-            let sent = &asker.allowances.sent;
-            let more = sent.take(asker.client, kibibytes(piece.len())).ok_or(SendError::NoRoom)?;
+            let sent = &context.limits.sent;
+            let more =
+                sent.take(context.client, kibibytes(piece.len())).ok_or(SendError::NoRoom)?;
             let mut held = held.lock().unwrap_or_else(PoisonError::into_inner);
             match held.as_mut() {
                 Some(held) => held.merge(more),
@@ -175,13 +162,13 @@ fn received(body: Body, asker: Asker, held: Option<Held>, doing: Option<Arc<Doin
 
 /// Counts a long answer until it has been read, or refuses it where clients have not
 /// read others.
-fn within_room(response: Response, asker: &Asker) -> Response {
+fn within_room(response: Response, context: &RequestContext) -> Response {
     let length = response.body().size_hint().lower();
-    if length < LONG_ANSWER_BYTES || response.extensions().get::<Counted>().is_some() {
+    if length < LONG_ANSWER_BYTES || response.extensions().get::<Accounted>().is_some() {
         return response;
     }
     let length = usize::try_from(length).unwrap_or(usize::MAX);
-    match asker.allowances.answered.take(asker.client, kibibytes(length)) {
+    match context.limits.answered.take(context.client, kibibytes(length)) {
         Some(taken) => response.map(|body| Body::new(Holding { body, _taken: taken })),
         None => busy("too many large responses are still being downloaded").into_response(),
     }
@@ -190,7 +177,7 @@ fn within_room(response: Response, asker: &Asker) -> Response {
 /// A body that holds what it takes until it has been read or given up.
 struct Holding {
     body: Body,
-    _taken: Taken,
+    _taken: Permit,
 }
 
 impl HttpBody for Holding {
@@ -243,14 +230,14 @@ mod tests {
 
     #[tokio::test]
     async fn a_long_answer_holds_its_room_until_it_is_read() {
-        let allowances = Arc::new(crate::limits::Allowances::default());
+        let limits = Arc::new(crate::limits::Limits::default());
         let client = Client::at("192.0.2.1".parse().unwrap());
-        let asker = Asker { client, allowances };
+        let context = RequestContext { client, limits };
         let long = || Response::new(Body::from(vec![0; 60 * 1024 * 1024]));
-        let first = within_room(long(), &asker);
+        let first = within_room(long(), &context);
         assert_eq!(first.body().size_hint().exact(), Some(60 * 1024 * 1024));
-        assert_eq!(within_room(long(), &asker).status(), 503);
+        assert_eq!(within_room(long(), &context).status(), 503);
         drop(first);
-        assert_eq!(within_room(long(), &asker).status(), 200);
+        assert_eq!(within_room(long(), &context).status(), 200);
     }
 }

@@ -9,7 +9,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use tracing::Instrument as _;
 
-use crate::App;
+use crate::app::App;
 
 /// Names a request in the log and in the answer.
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");

@@ -18,8 +18,8 @@ use dela_core::usage::UsageKind;
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 
-use crate::App;
-use crate::limits::{Asker, Client};
+use crate::app::App;
+use crate::limits::{Client, RequestContext};
 
 /// What stands in the names of programs that go through everything, in lower case. Most have an
 /// address in their name at which they explain themselves.
@@ -60,17 +60,17 @@ pub(crate) enum Use {
 
 /// Where a handler notes what it has answered.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Slip(Arc<OnceLock<Use>>);
+pub(crate) struct UsageRecorder(Arc<OnceLock<Use>>);
 
 tokio::task_local! {
     /// Known to all that is done for a request, so that no handler has to hand it on.
-    static SLIP: Slip;
+    static RECORDER: UsageRecorder;
 }
 
-impl Slip {
+impl UsageRecorder {
     /// Returns the note of the request that this task works on.
     pub(crate) fn here() -> Self {
-        SLIP.try_with(Clone::clone).unwrap_or_default()
+        RECORDER.try_with(Clone::clone).unwrap_or_default()
     }
 
     /// Says what was used; the first word counts.
@@ -113,13 +113,13 @@ impl Reader {
 /// Counts what a request has used.
 pub(crate) async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
     let reader = Reader::of(request.method(), request.headers());
-    let (Some(counting), true) = (app.counting.clone(), reader != Reader::Nobody) else {
+    let (Some(counting), true) = (app.usage_counter.clone(), reader != Reader::Nobody) else {
         return next.run(request).await;
     };
-    let slip = Slip::default();
-    let response = SLIP.scope(slip.clone(), next.run(request)).await;
+    let slip = UsageRecorder::default();
+    let response = RECORDER.scope(slip.clone(), next.run(request)).await;
     let is_answered = matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT);
-    let client = Asker::here().map(|asker| asker.client);
+    let client = RequestContext::here().map(|context| context.client);
     let (Some(used), true, Some(Client::Network(visitor))) = (slip.0.get(), is_answered, client)
     else {
         return response;

@@ -18,9 +18,9 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
 use super::request_context::behind_proxies;
-use crate::App;
+use crate::app::App;
 use crate::connection::Peer;
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 
 /// What was read on one side and not yet taken on the other.
 const PIPE_BYTES: usize = 64 * 1024;
@@ -40,10 +40,10 @@ pub(crate) async fn take_calls(
     let upgrade = request.extensions_mut().remove::<OnUpgrade>();
     let peer = request.extensions_mut().remove::<ConnectInfo<Peer>>();
     let (Some(calls), Some(answer), Some(upgrade), Some(ConnectInfo(peer))) =
-        (app.calls.clone(), answer, upgrade, peer)
+        (app.inbound_peers.clone(), answer, upgrade, peer)
     else {
         let hint = "to follow changes, use /api/v1/events";
-        let refusal = Refusal::new(Kind::BadRequest, "only nodes may open a WebSocket here", hint);
+        let refusal = ApiError::new(Kind::BadRequest, "only nodes may open a WebSocket here", hint);
         return refusal.into_response();
     };
     let proxies = app.access.proxies();

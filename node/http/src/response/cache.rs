@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use axum::body::Bytes;
 use tokio::time::Instant;
 
-use crate::error::Refusal;
-use crate::limits::{Asker, Taken, busy, kibibytes};
+use crate::error::ApiError;
+use crate::limits::{Permit, RequestContext, busy, kibibytes};
 
 /// How long an answer is kept that nobody asks for again: harvesters that follow the
 /// same clock come within a minute.
@@ -21,12 +21,12 @@ const KEPT_MAX: usize = 4;
 
 /// The answers that are kept. Cloning shares them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Answers {
-    kept: Arc<Mutex<Vec<Kept>>>,
+pub(crate) struct ResponseCache {
+    kept: Arc<Mutex<Vec<CachedResponse>>>,
 }
 
 #[derive(Debug)]
-struct Kept {
+struct CachedResponse {
     tag: String,
     asked_at: Instant,
     bytes: Bytes,
@@ -35,7 +35,7 @@ struct Kept {
 /// The bytes of an answer, with the room they take.
 struct Made {
     bytes: Vec<u8>,
-    _taken: Option<Taken>,
+    _taken: Option<Permit>,
 }
 
 impl AsRef<[u8]> for Made {
@@ -44,21 +44,21 @@ impl AsRef<[u8]> for Made {
     }
 }
 
-impl Answers {
-    /// Returns the answer of that tag, which is made for `asker` if it is not there.
+impl ResponseCache {
+    /// Returns the answer of that tag, which is made for `context` if it is not there.
     pub(crate) fn shared(
         &self,
         tag: &str,
-        asker: Option<&Asker>,
-        make: impl FnOnce() -> Result<Vec<u8>, Refusal>,
-    ) -> Result<Bytes, Refusal> {
+        context: Option<&RequestContext>,
+        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
+    ) -> Result<Bytes, ApiError> {
         if let Some(kept) = self.current().iter_mut().find(|kept| kept.tag == tag) {
             kept.asked_at = Instant::now();
             return Ok(kept.bytes.clone());
         }
         let bytes = make()?;
-        let taken = asker.map(|asker| {
-            let taken = asker.allowances.answered.take(asker.client, kibibytes(bytes.len()));
+        let taken = context.map(|context| {
+            let taken = context.limits.answered.take(context.client, kibibytes(bytes.len()));
             taken.ok_or_else(|| busy("too many large responses are still being downloaded"))
         });
         let bytes = Bytes::from_owner(Made { bytes, _taken: taken.transpose()? });
@@ -67,14 +67,18 @@ impl Answers {
             kept.sort_by_key(|kept| kept.asked_at);
             kept.remove(0);
         }
-        kept.push(Kept { tag: tag.to_owned(), asked_at: Instant::now(), bytes: bytes.clone() });
+        kept.push(CachedResponse {
+            tag: tag.to_owned(),
+            asked_at: Instant::now(),
+            bytes: bytes.clone(),
+        });
         drop(kept);
         self.forget_later();
         Ok(bytes)
     }
 
     /// Returns those that are kept still.
-    fn current(&self) -> MutexGuard<'_, Vec<Kept>> {
+    fn current(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.retain(|kept| kept.asked_at.elapsed() < KEPT_FOR);
         kept
@@ -95,19 +99,19 @@ impl Answers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::limits::{Allowances, Client};
+    use crate::limits::{Client, Limits};
 
-    fn asker(allowances: &Arc<Allowances>, address: &str) -> Asker {
+    fn context(limits: &Arc<Limits>, address: &str) -> RequestContext {
         let client = Client::at(address.parse().unwrap());
-        Asker { client, allowances: Arc::clone(allowances) }
+        RequestContext { client, limits: Arc::clone(limits) }
     }
 
     #[tokio::test(start_paused = true)]
     async fn an_answer_is_made_once_and_its_room_is_given_back() {
-        let (answers, allowances) = (Answers::default(), Arc::new(Allowances::default()));
-        let (first, other) = (asker(&allowances, "192.0.2.1"), asker(&allowances, "192.0.2.2"));
+        let (answers, limits) = (ResponseCache::default(), Arc::new(Limits::default()));
+        let (first, other) = (context(&limits, "192.0.2.1"), context(&limits, "192.0.2.2"));
         let long = || Ok(vec![1; 50 * 1024 * 1024]);
-        let unwanted = || -> Result<Vec<u8>, Refusal> { unreachable!("it was made") };
+        let unwanted = || -> Result<Vec<u8>, ApiError> { unreachable!("it was made") };
         let read = answers.shared("a", Some(&first), long).unwrap();
         let again = answers.shared("a", Some(&other), unwanted).unwrap();
         assert_eq!(read.as_ptr(), again.as_ptr());

@@ -21,10 +21,10 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use dela_protocol::time::Timestamp;
 
-use super::cache::Answers;
-use crate::error::Refusal;
-use crate::limits::Asker;
-use crate::middleware::request_context::Counted;
+use super::cache::ResponseCache;
+use crate::error::ApiError;
+use crate::limits::RequestContext;
+use crate::response::Accounted;
 
 /// How long ago something must have changed for the time to be told: dates in
 /// headers have no fractions of seconds.
@@ -32,7 +32,7 @@ const SETTLED: Duration = Duration::from_secs(2);
 
 /// What a request says about how it wants to be answered.
 #[derive(Debug, Clone)]
-pub(crate) struct Asked {
+pub(crate) struct Preconditions {
     /// The path.
     pub(crate) path: String,
     /// What follows the question mark.
@@ -42,7 +42,7 @@ pub(crate) struct Asked {
     is_head: bool,
 }
 
-impl<S: Sync> FromRequestParts<S> for Asked {
+impl<S: Sync> FromRequestParts<S> for Preconditions {
     type Rejection = core::convert::Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Self::Rejection> {
@@ -110,33 +110,33 @@ impl Version {
     /// it.
     pub(crate) fn answer(
         self,
-        asked: &Asked,
+        asked: &Preconditions,
         media_type: &'static str,
-        make: impl FnOnce() -> Result<Vec<u8>, Refusal>,
-    ) -> Result<Response, Refusal> {
+        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
+    ) -> Result<Response, ApiError> {
         self.answer_with(asked, media_type, |_| Ok(make()?.into()))
     }
 
     /// The same, with what is made once for all who want this version.
     pub(crate) fn answer_shared(
         self,
-        asked: &Asked,
+        asked: &Preconditions,
         media_type: &'static str,
-        (answers, asker): (&Answers, Option<&Asker>),
-        make: impl FnOnce() -> Result<Vec<u8>, Refusal>,
-    ) -> Result<Response, Refusal> {
-        let shared = |tag: &str| answers.shared(tag, asker, make);
+        (answers, context): (&ResponseCache, Option<&RequestContext>),
+        make: impl FnOnce() -> Result<Vec<u8>, ApiError>,
+    ) -> Result<Response, ApiError> {
+        let shared = |tag: &str| answers.shared(tag, context, make);
         let mut response = self.answer_with(asked, media_type, shared)?;
-        response.extensions_mut().insert(Counted);
+        response.extensions_mut().insert(Accounted);
         Ok(response)
     }
 
     fn answer_with(
         self,
-        asked: &Asked,
+        asked: &Preconditions,
         media_type: &'static str,
-        make: impl FnOnce(&str) -> Result<Bytes, Refusal>,
-    ) -> Result<Response, Refusal> {
+        make: impl FnOnce(&str) -> Result<Bytes, ApiError>,
+    ) -> Result<Response, ApiError> {
         let hash = self.tag.finalize().to_hex();
         let tag = format!("\"{}\"", hash.get(..32).unwrap_or_default());
         let has_it = self.is_held(&tag, &asked.headers);
@@ -185,7 +185,7 @@ fn untold() -> Body {
     Body::from_stream(futures::stream::empty::<Result<&[u8], core::convert::Infallible>>())
 }
 
-/// Reads the conditions of a request, whatever they are. See [`crate::fuzz`].
+/// Reads the conditions of a request, whatever they are. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(headers: &HeaderMap) {
     let version = Version::of("fuzz").modified_at(Some(Timestamp::from_millis(1_000)));
@@ -196,12 +196,12 @@ pub(crate) fn fuzz(headers: &HeaderMap) {
 mod tests {
     use super::*;
 
-    fn asked(pairs: &[(axum::http::HeaderName, &str)]) -> Asked {
+    fn asked(pairs: &[(axum::http::HeaderName, &str)]) -> Preconditions {
         let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.append(name.clone(), value.parse().unwrap());
         }
-        Asked { path: String::new(), query: String::new(), headers, is_head: false }
+        Preconditions { path: String::new(), query: String::new(), headers, is_head: false }
     }
 
     fn status(version: Version, pairs: &[(axum::http::HeaderName, &str)]) -> u16 {
@@ -215,11 +215,11 @@ mod tests {
         let whole = version.clone().answer(&asked(&[]), "text/plain", || Ok(vec![])).unwrap();
         let tag = whole.headers()[ETAG].to_str().unwrap().to_owned();
         assert_eq!(whole.headers()[LAST_MODIFIED], "Thu, 01 Jan 1970 00:00:01 GMT");
-        let unwanted = || -> Result<Vec<u8>, Refusal> { unreachable!("nobody wants it") };
+        let unwanted = || -> Result<Vec<u8>, ApiError> { unreachable!("nobody wants it") };
         let held = asked(&[(IF_NONE_MATCH, &format!("\"other\", W/{tag}"))]);
         let told = version.clone().answer(&held, "text/plain", unwanted).unwrap();
         assert_eq!(told.status(), StatusCode::NOT_MODIFIED);
-        let head = Asked { is_head: true, ..asked(&[]) };
+        let head = Preconditions { is_head: true, ..asked(&[]) };
         let told = version.clone().answer(&head, "text/plain", unwanted).unwrap();
         assert_eq!((told.status().as_u16(), &told.headers()[ETAG]), (200, &whole.headers()[ETAG]));
         let since = (IF_MODIFIED_SINCE, "Thu, 01 Jan 1970 00:00:01 GMT");

@@ -3,13 +3,12 @@
 //!
 //! Invariants:
 //! - CSRF protection: a request changes nothing if it comes from another site or if its body lacks
-//!   the session's CSRF token ([`signed::Submitted`]).
+//!   the session's CSRF token ([`auth::Submitted`]).
 //! - A session gives access to the web UI but not to the API. The token never appears in a URL, and
 //!   no response may be cached.
 //! - Every change is followed by a redirect, so that reloading a page does not repeat it.
 
-pub(super) use auth::secret_of;
-pub(crate) use auth::who_is_signed_in;
+pub(super) use auth::csrf_token_of;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::response::Response;
@@ -18,10 +17,13 @@ use dela_protocol::limits::FILE_BYTES_MAX;
 pub(super) use files::offer;
 use maud::html;
 
+use super::PageRequest;
 use super::i18n::language::Language;
 use super::i18n::notes::desk;
 use super::i18n::{admin as say, council, files as words, links as linked};
-use super::{App, PageRequest};
+use crate::app::App;
+use crate::middleware::security_headers::PrivatePage;
+use crate::session::SessionKey;
 
 mod ask;
 mod auth;
@@ -59,14 +61,34 @@ const TYPED_CHARS_MAX: usize = 2_000;
 
 /// What lies on somebody's desk: what is being worked on in one session.
 #[derive(Debug, Default)]
-pub(crate) struct Workspace {
-    sketches: draft::Sketches,
+struct Workspace {
+    drafts: draft::SavedDrafts,
     import: Option<import::StagedImport>,
     /// The file of a published dataset, with the name by which the page calls that.
     file: Option<(String, files::WaitingFile)>,
     typed: Typed,
     /// A token that was just made, until it was shown once.
-    made: Option<tokens::Shown>,
+    made: Option<tokens::NewTokenView>,
+}
+
+impl App {
+    /// Calls `visit` with the workspace of a session. Returns `None` if the session has ended.
+    fn with_workspace<T>(
+        &self,
+        key: &SessionKey,
+        visit: impl FnOnce(&mut Workspace) -> T,
+    ) -> Option<T> {
+        self.sessions.with_workspace(key, |workspace| workspace.contents().map(visit)).flatten()
+    }
+
+    /// Calls `visit` with every workspace, to enforce the limits that apply to all together.
+    fn for_each_workspace(&self, mut visit: impl FnMut(&mut Workspace)) {
+        self.sessions.for_each_workspace(|workspace| {
+            if let Some(workspace) = workspace.contents() {
+                visit(workspace);
+            }
+        });
+    }
 }
 
 /// What was typed about an address and could not be used, to be shown again. Not
@@ -78,32 +100,10 @@ struct Typed {
     grace: String,
 }
 
-/// A mark on a page that shows something to one who is signed in, and nobody else.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct ForOne;
-
 /// Has no cache keep a page, and its forms say where they come from.
-pub(super) fn for_one(mut response: Response) -> Response {
-    response.extensions_mut().insert(ForOne);
+pub(super) fn mark_private(mut response: Response) -> Response {
+    response.extensions_mut().insert(PrivatePage);
     response
-}
-
-/// Returns whether a path belongs to what people sign in for.
-pub(crate) fn is_behind_sign_in(path: &str) -> bool {
-    path == "/share" || path.starts_with("/share/")
-}
-
-/// Returns whether the form of a path changes more than what lies on somebody's desk.
-pub(crate) fn changes_something(path: &str) -> bool {
-    const ON_THE_DESK: [&str; 6] = [
-        "/share/sign-in",
-        "/share/dataset",
-        "/share/dataset/check",
-        "/share/import/file",
-        "/share/import/address",
-        "/share/files/send",
-    ];
-    is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
 }
 
 /// Returns the routes that answer at once.
@@ -121,7 +121,7 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/undo", post(datasets::undo))
         .route("/share/resume", post(datasets::resume))
         .route("/share/files", get(files::page))
-        .route("/share/files/take-back", post(files::take_back))
+        .route("/share/files/take-back", post(files::remove))
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
         .route("/share/trash/delete", post(trash::delete))
@@ -139,11 +139,11 @@ pub(crate) fn routes() -> Router<App> {
         .route(notes::PATH, get(notes::list).post(notes::settle))
         .route("/share/note", get(notes::form).post(notes::submit))
         .merge(ask::routes())
-        .route(links::PATH, get(links::list).post(links::turn))
+        .route(links::PATH, get(links::list).post(links::set_link_checking))
         .route("/share/federation", get(govern::page))
-        .route("/share/federation/show", post(govern::show))
+        .route("/share/federation/show", post(govern::unhide))
         .route("/share/federation/domain", post(govern::domain))
-        .route("/share/federation/{deed}", get(confirm::ask).post(confirm::carry_out))
+        .route("/share/federation/{deed}", get(confirm::ask).post(confirm::execute))
 }
 
 /// Returns the routes that read whole catalogues.
@@ -152,7 +152,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/import/file", post(import::read_file))
         .route("/share/import/address", post(import::read_address))
         .route("/share/trash/restore", post(trash::restore))
-        .route("/share/import/do", post(import::carry_out))
+        .route("/share/import/do", post(import::execute))
         .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
         .merge(
             // As long as a file may be: it is written as it comes.
@@ -176,7 +176,12 @@ async fn home(
     signed
         .show(app, move |_, sheet| {
             let awaiting = council.map_or(0, |council| council.awaiting_own());
-            Ok(overview(sheet, awaiting, people.asked(sheet.holder.role).len(), lacks_file))
+            Ok(overview(
+                sheet,
+                awaiting,
+                people.reporter().unanswered_since(sheet.holder.role).len(),
+                lacks_file,
+            ))
         })
         .await
 }
@@ -210,7 +215,7 @@ fn overview(sheet: &FormPage<'_>, awaiting: usize, asked: usize, lacks_file: boo
             section.first {
                 h2 { (sheet.text(words::I_HAVE_A_FILE)) }
                 p { (sheet.text(words::I_HAVE_A_FILE_TEXT)) }
-                (chooser(sheet.frame, sheet.secret, Chosen::Draft(""), lacks_file))
+                (chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(""), lacks_file))
             }
         }
         ul.tasks {

@@ -4,5 +4,4 @@ pub(crate) mod chart;
 pub(crate) mod layout;
 pub(crate) mod map;
 pub(crate) mod theme_icon;
-pub(crate) mod trend;
 pub(crate) mod visualisation;

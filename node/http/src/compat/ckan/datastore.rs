@@ -19,9 +19,9 @@ use serde_json::{Value, json};
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
 use super::failure::Failure;
-use crate::App;
 use crate::api::rows::Question;
 use crate::api::{files, rows};
+use crate::app::App;
 use crate::public_url::PublicAddress;
 use crate::request::{blocking, shown};
 

@@ -10,7 +10,7 @@ use dela_core::query::IndexError;
 use serde_json::{Value, json};
 
 use super::lucene::LuceneError;
-use crate::error::{Refusal, SelfExplained};
+use crate::error::{ApiError, SelfExplained};
 
 /// The media type of what is no JSONP.
 pub(super) const JSON: &str = "application/json;charset=utf-8";
@@ -82,8 +82,8 @@ fn told(status: StatusCode, body: &Value) -> Response {
     response
 }
 
-impl From<Refusal> for Failure {
-    fn from(refusal: Refusal) -> Self {
+impl From<ApiError> for Failure {
+    fn from(refusal: ApiError) -> Self {
         let problem = &refusal.problem;
         match problem.status {
             404 | 410 => Self::NotFound(problem.detail.clone()),
@@ -100,7 +100,7 @@ impl From<IndexError> for Failure {
             IndexError::BadName(_) | IndexError::Ambiguous { .. } => {
                 Self::NotFound(error.to_string())
             }
-            _ => Refusal::from(error).into(),
+            _ => ApiError::from(error).into(),
         }
     }
 }

@@ -409,7 +409,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<Order>, Failure> {
     Ok(order)
 }
 
-/// Reads a moment, whatever stands in it. See [`crate::fuzz`].
+/// Reads a moment, whatever stands in it. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
 pub(super) fn fuzz(text: &str) {
     drop(moment(text, Timestamp::from_millis(1)));

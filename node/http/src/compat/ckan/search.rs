@@ -109,7 +109,7 @@ fn only(package: &Package, wanted: &[String]) -> Value {
 }
 
 /// The counts as CKAN has them: by name, and as a list with what to show people.
-struct Counted {
+struct FacetCounts {
     plain: Map<String, Value>,
     listed: Map<String, Value>,
 }
@@ -165,7 +165,7 @@ impl Facets {
         self,
         desk: &Context<'_>,
         counts: Vec<Vec<(String, u64)>>,
-    ) -> Result<Counted, Failure> {
+    ) -> Result<FacetCounts, Failure> {
         let mut plain = Map::new();
         let mut listed = Map::new();
         for ((field, term), counts) in self.fields.into_iter().zip(counts) {
@@ -180,7 +180,7 @@ impl Facets {
             listed.insert(field.clone(), json!({ "title": field, "items": items }));
             plain.insert(field, Value::Object(by_name));
         }
-        Ok(Counted { plain, listed })
+        Ok(FacetCounts { plain, listed })
     }
 }
 

@@ -26,10 +26,10 @@ use maud::{Markup, html};
 
 use super::auth::{Fields, apart, asked};
 use super::field::{Fields as Form, Line};
-use super::for_one;
 use super::layout::go;
-use crate::error::{HINT_PATHS, Kind, Refusal};
-use crate::limits::{Asker, Client};
+use super::mark_private;
+use crate::error::{ApiError, HINT_PATHS, Kind};
+use crate::limits::{Client, RequestContext};
 use crate::request::Segment;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::Language;
@@ -89,7 +89,7 @@ async fn send(
     match taken.await {
         Err(response) => response,
         Ok(Ok(id)) => go(visit.language, &format!("/ask/{id}"), [], ""),
-        Ok(Err(InboxError::Disk(error))) => respond(Err(Refusal::internal(&error)), &visit),
+        Ok(Err(InboxError::Disk(error))) => respond(Err(ApiError::internal(&error)), &visit),
         Ok(Err(error)) => {
             let why = match error {
                 InboxError::TooMany => say::TOO_MANY,
@@ -104,12 +104,12 @@ async fn send(
 /// What became of a letter, for who knows its address.
 async fn answer(
     State(app): State<App>,
-    segment: Result<Segment, Refusal>,
+    segment: Result<Segment, ApiError>,
     visit: PageRequest,
 ) -> Response {
     let found = segment.and_then(|Segment(id)| {
         let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
-        found.ok_or_else(|| Refusal::new(Kind::NotFound, "submission not found", HINT_PATHS))
+        found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });
     let response = visit.show_asked(app, found, |index, frame, received| {
         let note = match received.outcome {
@@ -119,11 +119,11 @@ async fn answer(
         };
         Ok(outcome(frame, &received, note.as_ref()))
     });
-    for_one(response.await)
+    mark_private(response.await)
 }
 
-fn closed() -> Refusal {
-    Refusal::new(
+fn closed() -> ApiError {
+    ApiError::new(
         Kind::Unavailable,
         "this site does not accept submissions",
         "contact the agency directly",
@@ -136,7 +136,7 @@ fn kind_named(name: &str) -> NoteKind {
 
 /// Returns from where somebody asks. Who is signed in, or asks from within, is here.
 fn place() -> IpAddr {
-    match Asker::here().map(|asker| asker.client) {
+    match RequestContext::here().map(|context| context.client) {
         Some(Client::Network(address)) => address,
         Some(Client::Agency) | None => Ipv4Addr::LOCALHOST.into(),
     }
@@ -183,7 +183,7 @@ async fn show(app: App, visit: PageRequest, letter: Submission, why: Option<Word
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
         Ok(page(frame, &letter, about.as_ref(), &proof, why))
     });
-    let mut response = for_one(response.await);
+    let mut response = mark_private(response.await);
     if why.is_some() && response.status() == StatusCode::OK {
         *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;
     }

@@ -4,25 +4,25 @@
 //! - Handlers that change state get their form fields only from [`Submitted`], which requires a
 //!   same-origin request, a session and that session's CSRF token.
 //! - A request counts as signed in only if its token has the role that the route requires
-//!   ([`needed`]).
+//!   ([`required_role`]).
 
 use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Multipart, Request};
-use axum::http::header::COOKIE;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::identity::tokens::TokenHolder;
 use dela_core::query::Index;
-use dela_os::clock::now;
 use dela_protocol::api::Role;
 use maud::Markup;
 
 use super::FormPage;
 use super::layout::{go, refuse};
-use crate::App;
-use crate::error::Refusal;
-use crate::middleware::auth::{About, is_own};
+use crate::app::App;
+use crate::error::ApiError;
+use crate::middleware::auth::{About, is_same_origin};
+use crate::middleware::signed_in::session_of;
+use crate::paths::required_role;
 use crate::request::{blocking, body};
 use crate::session::{Secret, SessionKey};
 use crate::ui::i18n::admin as say;
@@ -40,7 +40,7 @@ const FIELDS_MAX: usize = 1_000;
 /// Somebody who is signed in.
 pub(super) struct SignedIn {
     pub(super) key: SessionKey,
-    pub(super) secret: Secret,
+    pub(super) csrf_token: Secret,
     pub(super) holder: TokenHolder,
     pub(super) visit: PageRequest,
     /// What is done to what, for the trace.
@@ -53,14 +53,14 @@ impl SignedIn {
         let Ok(visit) = PageRequest::from_request_parts(parts, app).await;
         let about = parts.extensions.get::<About>().cloned().unwrap_or_default();
         match session_of(app, &parts.headers) {
-            Some((key, secret, holder)) => Ok(Self { key, secret, holder, visit, about }),
+            Some((key, csrf_token, holder)) => Ok(Self { key, csrf_token, holder, visit, about }),
             None => Err(visit),
         }
     }
 
     /// Returns what to say where they may not ask for this.
     fn lacks_role(&self, parts: &Parts) -> Option<Response> {
-        let needed = needed(&parts.method, parts.uri.path());
+        let needed = required_role(&parts.method, parts.uri.path());
         if self.holder.role >= needed {
             return None;
         }
@@ -84,11 +84,11 @@ impl SignedIn {
     pub(super) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &FormPage<'_>) -> Result<Markup, Refusal> + Send + 'static,
+        make: impl FnOnce(&Index, &FormPage<'_>) -> Result<Markup, ApiError> + Send + 'static,
     ) -> Response {
-        let Self { secret, holder, visit, .. } = self;
+        let Self { csrf_token, holder, visit, .. } = self;
         let show = move |index: &Index, frame: &Frame| {
-            make(index, &FormPage { frame, secret: &secret, holder: &holder })
+            make(index, &FormPage { frame, csrf_token: &csrf_token, holder: &holder })
         };
         visit.show(app, show).await
     }
@@ -138,7 +138,7 @@ impl FromRequest<App> for Submitted {
         let (mut parts, stream) = request.into_parts();
         let signed = entitled(&mut parts, app).await?;
         let fields = Fields::read(&parts.headers, stream, signed.language()).await?;
-        if !signed.secret.is(fields.one("secret")) {
+        if !signed.csrf_token.is(fields.one("secret")) {
             return Err(foreign(signed.language()));
         }
         let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
@@ -152,7 +152,7 @@ impl FromRequest<App> for Submitted {
 /// Finds who sends a form, and refuses one from another site. The secret in the
 /// form remains to be compared.
 pub(super) async fn entitled(parts: &mut Parts, app: &App) -> Result<SignedIn, Response> {
-    let own = is_own(parts, app).await;
+    let own = is_same_origin(parts, app).await;
     match SignedIn::find(parts, app).await {
         Ok(signed) if own => signed.lacks_role(parts).map_or(Ok(signed), Err),
         Ok(signed) => Err(foreign(signed.language())),
@@ -176,7 +176,7 @@ pub(super) async fn begin_upload(
         Ok(Some(field)) if field.name() == Some("secret") => field.text().await.ok(),
         _ => None,
     };
-    if secret.is_some_and(|secret| signed.secret.is(&secret)) {
+    if secret.is_some_and(|secret| signed.csrf_token.is(&secret)) {
         Ok((signed, form))
     } else {
         Err(self::foreign(signed.language()))
@@ -221,108 +221,21 @@ impl Fields {
     }
 }
 
-/// Returns the name of the cookie. It has the agency's id in it, because
-/// browsers do not tell the ports of a machine apart: two nodes on one would
-/// sign each other's people out.
-pub(super) fn cookie_name(app: &App) -> String {
-    format!("dela-session-{}", app.index.own().short())
-}
-
-/// Finds the session that a request belongs to, as long as the token opens anything that it
-/// was begun with.
-fn session_of(app: &App, headers: &HeaderMap) -> Option<(SessionKey, Secret, TokenHolder)> {
-    let cookie = cookie(headers, &cookie_name(app))?;
-    let (key, secret, token) = app.sessions.find(&cookie, now())?;
-    Some((key, secret, app.access.holder(&token)?))
-}
-
 /// Returns the secret that the forms carry of somebody who asks, is signed in and may publish.
-pub(crate) fn secret_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
+pub(crate) fn csrf_token_of(app: &App, headers: &HeaderMap) -> Option<Secret> {
     let (_, secret, holder) = session_of(app, headers)?;
     (holder.role >= Role::Publish).then_some(secret)
-}
-
-/// Returns who asks, if they are signed in.
-pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
-    session_of(app, headers).map(|(.., holder)| holder)
-}
-
-/// Returns what role it takes to see a page behind the sign-in, or to send its form. What is
-/// not named here takes the most.
-pub(super) fn needed(method: &Method, path: &str) -> Role {
-    const SEEN: [&str; 6] = [
-        "/share",
-        "/share/datasets",
-        "/share/sources",
-        "/share/links",
-        "/share/notes",
-        "/share/health",
-    ];
-    const PUBLISHING: [&str; 11] = [
-        "/share/trash",
-        "/share/dataset",
-        "/share/withdraw",
-        "/share/undo",
-        "/share/resume",
-        "/share/files",
-        "/share/import",
-        "/share/sources",
-        "/share/links",
-        "/share/notes",
-        "/share/note",
-    ];
-    let is_within = |begin: &&str| {
-        path.strip_prefix(*begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-    };
-    if path == "/share/sign-out" || method.is_safe() && SEEN.contains(&path) {
-        Role::Read
-    } else if PUBLISHING.iter().any(is_within) {
-        Role::Publish
-    } else {
-        Role::Govern
-    }
-}
-
-/// Returns the value of a cookie.
-pub(super) fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
-    let lines = headers.get_all(COOKIE).into_iter().filter_map(|line| line.to_str().ok());
-    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.split_once('='));
-    pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())
 }
 
 /// Runs what reads the disk, and answers with a page where it fails.
 pub(super) async fn apart<T: Send + 'static>(
     language: Language,
-    work: impl FnOnce() -> Result<T, Refusal> + Send + 'static,
+    work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, Response> {
     blocking(work).await.map_err(|refusal| refused(refusal, language))
 }
 
 /// Answers with a page that shows a problem.
-pub(super) fn refused(refusal: impl Into<Refusal>, language: Language) -> Response {
+pub(super) fn refused(refusal: impl Into<ApiError>, language: Language) -> Response {
     respond(Err(refusal.into()), language).into_response()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_not_known_takes_the_most() {
-        let (get, post) = (Method::GET, Method::POST);
-        for (method, path, role) in [
-            (&get, "/share", Role::Read),
-            (&get, "/share/sources", Role::Read),
-            (&post, "/share/sign-out", Role::Read),
-            (&post, "/share/sources", Role::Publish),
-            (&post, "/share/import/do", Role::Publish),
-            (&get, "/share/dataset", Role::Publish),
-            (&post, "/share/datasets", Role::Govern),
-            (&get, "/share/federation", Role::Govern),
-            (&post, "/share/access/add", Role::Govern),
-            (&get, "/share/linksandmore", Role::Govern),
-        ] {
-            assert_eq!(needed(method, path), role, "{method} {path}");
-        }
-    }
 }

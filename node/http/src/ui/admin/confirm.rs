@@ -12,6 +12,7 @@ use dela_catalogue::language::Words;
 use dela_core::federation::council::{Council, CouncilError};
 use dela_core::membership::Invitation;
 use dela_core::query::{DatasetName, IndexError};
+use dela_core::reports::notices::motion_name;
 use dela_os::clock::now;
 use dela_protocol::api::{
     CharterView, Foresight, HiddenEntry, MotionKind, MotionProgress, MotionView, NewKey, NewMotion,
@@ -24,10 +25,10 @@ use super::auth::{Fields, SignedIn, Submitted, apart, refused};
 use super::govern::{PATH, why};
 use super::layout::{go, refuse};
 use super::{FormPage, Language};
-use crate::error::{HINT_PATHS, Kind, Refusal};
+use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::request::Segment;
 use crate::ui::App;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{admin, council as say};
 use crate::ui::public::council as shown;
 
@@ -40,7 +41,7 @@ const OF_THE_PAGE: [&str; 4] = ["lang", "secret", "typed", "fault"];
 
 /// Something that admits, removes, moves or cannot be taken back.
 #[derive(Debug, Clone)]
-enum Deed {
+enum Action {
     Motion(NewMotion),
     Vote(NewVote),
     /// The agency's key is replaced.
@@ -65,7 +66,7 @@ enum Unclear {
     Field(&'static str),
 }
 
-impl Deed {
+impl Action {
     /// Reads what the form of that name asks for.
     fn read(name: &str, fields: &Fields) -> Result<Self, Unclear> {
         let (agency, reason) = (fields.one("agency").to_owned(), why(fields));
@@ -174,18 +175,18 @@ impl Foreseen {
 /// Finds what a form asks for, and who would do it.
 fn begin(
     app: &App,
-    name: Result<Segment, Refusal>,
+    name: Result<Segment, ApiError>,
     fields: &Fields,
     language: Language,
-) -> Result<(String, Deed, Council), Box<Response>> {
+) -> Result<(String, Action, Council), Box<Response>> {
     let refused = |refusal| Box::new(refused(refusal, language));
     let Segment(name) = name.map_err(refused)?;
     let council = app.council().map_err(refused)?;
-    match Deed::read(&name, fields) {
+    match Action::read(&name, fields) {
         Ok(deed) => Ok((name, deed, council)),
         Err(Unclear::Field(fault)) => Err(Box::new(go(language, PATH, [("fault", fault)], ""))),
         Err(Unclear::Unknown) => {
-            let refusal = Refusal::new(Kind::NotFound, "page not found", HINT_PATHS);
+            let refusal = ApiError::new(Kind::NotFound, "page not found", HINT_PATHS);
             Err(refused(refusal))
         }
     }
@@ -194,7 +195,7 @@ fn begin(
 /// Tells what would follow, and asks whether it is to be done.
 pub(super) async fn ask(
     State(app): State<App>,
-    name: Result<Segment, Refusal>,
+    name: Result<Segment, ApiError>,
     signed: SignedIn,
 ) -> Response {
     let fields = Fields::of_address(&signed.visit.query);
@@ -211,9 +212,9 @@ pub(super) async fn ask(
 }
 
 /// Does what its page has told.
-pub(super) async fn carry_out(
+pub(super) async fn execute(
     State(app): State<App>,
-    name: Result<Segment, Refusal>,
+    name: Result<Segment, ApiError>,
     submitted: Submitted,
 ) -> Response {
     let Submitted { signed, fields } = submitted;
@@ -238,14 +239,14 @@ pub(super) async fn carry_out(
         };
     }
     let done = match deed {
-        Deed::Motion(new) => council.move_motion(new, now()).await.map(|voted| of_motion(&voted)),
-        Deed::Vote(new) => council.vote(new, now()).await.map(|voted| of_motion(&voted)),
-        Deed::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned()),
-        Deed::Resign => {
+        Action::Motion(new) => council.move_motion(new, now()).await.map(|voted| of_motion(&voted)),
+        Action::Vote(new) => council.vote(new, now()).await.map(|voted| of_motion(&voted)),
+        Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned()),
+        Action::Resign => {
             council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())
         }
-        Deed::Hide { .. } => return go(language, PATH, [], ""),
-        Deed::Join(invitation) => {
+        Action::Hide { .. } => return go(language, PATH, [], ""),
+        Action::Join(invitation) => {
             return match apart(language, move || Ok(council.join(&invitation)?)).await {
                 Ok(_) => refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT),
                 Err(response) => response,
@@ -264,7 +265,7 @@ fn of_motion(voted: &Voted) -> String {
 }
 
 /// What a page tells before somebody decides.
-struct Told {
+struct Preview {
     title: String,
     text: Markup,
 }
@@ -273,7 +274,7 @@ fn page(
     sheet: &FormPage<'_>,
     name: &str,
     fields: &Fields,
-    told: &Told,
+    told: &Preview,
     foreseen: &Foreseen,
 ) -> Markup {
     let is_wrong = fields.one("fault") == "typed";
@@ -282,7 +283,7 @@ fn page(
         h1 { (told.title) }
         (told.text)
         form method="post" action=(sheet.path(&format!("{PATH}/{name}"))) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             @for (name, value) in asked { input type="hidden" name=(name) value=(value); }
             @if let Some(whose) = foreseen.typed() {
                 p.warning role="note" { "⚠ " (sheet.text(say::NOT_UNDONE)) }
@@ -305,35 +306,36 @@ fn page(
     sheet.around(&told.title, PATH, &main)
 }
 
-fn told(sheet: &FormPage<'_>, foreseen: &Foreseen, before: Option<&CharterView>) -> Told {
+fn told(sheet: &FormPage<'_>, foreseen: &Foreseen, before: Option<&CharterView>) -> Preview {
     let text = |words| sheet.text(words);
     match foreseen {
-        Foreseen::Voted(Voted { motion: Some(motion), foresight, .. }) => Told {
-            title: format!("{} {}?", text(shown::of_kind(motion.kind)), motion.name),
+        Foreseen::Voted(Voted { motion: Some(motion), foresight, .. }) => Preview {
+            title: format!("{} {}?", text(motion_name(motion.kind)), motion.name),
             text: of_vote(sheet, motion, foresight.as_ref(), before),
         },
-        Foreseen::Voted(voted) => Told {
+        Foreseen::Voted(voted) => Preview {
             title: format!("{}?", text(say::SIGN)),
             text: html! {
                 p { (text(say::SIGN_MEANS)) }
                 p { (text(if voted.is_founded { say::FOUNDED_AT_ONCE } else { say::NOT_FOUNDED })) }
             },
         },
-        Foreseen::Hidden(entry) => Told {
+        Foreseen::Hidden(entry) => Preview {
             title: format!("{} {}?", text(say::HIDE_ENTRY), named(entry)),
             text: html! {
                 p { (text(say::HIDE_ENTRY_MEANS)) }
                 dl { dt { (text(say::HIDE_REASON)) } dd { (entry.reason) } }
             },
         },
-        Foreseen::Key(_) => Told {
+        Foreseen::Key(_) => Preview {
             title: format!("{}?", text(say::ROTATE)),
             text: html! { p { (text(say::KEY_TEXT)) } },
         },
-        Foreseen::Resigned(resigned) => {
-            Told { title: format!("{}?", text(say::RESIGN)), text: of_resignation(sheet, resigned) }
-        }
-        Foreseen::Moved(invitation, datasets) => Told {
+        Foreseen::Resigned(resigned) => Preview {
+            title: format!("{}?", text(say::RESIGN)),
+            text: of_resignation(sheet, resigned),
+        },
+        Foreseen::Moved(invitation, datasets) => Preview {
             title: format!("{}?", text(say::JOIN)),
             text: html! {
                 p { (text(say::ELSEWHERE_TEXT)) }

@@ -16,14 +16,14 @@ use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted, apart, refused};
-use super::dataset_form::Shown;
-use super::draft::{Of, Outcome, SavedDraft, issuer, own_dataset, usual_licence};
+use super::dataset_form::FormView;
+use super::draft::{BaseRevision, Outcome, SavedDraft, issuer, own_dataset, usual_licence};
 use super::field::Fields as FormFields;
 use super::files::WaitingFile;
 use super::findings::Form;
 use super::layout::{fragment, go, refuse};
 use super::{FormPage, dataset_form, findings, preview as shown_before};
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::admin::form as say;
 
@@ -34,7 +34,7 @@ impl SavedDraft {
         Self {
             id: fields.one("draft").to_owned(),
             draft: Draft::from_fields(fields.pairs()),
-            of: of.map(|(id, record)| Of { id, record }),
+            of: of.map(|(id, record)| BaseRevision { id, record }),
             file: None,
         }
     }
@@ -45,7 +45,7 @@ impl SavedDraft {
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
     let (draft, of) = (signed.asked("draft"), signed.asked("of"));
     let is_checked = !signed.asked("check").is_empty();
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(&draft)).flatten();
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
     if kept.is_none() && !draft.is_empty() {
         return refuse(signed.language(), StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
     }
@@ -61,7 +61,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
                 }
                 (None, Some(id)) => {
                     let (described, existing) = own_dataset(index, id)?;
-                    let of = Some(Of { id, record: described.record.id() });
+                    let of = Some(BaseRevision { id, record: described.record.id() });
                     let draft = existing.draft().clone();
                     (SavedDraft { draft, of, ..SavedDraft::default() }, Some((described, existing)))
                 }
@@ -77,7 +77,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
             let kept = existing.map(|one| one.kept(&sketch.draft)).unwrap_or_default();
             Ok(dataset_form::page(
                 sheet,
-                &Shown {
+                &FormView {
                     sketch: &sketch,
                     faults: &faults,
                     issuer: &issuer,
@@ -112,11 +112,14 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
         place = Some(format!("d{}", usize::saturating_sub(number, 1)));
     }
     let kept = sketch.clone();
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.keep(kept));
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(kept));
     let id = match kept {
         Some(Ok(id)) => id,
         Some(Err(error)) => {
-            return refused(Refusal::internal(&std::io::Error::other(error.to_string())), language);
+            return refused(
+                ApiError::internal(&std::io::Error::other(error.to_string())),
+                language,
+            );
         }
         None => return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT),
     };
@@ -145,7 +148,8 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Respo
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let mut sketch = SavedDraft::from_fields(&fields);
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(&sketch.id)).flatten();
+    let kept =
+        app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&sketch.id)).flatten();
     sketch.file = kept.and_then(|kept| kept.file);
     let draft = sketch.draft.clone();
     let judge = move || Ok((sketch.outcome(&app.index, language)?, sketch.files(&app.index)?));
@@ -172,7 +176,7 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Respo
 pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Response {
     let language = signed.language();
     let (draft, is_unsaid) = (signed.asked("draft"), signed.asked("fault") == "unsaid");
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(&draft)).flatten();
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
     let Some(sketch) = kept else {
         return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
     };
@@ -183,7 +187,7 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
         Err(response) => response,
         Ok(Outcome::Made(description, closed)) => {
             let own_files = app.publisher.own_files().clone();
-            let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, Refusal> {
+            let make = move |index: &Index, sheet: &FormPage<'_>| -> Result<Markup, ApiError> {
                 let id = EntityId::of(&index.own(), description.iri());
                 let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
                 let trashed =
@@ -216,7 +220,7 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(&draft)).flatten();
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
     let Some(sketch) = kept else {
         return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
     };
@@ -258,9 +262,9 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
             return go(language, "/share/dataset", [("draft", draft.as_str())], "file");
         }
         Ok(Err(error)) => return refused(error, language),
-        Err(error) => return refused(Refusal::internal(&error), language),
+        Err(error) => return refused(ApiError::internal(&error), language),
     };
-    app.sessions.at_desk(&signed.key, |desk| desk.sketches.forget(&draft));
+    app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));
     wait_until_searchable(&app).await;
     let done = if report.change.is_some() { "published" } else { "unchanged" };
     let id = report.id.to_string();

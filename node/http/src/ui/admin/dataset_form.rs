@@ -45,7 +45,7 @@ const FORMATS: [&str; 24] = [
 ];
 
 /// What the form shows.
-pub(super) struct Shown<'a> {
+pub(super) struct FormView<'a> {
     pub(super) sketch: &'a SavedDraft,
     pub(super) faults: &'a [FieldFault],
     pub(super) issuer: &'a Issuer,
@@ -60,8 +60,8 @@ pub(super) struct Shown<'a> {
 }
 
 /// Returns the page with the form.
-pub(super) fn page(sheet: &FormPage<'_>, shown: &Shown<'_>) -> Markup {
-    let Shown { sketch, faults, .. } = shown;
+pub(super) fn page(sheet: &FormPage<'_>, shown: &FormView<'_>) -> Markup {
+    let FormView { sketch, faults, .. } = shown;
     let fields = Fields { language: sheet.language(), faults, kept: shown.kept };
     let draft = &sketch.draft;
     let heading = sheet.text(if sketch.of.is_some() { say::EDIT_TITLE } else { say::NEW_TITLE });
@@ -73,7 +73,7 @@ pub(super) fn page(sheet: &FormPage<'_>, shown: &Shown<'_>) -> Markup {
         @if let Some(file) = &sketch.file { (with_file(sheet, &sketch.id, file, shown.lacks_file)) }
         form.dataset-form method="post" action=(sheet.path("/share/dataset"))
             data-live=(sheet.path("/share/dataset/check")) data-live-target="#check" {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             input type="hidden" name="draft" value=(sketch.id);
             @if let Some(of) = sketch.of {
                 input type="hidden" name="of" value=(of.id);
@@ -117,7 +117,7 @@ fn with_file(sheet: &FormPage<'_>, id: &str, file: &WaitingFile, is_gone: bool) 
             @if is_gone { p.warning { (sheet.text(files::FILE_GONE)) ". " (sheet.text(files::FILE_GONE_TEXT)) } }
             details open[is_gone] {
                 summary { (sheet.text(files::CHOOSE_OTHER)) }
-                (chooser(sheet.frame, sheet.secret, Chosen::Draft(id), false))
+                (chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(id), false))
             }
         }
     }

@@ -16,9 +16,9 @@ use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart, refused};
 use super::layout::go;
 use super::preview::day;
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 use crate::ui::App;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{admin as say, files};
 
 /// How many datasets one page lists.
@@ -47,12 +47,12 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
                 Err(IndexError::NoAgency(_)) => None,
                 found => Some(found?),
             };
-            Ok(page(sheet, &Shown { words, done, id: id.parse().ok(), waiting, found }))
+            Ok(page(sheet, &DatasetsView { words, done, id: id.parse().ok(), waiting, found }))
         })
         .await
 }
 
-struct Shown {
+struct DatasetsView {
     words: String,
     done: String,
     id: Option<EntityId>,
@@ -60,7 +60,7 @@ struct Shown {
     found: Option<SearchPage>,
 }
 
-fn page(sheet: &FormPage<'_>, shown: &Shown) -> Markup {
+fn page(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
     let hits = shown.found.as_ref().map_or(&[][..], |found| &found.datasets);
     let total = shown.found.as_ref().map_or(0, |found| found.total);
     let main = html! {
@@ -90,7 +90,7 @@ fn page(sheet: &FormPage<'_>, shown: &Shown) -> Markup {
     sheet.around(sheet.text(say::OWN), "/share/datasets", &main)
 }
 
-fn done(sheet: &FormPage<'_>, shown: &Shown) -> Markup {
+fn done(sheet: &FormPage<'_>, shown: &DatasetsView) -> Markup {
     let told = match shown.done.as_str() {
         "published" => say::PUBLISHED,
         "unchanged" => say::UNCHANGED,
@@ -155,7 +155,7 @@ fn pending(sheet: &FormPage<'_>, one: &Postponed) -> Markup {
     let button = |path: &str, name: dela_catalogue::language::Words, class: &str| {
         html! {
             form method="post" action=(sheet.path(path)) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="id" value=(one.id);
                 button class=(class) type="submit" { (sheet.text(name)) span.hidden { " " (one.title) } }
             }
@@ -212,7 +212,7 @@ pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Respons
                 p { (sheet.text(say::WITHDRAW_TEXT)) }
                 @if kept { p.warning { (sheet.text(say::KEPT_BY_SOURCE)) } }
                 form method="post" action=(sheet.path("/share/withdraw")) {
-                    (sheet.secret_field())
+                    (sheet.csrf_field())
                     input type="hidden" name="id" value=(id);
                     div.field {
                         label for="reason" { (sheet.text(say::REASON)) }
@@ -233,7 +233,7 @@ pub(super) async fn confirm(State(app): State<App>, signed: SignedIn) -> Respons
 }
 
 /// Finds an entry of the agency's own, with its title.
-fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, String), Refusal> {
+fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, String), ApiError> {
     let id: EntityId = name.parse().map_err(|_| IndexError::BadName(String::new()))?;
     let described = index.described(&DatasetName::Id(id))?;
     if described.record.agency() != index.own() {
@@ -291,13 +291,13 @@ pub(super) async fn resume(State(app): State<App>, submitted: Submitted) -> Resp
     }
 }
 
-fn id_of(text: &str) -> Result<EntityId, Refusal> {
+fn id_of(text: &str) -> Result<EntityId, ApiError> {
     text.parse().map_err(|_| IndexError::BadName(String::new()).into())
 }
 
-fn withdrawals(app: &App) -> Result<Withdrawals, Refusal> {
+fn withdrawals(app: &App) -> Result<Withdrawals, ApiError> {
     app.withdrawals.clone().ok_or_else(|| {
-        Refusal::new(
+        ApiError::new(
             Kind::Unavailable,
             "this node does not support withdrawing datasets in the web UI",
             "use `dela withdraw`",
@@ -305,7 +305,7 @@ fn withdrawals(app: &App) -> Result<Withdrawals, Refusal> {
     })
 }
 
-impl From<PostponeError> for Refusal {
+impl From<PostponeError> for ApiError {
     fn from(error: PostponeError) -> Self {
         match error {
             PostponeError::TooMany => Self::new(

@@ -19,7 +19,7 @@ use dela_protocol::record::RecordKind;
 use dela_search::{Filters, Term};
 
 use super::files::WaitingFile;
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 
 /// How many drafts a session keeps: somebody who has more open has forgotten the
 /// first. Each may have 512 KiB.
@@ -37,14 +37,14 @@ pub(super) struct SavedDraft {
     /// What was typed.
     pub(super) draft: Draft,
     /// Which published dataset it changes.
-    pub(super) of: Option<Of>,
+    pub(super) of: Option<BaseRevision>,
     /// The file that is shared with it.
     pub(super) file: Option<WaitingFile>,
 }
 
 /// A published dataset, as it was when somebody opened it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Of {
+pub(super) struct BaseRevision {
     pub(super) id: EntityId,
     pub(super) record: RecordId,
 }
@@ -81,9 +81,9 @@ impl Closed {
 
 /// The sketches of one session, the latest last.
 #[derive(Debug, Default)]
-pub(super) struct Sketches(Vec<SavedDraft>);
+pub(super) struct SavedDrafts(Vec<SavedDraft>);
 
-impl Sketches {
+impl SavedDrafts {
     /// Keeps a sketch, under a new name if it has none, and returns its name.
     pub(super) fn keep(&mut self, mut sketch: SavedDraft) -> Result<String, getrandom::Error> {
         if !self.0.iter().any(|known| known.id == sketch.id) || sketch.id.is_empty() {
@@ -136,7 +136,7 @@ impl SavedDraft {
     }
 
     /// Returns the files that the dataset will share: the published ones and the one that waits.
-    pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, Refusal> {
+    pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, ApiError> {
         let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
         let mut files = published.flatten().map(|editions| editions.files).unwrap_or_default();
         files.extend(self.file.as_ref().map(WaitingFile::listed));
@@ -148,7 +148,7 @@ impl SavedDraft {
         index: &Index,
         file: WaitingFile,
         language: Language,
-    ) -> Result<Self, Refusal> {
+    ) -> Result<Self, ApiError> {
         let mut sketch = Self::blank(&issuer(index)?, usual_licence(index));
         let (draft, about) = (&mut sketch.draft, &file.contents.about);
         // The file is where the data are.
@@ -173,7 +173,7 @@ impl SavedDraft {
 
     /// Makes the description, or says why there is none, in the fields of a form in
     /// this language. Reads the disk.
-    pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, Refusal> {
+    pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
         let own = index.own();
         let issuer = issuer(index)?;
         let about_publisher = &["publisher_type", "publisher_number", "publisher_name"];
@@ -210,7 +210,7 @@ impl SavedDraft {
                 let faults = vec![FieldFault::new("description", Fault::TooMuch)];
                 Ok(Outcome::Faults(in_fields_of(language, faults)))
             }
-            Err(error @ EditError::Unsettled(_)) => Err(Refusal::new(
+            Err(error @ EditError::Unsettled(_)) => Err(ApiError::new(
                 Kind::BadContent,
                 error.to_string(),
                 "edit it at its source, or publish it as RDF with `dela publish`",
@@ -247,7 +247,7 @@ pub(super) fn usual_licence(index: &Index) -> String {
 }
 
 /// Returns a dataset of the agency's own, as far as the form shows it.
-pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Existing), Refusal> {
+pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Existing), ApiError> {
     let described = index.described(&DatasetName::Id(id))?;
     let record = &described.record;
     if record.agency() != index.own() || record.kind() != RecordKind::Dataset {
@@ -257,7 +257,7 @@ pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Exi
     Ok((described, existing))
 }
 
-fn is_published(index: &Index, id: EntityId) -> Result<bool, Refusal> {
+fn is_published(index: &Index, id: EntityId) -> Result<bool, ApiError> {
     match index.record(&DatasetName::Id(id)) {
         Ok(_) => Ok(true),
         Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
@@ -267,7 +267,7 @@ fn is_published(index: &Index, id: EntityId) -> Result<bool, Refusal> {
 
 /// Finds who publishes: as the agency's other datasets say it, else as the form
 /// asks.
-pub(super) fn issuer(index: &Index) -> Result<Issuer, Refusal> {
+pub(super) fn issuer(index: &Index) -> Result<Issuer, ApiError> {
     let own: AgencyId = index.own();
     for record in index.reader().records(&own).take(ISSUER_LOOKED_THROUGH_MAX) {
         let record = record.map_err(IndexError::from)?;
@@ -291,16 +291,16 @@ mod tests {
 
     #[test]
     fn a_desk_keeps_the_latest_few_sketches_and_names_them_itself() {
-        let mut sketches = Sketches::default();
+        let mut drafts = SavedDrafts::default();
         let named = |id: &str| SavedDraft { id: id.to_owned(), ..SavedDraft::default() };
-        let first = sketches.keep(named("of somebody else")).unwrap();
+        let first = drafts.keep(named("of somebody else")).unwrap();
         assert_ne!(first, "of somebody else");
-        assert_eq!(sketches.keep(named(&first)).unwrap(), first, "what is changed stays the same");
+        assert_eq!(drafts.keep(named(&first)).unwrap(), first, "what is changed stays the same");
         let others: Vec<String> =
-            (0..SKETCHES_MAX).map(|_| sketches.keep(named("")).unwrap()).collect();
-        assert!(sketches.find(&first).is_none());
-        assert!(others.iter().all(|id| sketches.find(id).is_some()));
-        sketches.forget(&others[0]);
-        assert!(sketches.find(&others[0]).is_none() && sketches.find("").is_none());
+            (0..SKETCHES_MAX).map(|_| drafts.keep(named("")).unwrap()).collect();
+        assert!(drafts.find(&first).is_none());
+        assert!(others.iter().all(|id| drafts.find(id).is_some()));
+        drafts.forget(&others[0]);
+        assert!(drafts.find(&others[0]).is_none() && drafts.find("").is_none());
     }
 }

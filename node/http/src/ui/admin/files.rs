@@ -22,13 +22,13 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart, begin_upload, foreign, refused};
 use super::draft::SavedDraft;
-use super::layout::{go, refuse, secret_field};
+use super::layout::{csrf_field, go, refuse};
 use crate::api::{datasets, files as sent};
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::session::Secret;
 use crate::ui::App;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::{admin, files as say};
 use crate::ui::public::dataset::files::{kind, rows};
 use crate::ui::public::dataset::{files, size};
@@ -147,7 +147,7 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
     html! {
         form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
             data-drop {
-            (secret_field(secret))
+            (csrf_field(secret))
             input type="hidden" name=(field) value=(id);
             div.field {
                 label for="file" { (frame.text(say::CHOOSE_OR_DROP)) }
@@ -177,7 +177,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, dataset: &str) -> Markup {
 /// The files of a dataset.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
-    let waiting = app.sessions.at_desk(&signed.key, |desk| desk.file.clone()).flatten();
+    let waiting = app.with_workspace(&signed.key, |workspace| workspace.file.clone()).flatten();
     let waiting = waiting.filter(|(of, _)| *of == dataset).map(|(_, file)| file);
     let publisher = app.publisher.clone();
     signed
@@ -240,7 +240,7 @@ fn shown(
         }
         section {
             h2 { (sheet.text(say::SHARE_FILE)) }
-            (chooser(sheet.frame, sheet.secret, Chosen::Dataset(&id), done == "none"))
+            (chooser(sheet.frame, sheet.csrf_token, Chosen::Dataset(&id), done == "none"))
         }
     };
     sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
@@ -256,7 +256,7 @@ fn take_back_form(
     let label = if edition.is_some() { say::DELETE_EDITION } else { say::TAKE_BACK_FOR_GOOD };
     html! {
         form method="post" action=(sheet.path("/share/files/take-back")) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             input type="hidden" name="dataset" value=(dataset);
             input type="hidden" name="name" value=(file.name);
             @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
@@ -296,7 +296,7 @@ fn decide(sheet: &FormPage<'_>, dataset: &str, file: &WaitingFile, is_unsaid: bo
             p { strong { (sheet.text(say::NOT_YET)) } " " (sheet.text(say::WILL_BE_SEEN)) }
             (file.shown(sheet.frame))
             form method="post" action=(sheet.path("/share/files/share")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="dataset" value=(dataset);
                 (file.ask(sheet, is_unsaid))
                 p.buttons {
@@ -347,8 +347,8 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     }
     let upload = file.upload.clone();
     let waiting = Some((id.clone(), file));
-    let before =
-        app.sessions.at_desk(&signed.key, |desk| core::mem::replace(&mut desk.file, waiting));
+    let before = app
+        .with_workspace(&signed.key, |workspace| core::mem::replace(&mut workspace.file, waiting));
     forget_other(&app, before.flatten().map(|(_, file)| file), &upload);
     go(language, PATH, [("dataset", id.as_str())], "waiting")
 }
@@ -363,7 +363,7 @@ fn forget_other(app: &App, before: Option<WaitingFile>, now: &UploadId) {
 /// Opens the form of a dataset with a file: a new one, with what the file says of itself.
 async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> Response {
     let language = signed.language();
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.find(id)).flatten();
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten();
     let sketch = if let Some(sketch) = kept {
         forget_other(app, sketch.file, &file.upload);
         SavedDraft { file: Some(file), ..sketch }
@@ -374,11 +374,11 @@ async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -
             Err(response) => return response,
         }
     };
-    let kept = app.sessions.at_desk(&signed.key, |desk| desk.sketches.keep(sketch));
+    let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.keep(sketch));
     match kept {
         Some(Ok(id)) => go(language, "/share/dataset", [("draft", id.as_str())], ""),
         Some(Err(error)) => {
-            refused(Refusal::internal(&std::io::Error::other(error.to_string())), language)
+            refused(ApiError::internal(&std::io::Error::other(error.to_string())), language)
         }
         None => gone(language),
     }
@@ -392,9 +392,9 @@ fn gone(language: Language) -> Response {
 pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let waiting = app.sessions.at_desk(&signed.key, |desk| desk.file.clone()).flatten();
+    let waiting = app.with_workspace(&signed.key, |workspace| workspace.file.clone()).flatten();
     let Some((_, file)) = waiting.filter(|(of, _)| of == dataset) else { return gone(language) };
-    let forget = || app.sessions.at_desk(&signed.key, |desk| desk.file = None);
+    let forget = || app.with_workspace(&signed.key, |workspace| workspace.file = None);
     let answer = |done| go(language, PATH, [("dataset", dataset), ("done", done)], "");
     if fields.one("do") == "give-up" {
         app.publisher.uploads().forget(&file.upload);
@@ -428,12 +428,12 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         }
         Ok(Err(PublishError::Upload(UploadError::NotFound))) => gone(language),
         Ok(Err(error)) => refused(error, language),
-        Err(error) => refused(Refusal::internal(&error), language),
+        Err(error) => refused(ApiError::internal(&error), language),
     }
 }
 
 /// Takes a file back.
-pub(super) async fn take_back(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = match datasets::name(dataset) {

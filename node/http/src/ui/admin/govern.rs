@@ -1,10 +1,11 @@
 //! The admin page for federation governance: motions awaiting this agency's vote, and a form for
-//! each action. Each form leads to a confirmation page in [`deed`](super::deed).
+//! each action. Each form leads to a confirmation page in [`confirm`](super::confirm).
 
 use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::query::{DatasetName, Index};
+use dela_core::reports::notices::motion_name;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind,
@@ -16,10 +17,10 @@ use super::auth::{Fields, SignedIn, Submitted, apart, refused};
 use super::confirm::{DISPOSITIONS, named};
 use super::layout::go;
 use super::{FormPage, TYPED_CHARS_MAX};
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::council as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::public::council as shown;
 
 pub(super) const PATH: &str = "/share/federation";
@@ -121,11 +122,11 @@ fn done(sheet: &FormPage<'_>, report: &CouncilReport, done: &str) -> Markup {
                 @if let Some(records) = one.records_max { " " (sheet.language().number(records)) "." }
             },
             MotionProgress::Open => {
-                (text(say::HAS_VOTED)) " " (text(shown::of_kind(one.kind))) " " (one.name) ". "
+                (text(say::HAS_VOTED)) " " (text(motion_name(one.kind))) " " (one.name) ". "
                 (shown::awaited(sheet.frame, one))
             },
             MotionProgress::Refused => {
-                (text(say::HAS_VOTED)) " " (text(shown::of_kind(one.kind))) " " (one.name) ". "
+                (text(say::HAS_VOTED)) " " (text(motion_name(one.kind))) " " (one.name) ". "
                 (text(say::IS_REFUSED))
             },
         }
@@ -159,7 +160,7 @@ fn ask(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup
 fn form(sheet: &FormPage<'_>, path: &str, pairs: &[(&str, &str)], inside: &Markup) -> Markup {
     html! {
         form method="post" action=(sheet.path(&format!("{PATH}/{path}"))) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             @for (name, value) in pairs { input type="hidden" name=(name) value=(value); }
             (inside)
         }
@@ -470,11 +471,11 @@ pub(super) fn why(fields: &Fields) -> String {
 }
 
 /// Shows an entry again that this node hides.
-pub(super) async fn show(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn unhide(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let shown = async {
         let name = fields.one("dataset").parse::<DatasetName>()?;
-        Ok::<_, Refusal>(app.council()?.show_again(&name).await?)
+        Ok::<_, ApiError>(app.council()?.show_again(&name).await?)
     };
     match shown.await {
         Ok(_) => go(signed.language(), PATH, [("done", "shown")], ""),

@@ -3,12 +3,12 @@
 use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::language::{Words, words};
+use dela_core::reports::health::FullHealth;
 use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Markup, html};
 
 use super::FormPage;
 use super::auth::SignedIn;
-use crate::api::health::FullHealth;
 use crate::ui::App;
 
 pub(super) const NAME: Words = words("Hur noden mår", "Node health");
@@ -19,8 +19,9 @@ pub(super) const TEXT: Words = words(
 
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let examined = app.clone();
-    let report =
-        move |sheet: &FormPage<'_>| examined.health_for(sheet.holder.role, sheet.language());
+    let report = move |sheet: &FormPage<'_>| {
+        examined.reporter().health_for(sheet.holder.role, sheet.language())
+    };
     signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?))).await
 }
 

@@ -26,12 +26,12 @@ use super::dataset::wait_until_searchable;
 use super::files::by_dataset;
 use super::layout::{go, refuse};
 use super::{FormPage, TYPED_CHARS_MAX, Typed, Workspace, findings, links};
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::components::layout::sentence;
 use crate::ui::i18n::admin as say;
 use crate::ui::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES};
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 
 /// For how long what was read is remembered: long enough to look through the
 /// difference, and to ask somebody.
@@ -86,13 +86,14 @@ fn fingerprint(report: &ImportReport) -> Fingerprint {
 /// Where to import from.
 pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
     let fault = signed.asked("fault");
-    let told = app.sessions.at_desk(&signed.key, |desk| {
-        desk.import
+    let told = app.with_workspace(&signed.key, |workspace| {
+        workspace
+            .import
             .as_ref()
             .and_then(|laid| laid.fault.clone().map(|fault| (laid.name.clone(), fault)))
     });
     let told = told.flatten().filter(|_| fault == "unreadable");
-    let typed = app.sessions.at_desk(&signed.key, |desk| desk.typed.address.clone());
+    let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.address.clone());
     let typed = typed.filter(|_| fault == "address").unwrap_or_default();
     signed.show(app, move |_, sheet| Ok(form_page(sheet, &fault, &typed, told))).await
 }
@@ -118,7 +119,7 @@ fn form_page(
         section {
             h2 { (text(say::FROM_FILE)) }
             form method="post" enctype="multipart/form-data" action=(sheet.path("/share/import/file")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 div.field {
                     label for="file" { (text(say::FILE)) }
                     p.hint #file-hint { (text(say::FILE_HINT)) }
@@ -132,7 +133,7 @@ fn form_page(
         section {
             h2 { (text(say::FROM_ADDRESS)) }
             form method="post" action=(sheet.path("/share/import/address")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 div.field {
                     label for="address" { (text(say::ADDRESS)) }
                     p.hint #address-hint { (text(say::ADDRESS_HINT)) }
@@ -190,10 +191,10 @@ pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -
     if dela_core::fetch::check_address(&address).is_err() {
         let typed =
             Typed { address: address.chars().take(TYPED_CHARS_MAX).collect(), ..Typed::default() };
-        app.sessions.at_desk(&signed.key, |desk| desk.typed = typed);
+        app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
         return go(language, "/share/import", [("fault", "address")], "address");
     }
-    let keeper = match app.keeper() {
+    let keeper = match app.scheduler() {
         Ok(keeper) => keeper.clone(),
         Err(refusal) => return refused(refusal, language),
     };
@@ -205,7 +206,7 @@ pub(super) async fn read_address(State(app): State<App>, submitted: Submitted) -
 }
 
 /// Keeps why nothing could be read, and shows it beside the form.
-fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &Refusal) -> Response {
+fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) -> Response {
     let problem = &refusal.problem;
     let line = problem.line.map(|line| format!("line {line}: ")).unwrap_or_default();
     let message = format!("{line}{}", problem.detail);
@@ -217,7 +218,7 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &Refusal) -> 
         findings: Found::default(),
         fault: Some((message, problem.hint.clone())),
     };
-    app.sessions.at_desk(&signed.key, |desk| desk.import = Some(laid));
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(laid));
     go(signed.language(), "/share/import", [("fault", "unreadable")], "")
 }
 
@@ -240,44 +241,45 @@ async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) 
     };
     let laid =
         StagedImport { name, at: now(), reading: Some(reading), report, findings, fault: None };
-    app.sessions.at_desk(&signed.key, |desk| desk.import = None);
+    app.with_workspace(&signed.key, |workspace| workspace.import = None);
     make_room(app, now());
-    app.sessions.at_desk(&signed.key, |desk| desk.import = Some(laid));
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(laid));
     go(language, "/share/import/difference", [], "")
 }
 
 /// Forgets what was read too long ago, and the oldest of what is too much.
 fn make_room(app: &App, now: Timestamp) {
     let mut times = Vec::new();
-    app.sessions.at_every_desk(|desk| {
-        if is_old(desk, now) {
-            desk.import = None;
+    app.for_each_workspace(|workspace| {
+        if is_old(workspace, now) {
+            workspace.import = None;
         }
-        times
-            .extend(desk.import.as_ref().filter(|laid| laid.reading.is_some()).map(|laid| laid.at));
+        times.extend(
+            workspace.import.as_ref().filter(|laid| laid.reading.is_some()).map(|laid| laid.at),
+        );
     });
     times.sort_unstable();
     while times.len() >= REMEMBERED_MAX {
         let oldest = times.remove(0);
-        app.sessions.at_every_desk(|desk| {
-            if desk.import.as_ref().is_some_and(|laid| laid.at == oldest) {
-                desk.import = None;
+        app.for_each_workspace(|workspace| {
+            if workspace.import.as_ref().is_some_and(|laid| laid.at == oldest) {
+                workspace.import = None;
             }
         });
     }
 }
 
-fn is_old(desk: &Workspace, now: Timestamp) -> bool {
-    desk.import.as_ref().is_some_and(|laid| now.since(laid.at) >= REMEMBERED_FOR)
+fn is_old(workspace: &Workspace, now: Timestamp) -> bool {
+    workspace.import.as_ref().is_some_and(|laid| now.since(laid.at) >= REMEMBERED_FOR)
 }
 
 /// Returns what was read and is still remembered.
 fn laid(app: &App, signed: &SignedIn) -> Option<StagedImport> {
-    let found = app.sessions.at_desk(&signed.key, |desk| {
-        if is_old(desk, now()) {
-            desk.import = None;
+    let found = app.with_workspace(&signed.key, |workspace| {
+        if is_old(workspace, now()) {
+            workspace.import = None;
         }
-        desk.import.clone().filter(|laid| laid.fault.is_none())
+        workspace.import.clone().filter(|laid| laid.fault.is_none())
     });
     found.flatten()
 }
@@ -321,7 +323,7 @@ fn difference_page(sheet: &FormPage<'_>, laid: &StagedImport, fault: &str) -> Ma
         } @else {
             (changes(sheet, report))
             form method="post" action=(sheet.path("/share/import/do")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 @if shrinks {
                     div.errors {
                         h2 { (text(say::SHRINKS)) }
@@ -439,7 +441,7 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
 }
 
 /// Carries out what was shown.
-pub(super) async fn carry_out(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn execute(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
     let allow_shrink = fields.one("allow_shrink") == "yes";
@@ -464,7 +466,7 @@ pub(super) async fn carry_out(State(app): State<App>, submitted: Submitted) -> R
     };
     if fingerprint(&again) != fingerprint(&shown.report) {
         let moved = StagedImport { at: now(), report: again, ..shown };
-        app.sessions.at_desk(&signed.key, |desk| desk.import = Some(moved));
+        app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
         return go(language, "/share/import/difference", [("fault", "moved")], "");
     }
     // The work goes on to its end even if the client goes away.
@@ -481,12 +483,12 @@ pub(super) async fn carry_out(State(app): State<App>, submitted: Submitted) -> R
     let report = match done.await {
         Ok(Ok(report)) => report,
         Ok(Err(error)) => return refused(error, language),
-        Err(error) => return refused(Refusal::internal(&error), language),
+        Err(error) => return refused(ApiError::internal(&error), language),
     };
     let report = app.without_read_links(report);
     let over = StagedImport { at: now(), reading: None, report, ..shown };
     wait_until_searchable(&app).await;
-    app.sessions.at_desk(&signed.key, |desk| desk.import = Some(over));
+    app.with_workspace(&signed.key, |workspace| workspace.import = Some(over));
     go(language, "/share/import/report", [], "")
 }
 

@@ -8,7 +8,7 @@ use dela_core::identity::tokens::{OPERATOR, TokenHolder};
 use dela_protocol::api::Role;
 use maud::{Markup, html};
 
-use super::auth::needed;
+use crate::paths::required_role;
 use crate::session::Secret;
 use crate::ui::components::layout;
 use crate::ui::components::layout::Frame;
@@ -21,7 +21,7 @@ use crate::url;
 /// A page in the making.
 pub(super) struct FormPage<'a> {
     pub(super) frame: &'a Frame,
-    pub(super) secret: &'a Secret,
+    pub(super) csrf_token: &'a Secret,
     pub(super) holder: &'a TokenHolder,
 }
 
@@ -51,13 +51,13 @@ impl FormPage<'_> {
     }
 
     /// Returns the field by which a form shows that it is from this page.
-    pub(super) fn secret_field(&self) -> Markup {
-        secret_field(self.secret)
+    pub(super) fn csrf_field(&self) -> Markup {
+        csrf_field(self.csrf_token)
     }
 
     /// Returns whether who is signed in may see a page.
     pub(super) fn opens(&self, path: &str) -> bool {
-        self.holder.role >= needed(&Method::GET, path)
+        self.holder.role >= required_role(&Method::GET, path)
     }
 
     /// Puts the menu and the frame around a page. `here` is the path of the task
@@ -84,7 +84,7 @@ impl FormPage<'_> {
                         }
                     }
                     form method="post" action=(self.path("/share/sign-out")) {
-                        (self.secret_field())
+                        (self.csrf_field())
                         @if self.holder.name != OPERATOR { span.quiet { (self.holder.name) } " " }
                         button.plain type="submit" { (self.text(say::SIGN_OUT)) }
                     }
@@ -103,7 +103,7 @@ impl FormPage<'_> {
 }
 
 /// Returns the field by which a form shows that it is from this page.
-pub(super) fn secret_field(secret: &Secret) -> Markup {
+pub(super) fn csrf_field(secret: &Secret) -> Markup {
     html! { input type="hidden" name="secret" value=(secret.reveal()); }
 }
 

@@ -12,10 +12,10 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart};
 use super::layout::go;
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::components::layout::sentence;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::links as say;
 use crate::ui::public::dataset::{date, size};
 
@@ -31,11 +31,11 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 /// Has them read, or not.
-pub(super) async fn turn(State(app): State<App>, submitted: Submitted) -> Response {
+pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
     let turned = apart(signed.language(), move || {
-        app.links()?.turn(is_on, now()).map_err(|error| Refusal::internal(&error))
+        app.links()?.turn(is_on, now()).map_err(|error| ApiError::internal(&error))
     });
     match turned.await {
         Ok(()) => go(signed.language(), PATH, [], ""),
@@ -86,7 +86,7 @@ fn page(sheet: &FormPage<'_>, list: &LinkList) -> Markup {
 fn button(sheet: &FormPage<'_>, is_on: bool, class: &str, text: &str) -> Markup {
     html! {
         form method="post" action=(sheet.path(PATH)) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             input type="hidden" name="is_on" value=(if is_on { "yes" } else { "no" });
             p { button class=(class) type="submit" { (text) } }
         }

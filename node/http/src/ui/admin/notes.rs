@@ -8,6 +8,7 @@ use dela_catalogue::language::{Language, Words};
 use dela_core::publish::NoteOutcome;
 use dela_core::publish::inbox::{Outcome, Received, Submission};
 use dela_core::query::{Index, NotesRequest};
+use dela_core::reports::health::SEES_SUBMISSIONS;
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{NewNote, NoteList, NoteReport};
@@ -21,8 +22,7 @@ use super::auth::{Fields, SignedIn, Submitted, refused};
 use super::field::{Fields as Form, Line};
 use super::layout::go;
 use super::{FormPage, findings};
-use crate::api::health::SEES_SUBMISSIONS;
-use crate::error::{Kind, Refusal};
+use crate::error::{ApiError, Kind};
 use crate::request::to_the_end;
 use crate::ui::App;
 use crate::ui::i18n::notes as words;
@@ -42,7 +42,7 @@ const KINDS: [NoteKind; 5] =
 
 /// Lists what waits, and what the agency has written.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
-    let letters = app.submissions_for(signed.holder.role);
+    let letters = app.reporter().submissions_for(signed.holder.role);
     let done = !signed.asked("done").is_empty();
     signed
         .show(app, move |index, sheet| {
@@ -128,7 +128,7 @@ fn row(
             @if !letter.page.is_empty() { p { (crate::url::address(&letter.page)) } }
             @if is_private { (findings::identity_number(sheet.language())) }
             form.letter method="post" action=(sheet.path("/share/notes")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="id" value=(id);
                 div.actions {
                     @for (deed, name) in deeds {
@@ -154,7 +154,7 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
     let reason = fields.one("reason").trim().chars().take(1_000).collect::<String>();
     let done = to_the_end(async move {
         let gone = || {
-            Refusal::new(
+            ApiError::new(
                 Kind::NotFound,
                 "the submission has already been handled",
                 "go back to the list of messages",
@@ -179,8 +179,8 @@ pub(super) async fn settle(State(app): State<App>, submitted: Submitted) -> Resp
             inbox.delete(&id);
             Ok(())
         });
-        let settled = settled.await.map_err(|error| Refusal::internal(&error))?;
-        settled.map_err(|error| Refusal::internal(&error))
+        let settled = settled.await.map_err(|error| ApiError::internal(&error))?;
+        settled.map_err(|error| ApiError::internal(&error))
     });
     match done.await {
         Ok(()) => go(language, PATH, [("done", "yes")], ""),
@@ -220,7 +220,7 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
         let foreseen = publisher.note_with_warnings(new.clone(), true).await?;
         if (is_known(&foreseen) && !is_meant) || (!foreseen.more.warnings.is_empty() && !was_warned)
         {
-            return Ok::<_, Refusal>((foreseen, false));
+            return Ok::<_, ApiError>((foreseen, false));
         }
         Ok((publisher.note_with_warnings(new, false).await?, true))
     });
@@ -285,7 +285,7 @@ fn write(
     fields: &Fields,
     known: Option<&NoteOutcome>,
     why: Option<&str>,
-) -> Result<Markup, Refusal> {
+) -> Result<Markup, ApiError> {
     let text = |words| sheet.text(words);
     let answers = fields.one("answers");
     let answered = match answers {
@@ -300,7 +300,7 @@ fn write(
             p.error role="alert" { span aria-hidden="true" { "⚠ " } (text(say::CANNOT)) " " span lang="en" { (why) } }
         }
         form method="post" action=(sheet.path("/share/note")) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
                 @if !known.more.warnings.is_empty() {

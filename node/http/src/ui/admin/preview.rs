@@ -67,7 +67,7 @@ fn buttons(
 ) -> Markup {
     html! {
         form method="post" action=(sheet.path("/share/dataset/publish")) {
-            (sheet.secret_field())
+            (sheet.csrf_field())
             input type="hidden" name="draft" value=(draft);
             @if let Some((file, is_unsaid)) = file { (file.ask(sheet, is_unsaid)) }
             p.buttons {

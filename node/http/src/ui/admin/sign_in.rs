@@ -9,12 +9,14 @@ use dela_catalogue::language::Words;
 use dela_os::clock::now;
 use maud::{Markup, html};
 
-use super::auth::{Fields, Submitted, asked, cookie, cookie_name, foreign, refused};
-use super::is_behind_sign_in;
+use super::auth::{Fields, Submitted, asked, foreign, refused};
 use super::layout::go;
-use crate::App;
-use crate::error::Refusal;
-use crate::middleware::auth::{ClientAddress, hash, is_local, is_own};
+use crate::access::{ClientAddress, hash};
+use crate::app::App;
+use crate::error::ApiError;
+use crate::middleware::auth::{is_local, is_same_origin};
+use crate::middleware::signed_in::{cookie, cookie_name};
+use crate::paths::is_behind_sign_in;
 use crate::public_url::PublicAddress;
 use crate::ui::i18n::admin as say;
 use crate::ui::{Frame, PageRequest};
@@ -52,7 +54,7 @@ pub(super) async fn page(
     let told = wrong.map(|(_, title, text)| (title, text));
     let mut response = visit
         .show(app, move |_, frame| {
-            let shown = Shown { to, out, file, told };
+            let shown = SignInView { to, out, file, told };
             let title = frame.text(say::NAME);
             Ok(frame.around(title, &html! {}, &form(frame, &shown)))
         })
@@ -63,14 +65,14 @@ pub(super) async fn page(
     response
 }
 
-struct Shown {
+struct SignInView {
     to: String,
     out: bool,
     file: Option<String>,
     told: Option<(Words, Words)>,
 }
 
-fn form(frame: &Frame, shown: &Shown) -> Markup {
+fn form(frame: &Frame, shown: &SignInView) -> Markup {
     let text = |words| frame.text(words);
     html! {
         div.wide.narrow.share {
@@ -110,7 +112,7 @@ pub(super) async fn sign_in(State(app): State<App>, request: Request) -> Respons
     let Ok(visit) = PageRequest::from_request_parts(&mut parts, &app).await;
     let Ok(place) = Place::from_request_parts(&mut parts, &app).await;
     let language = visit.language;
-    if !is_own(&mut parts, &app).await {
+    if !is_same_origin(&mut parts, &app).await {
         return foreign(language);
     }
     let fields = match Fields::read(&parts.headers, stream, language).await {
@@ -137,7 +139,10 @@ pub(super) async fn sign_in(State(app): State<App>, request: Request) -> Respons
     let secret = match app.sessions.begin(token, now()) {
         Ok(secret) => secret,
         Err(error) => {
-            return refused(Refusal::internal(&std::io::Error::other(error.to_string())), language);
+            return refused(
+                ApiError::internal(&std::io::Error::other(error.to_string())),
+                language,
+            );
         }
     };
     app.access.note_sign_in(holder);

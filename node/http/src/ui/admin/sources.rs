@@ -16,7 +16,7 @@ use crate::ui::App;
 use crate::ui::components::layout::sentence;
 use crate::ui::i18n::admin as say;
 use crate::ui::i18n::files::KEPT_FOR_FILES;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::public::sources as shown;
 
 const PATH: &str = "/share/sources";
@@ -24,7 +24,7 @@ const PATH: &str = "/share/sources";
 /// The sources.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let listed = app
-        .keeper
+        .scheduler
         .as_ref()
         .map(|keeper| {
             let all = keeper.sources();
@@ -32,21 +32,21 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
         })
         .unwrap_or_default();
     let (done, fault) = (signed.asked("done"), signed.asked("fault"));
-    let typed = app.sessions.at_desk(&signed.key, |desk| desk.typed.clone());
+    let typed = app.with_workspace(&signed.key, |workspace| workspace.typed.clone());
     let typed = typed.filter(|_| !fault.is_empty()).unwrap_or_default();
-    let shown = Shown { listed, done, fault, typed };
+    let shown = SourcesView { listed, done, fault, typed };
     signed.show(app, move |_, sheet| Ok(page(sheet, &shown))).await
 }
 
-struct Shown {
+struct SourcesView {
     listed: Vec<Extended<Source, SourceFiles>>,
     done: String,
     fault: String,
     typed: Typed,
 }
 
-fn page(sheet: &FormPage<'_>, shown: &Shown) -> Markup {
-    let Shown { listed: sources, fault, typed, .. } = shown;
+fn page(sheet: &FormPage<'_>, shown: &SourcesView) -> Markup {
+    let SourcesView { listed: sources, fault, typed, .. } = shown;
     let text = |words| sheet.text(words);
     let told = match shown.done.as_str() {
         "added" => Some(say::SOURCE_ADDED),
@@ -70,7 +70,7 @@ fn page(sheet: &FormPage<'_>, shown: &Shown) -> Markup {
         section {
             h2 { (text(say::ADD_SOURCE)) }
             form method="post" action=(sheet.path(PATH)) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 div.field {
                     label for="address" { (text(say::ADDRESS)) }
                     p.hint #address-hint { (text(say::ADDRESS_HINT)) }
@@ -153,7 +153,7 @@ fn buttons(sheet: &FormPage<'_>, source: &Source) -> Markup {
     let button = |path: &str, name, class: &str| {
         html! {
             form method="post" action=(sheet.path(path)) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="id" value=(source.id);
                 button class=(class) type="submit" {
                     (sheet.text(name)) span.hidden { ": " (source.address) }
@@ -180,7 +180,7 @@ fn settings(sheet: &FormPage<'_>, source: &Source) -> Markup {
         details {
             summary { (text(say::SOURCE_SETTINGS)) span.hidden { ": " (source.address) } }
             form method="post" action=(sheet.path("/share/sources/change")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="id" value=(source.id);
                 (times(sheet, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
                 div.choice {
@@ -190,7 +190,7 @@ fn settings(sheet: &FormPage<'_>, source: &Source) -> Markup {
                 p { button.button type="submit" { (text(say::SAVE)) } }
             }
             form method="post" action=(sheet.path("/share/sources/remove")) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 input type="hidden" name="id" value=(source.id);
                 p { (text(say::REMOVE_TEXT)) }
                 div.choice {
@@ -221,12 +221,12 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
     let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();
     let typed = Typed { address: typed("address"), every: typed("every"), grace: typed("grace") };
     // Shown again only if something is wrong.
-    app.sessions.at_desk(&signed.key, |desk| desk.typed = typed);
+    app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
     if new.every_minutes.is_none() || new.grace_hours.is_none() {
         return go(signed.language(), PATH, [("fault", "number")], "");
     }
     let added =
-        apart(signed.language(), move || Ok(app.keeper()?.sources().clone().add(&new, now())));
+        apart(signed.language(), move || Ok(app.scheduler()?.sources().clone().add(&new, now())));
     answer(&signed, added.await, "added")
 }
 
@@ -267,7 +267,7 @@ pub(super) async fn change(State(app): State<App>, submitted: Submitted) -> Resp
     };
     let id = fields.one("id").to_owned();
     let changed = apart(signed.language(), move || {
-        Ok(app.keeper()?.sources().clone().change(&id, &change, now()))
+        Ok(app.scheduler()?.sources().clone().change(&id, &change, now()))
     });
     answer(&signed, changed.await, "saved")
 }
@@ -279,7 +279,8 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Resp
         return go(signed.language(), PATH, [], "");
     }
     let id = fields.one("id").to_owned();
-    let removed = apart(signed.language(), move || Ok(app.keeper()?.sources().clone().remove(&id)));
+    let removed =
+        apart(signed.language(), move || Ok(app.scheduler()?.sources().clone().remove(&id)));
     answer(&signed, removed.await, "removed")
 }
 
@@ -296,7 +297,7 @@ pub(super) async fn accept(State(app): State<App>, submitted: Submitted) -> Resp
 
 fn begin(app: &App, submitted: &Submitted, accepts: bool) -> Response {
     let Submitted { signed, fields } = submitted;
-    let keeper = match app.keeper() {
+    let keeper = match app.scheduler() {
         Ok(keeper) => keeper.clone(),
         Err(refusal) => return refused(refusal, signed.language()),
     };

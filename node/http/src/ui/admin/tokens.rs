@@ -11,7 +11,7 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart};
 use super::layout::go;
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::session::Secret;
 use crate::ui::App;
 use crate::ui::public::dataset::date;
@@ -28,7 +28,7 @@ const SHOWN: usize = 100;
 
 /// A token to be shown once.
 #[derive(Debug)]
-pub(crate) struct Shown {
+pub(crate) struct NewTokenView {
     name: String,
     token: Secret,
 }
@@ -36,10 +36,10 @@ pub(crate) struct Shown {
 /// The tokens, and what was done.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let fault = signed.asked("fault");
-    let made = app.sessions.at_desk(&signed.key, |desk| desk.made.take()).flatten();
+    let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
     let access = app.access.clone();
     let make = move |_: &_, sheet: &FormPage<'_>| {
-        let trace = access.trace().read(None, SHOWN).map_err(|error| Refusal::internal(&error))?;
+        let trace = access.trace().read(None, SHOWN).map_err(|error| ApiError::internal(&error))?;
         let tokens = access.tokens().list(now()).tokens;
         Ok(show(sheet, &tokens, &trace, made.as_ref(), &fault))
     };
@@ -57,12 +57,12 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
     let fault = match apart(signed.language(), move || Ok(tokens.add(new, now()))).await {
         Err(response) => return response,
         Ok(Ok(MadeToken { token, named })) => {
-            let made = Shown { name: named.name, token: Secret::of(token) };
-            app.sessions.at_desk(&signed.key, |desk| desk.made = Some(made));
+            let made = NewTokenView { name: named.name, token: Secret::of(token) };
+            app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
             return go(signed.language(), PATH, [], "made");
         }
         Ok(Err(TokenFault::File(error))) => {
-            return super::auth::refused(Refusal::internal(&error), signed.language());
+            return super::auth::refused(ApiError::internal(&error), signed.language());
         }
         Ok(Err(TokenFault::BadEnd(_))) => "end",
         Ok(Err(TokenFault::Known(_))) => "known",
@@ -88,13 +88,13 @@ fn show(
     sheet: &FormPage<'_>,
     tokens: &[NamedToken],
     trace: &Trace,
-    made: Option<&Shown>,
+    made: Option<&NewTokenView>,
     fault: &str,
 ) -> Markup {
     let text = |words| sheet.text(words);
     let main = html! {
         h1 { (text(NAME)) }
-        @if let Some(Shown { name, token }) = made {
+        @if let Some(NewTokenView { name, token }) = made {
             div.done #made role="status" {
                 p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
                 p { code { (token.reveal()) } }
@@ -164,7 +164,7 @@ fn form(sheet: &FormPage<'_>, fault: &str) -> Markup {
             h2 { (text(words("Gör en nyckel", "Create a token"))) }
             @if !text(wrong).is_empty() { div.errors role="alert" { p { (text(wrong)) } } }
             form method="post" action=(sheet.path(PATH)) {
-                (sheet.secret_field())
+                (sheet.csrf_field())
                 div.field {
                     label for="name" { (text(words("För vem eller vad", "Who or what is it for?"))) }
                     p.hint #name-hint {
@@ -219,7 +219,7 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken]) -> Markup {
                             }
                             td {
                                 form method="post" action=(sheet.path("/share/access/revoke")) {
-                                    (sheet.secret_field())
+                                    (sheet.csrf_field())
                                     input type="hidden" name="name" value=(one.name);
                                     button.plain type="submit" { (revoke) span.hidden { " " (one.name) } }
                                 }

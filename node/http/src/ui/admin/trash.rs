@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::{SignedIn, Submitted, refused};
 use super::layout::go;
-use crate::error::Refusal;
+use crate::error::ApiError;
 use crate::request::to_the_end;
 use crate::ui::App;
 use crate::ui::i18n::files as say;
@@ -102,7 +102,7 @@ fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
         "taken" => Some(NAME_TAKEN),
         _ => None,
     };
-    let fields = html! { (sheet.secret_field()) input type="hidden" name="id" value=(file.id); };
+    let fields = html! { (sheet.csrf_field()) input type="hidden" name="id" value=(file.id); };
     html! {
         section.preview id={ "file-" (file.id) } tabindex="-1" {
             h2 { (name) }
@@ -166,7 +166,7 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Res
             Err(TrashError::Publish(PublishError::Sensitive { .. })) => Ok("findings"),
             Err(TrashError::Publish(PublishError::Dataset { .. })) => Ok("restricted"),
             Err(TrashError::NameTaken(_)) => Ok("taken"),
-            Err(error) => Err(Refusal::from(error)),
+            Err(error) => Err(ApiError::from(error)),
         }
     });
     match outcome.await {

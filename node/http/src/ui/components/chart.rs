@@ -12,7 +12,7 @@ use core::fmt::{Display, Write as _};
 
 use maud::{Markup, html};
 
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 
 /// The size of a drawing in its own units, which have no shape.
 const WIDTH: f64 = 2_000.0;
@@ -368,6 +368,12 @@ pub(crate) fn from_to(
     (last, to): (&str, impl Display),
 ) -> String {
     format!("{first}: {from}. {last}: {to}.")
+}
+
+/// Returns a count as a chart draws it.
+#[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
+pub(crate) const fn drawn(count: u64) -> f64 {
+    count as f64
 }
 
 #[cfg(test)]

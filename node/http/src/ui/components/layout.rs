@@ -12,7 +12,7 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::public_url::PublicAddress;
 use crate::ui::PageRequest;
-use crate::ui::i18n::language::{Language, Spoken as _, Words};
+use crate::ui::i18n::language::{Language, Localised as _, Words};
 use crate::ui::i18n::{about, admin, federation, insight, notes, start};
 use crate::ui::public::sources;
 use crate::url;

@@ -9,7 +9,7 @@ use dela_catalogue::language::words;
 use maud::{Markup, html};
 
 use super::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 
 mod places;
 

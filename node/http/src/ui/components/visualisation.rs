@@ -13,7 +13,7 @@ use super::chart::{Chart, Mark, amount, stretch, thinned};
 use super::layout::Frame;
 use super::{chart, map};
 use crate::api::rows::Question;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::picture as say;
 
 /// The parameters that say what a chart shows.
@@ -30,9 +30,9 @@ const OFFERED_MAX: usize = 60;
 
 /// What somebody wants to see, as it stands in the address.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Asked(Vec<(&'static str, String)>);
+pub(crate) struct ChartOptions(Vec<(&'static str, String)>);
 
-impl Asked {
+impl ChartOptions {
     /// Takes it out of a question, which is about rows.
     pub(crate) fn take(question: &mut Question) -> Self {
         let taken = PARAMETERS.iter().filter_map(|name| Some((*name, question.take(name)?)));
@@ -75,7 +75,7 @@ pub(crate) fn of_rows(
     frame: &Frame,
     table: &Table,
     rows: &[u32],
-    asked: &Asked,
+    asked: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {
@@ -349,7 +349,7 @@ fn form(
     frame: &Frame,
     table: &Table,
     summary: &Summary<'_>,
-    asked: &Asked,
+    asked: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {

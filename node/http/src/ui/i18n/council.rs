@@ -1,6 +1,7 @@
 //! Texts for the charter, the council and the governance pages.
 
 use dela_catalogue::language::{Words, words};
+pub(crate) use dela_core::reports::notices::{ADMIT, REFUSE, REVOKE, SUSPEND};
 
 // What everybody sees
 
@@ -72,15 +73,8 @@ pub(crate) const MOTIONS: Words = words("Förslag att rösta om", "Proposals to 
 pub(crate) const NO_MOTIONS: Words =
     words("Inga förslag väntar på röster.", "No proposals are waiting for votes.");
 pub(crate) const DECIDED: Words = words("Beslut", "Decisions");
-pub(crate) const ADMIT: Words = words("Anta", "Admit");
-pub(crate) const REFUSE: Words = words("Avslå ansökan från", "Refuse the application from");
 pub(crate) const TURNED_DOWN: Words =
     words("Rådet har avslagit ansökan:", "The council has refused the application:");
-pub(crate) const SUSPEND: Words = words("Stäng av", "Suspend");
-pub(crate) const REVOKE: Words = words("Uteslut", "Expel");
-pub(crate) const QUOTA: Words =
-    words("Ändra högsta antal poster för", "Change the record limit for");
-pub(crate) const AMEND: Words = words("Ändra stadgan för", "Change the charter of");
 pub(crate) const PASSED: Words = words("antaget", "passed");
 pub(crate) const REFUSED: Words = words("avslaget", "rejected");
 pub(crate) const WAITS: Words = words("väntar på röster", "waiting for votes");

@@ -9,7 +9,7 @@ use dela_protocol::dcat::Text;
 use dela_search::{Term, kind_words};
 
 /// How the page speaks a language.
-pub(crate) trait Spoken: Sized + Copy {
+pub(crate) trait Localised: Sized + Copy {
     /// Chooses by `?lang=`, else by what the browser prefers, else Swedish.
     fn choose(asked: Option<&str>, headers: &HeaderMap) -> Self;
 
@@ -45,7 +45,7 @@ pub(crate) trait Spoken: Sized + Copy {
     fn facet(self, term: Term) -> &'static str;
 }
 
-impl Spoken for Language {
+impl Localised for Language {
     fn choose(asked: Option<&str>, headers: &HeaderMap) -> Self {
         match asked {
             Some("sv") => return Self::Swedish,

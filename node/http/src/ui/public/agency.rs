@@ -20,7 +20,7 @@ use super::quality::decimal;
 use super::statistics::{found, quietly, values};
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::dataset::{PUBLISHERS, PUBLISHERS_NOTE};
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::notes::{BY_AGENCY, TO_AGENCY};
 use crate::ui::i18n::{federation as say, insight, uses, year};
 use crate::url;
@@ -103,7 +103,7 @@ pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
 }
 
 /// What the page of an agency shows.
-pub(crate) struct Shown {
+pub(crate) struct AgencyView {
     pub(crate) agency: AgencySummary,
     pub(crate) insight: InsightReport,
     /// Its datasets that were changed last.
@@ -126,7 +126,7 @@ pub(crate) struct Shown {
 }
 
 /// Returns the page of an agency.
-pub(crate) fn page(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let (words, agency) = (frame.words, &shown.agency);
     let id = agency.id.to_string();
     let none = AgencyProfile::default();
@@ -186,7 +186,7 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
 /// what it is about.
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
-fn newest(frame: &Frame, id: &str, shown: &Shown) -> Markup {
+fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
     let all = url::with_query("/search", [("lang", frame.language.tag()), ("agency", id)]);
     html! {
         section {
@@ -305,7 +305,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
 }
 
 /// Says in words how fresh the catalogue is.
-fn freshness(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let (language, agency) = (frame.language, &shown.agency);
     html! {
         section {
@@ -324,7 +324,7 @@ fn freshness(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
 }
 
 /// Says what changed lately, or since when that is counted.
-fn lately(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+fn lately(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     let language = frame.language;
     let Some(since) = shown.counted_since else {
         return html! { p.quiet { (frame.text(say::LATELY_UNKNOWN)) } };
@@ -395,7 +395,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
 const CONTACTS_SHOWN: usize = 3;
 
 /// Says how the agency's nodes are, as far as this node can know.
-fn nodes(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     html! {
         section {
             h2 { (frame.text(say::ITS_NODE)) }

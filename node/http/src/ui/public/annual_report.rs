@@ -9,38 +9,21 @@
 
 use core::fmt::Write as _;
 
-use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_catalogue::quality::Rating;
-use dela_core::query::{Index, IndexError, NotesRequest, SearchRequest};
-use dela_os::clock::now;
-use dela_protocol::agency::profile_iri;
-use dela_protocol::api::{
-    AgencySummary, CountReport, DatasetKind, IndicatorShare, InsightReport, NoteSummary,
-    QualityReport, SearchPage, Sort,
-};
+use dela_core::reports::annual::{AnnualReport, DATASETS_SHOWN, Recommendation, is_unanswered};
+use dela_protocol::api::{InsightReport, NoteSummary};
 use dela_protocol::dcat::Text;
-use dela_protocol::id::AgencyId;
-use dela_protocol::note::NoteKind;
-use dela_search::{Filters, Term, kind_name};
 use maud::{Markup, html};
 
 use super::dataset::date;
 use super::statistics::{figure, month, percent};
 use crate::ui::components::chart;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::notes::state;
 use crate::ui::i18n::{insight, year as say};
 use crate::url;
-
-/// How many themes and datasets are named, how many uses and requests, and how many steps.
-const DATASETS_SHOWN: usize = 5;
-const NOTES_SHOWN: usize = 3;
-const STEPS_SHOWN: usize = 3;
-
-/// Up to how many datasets are few: there is room to say more of each.
-const FEW_DATASETS: u64 = 3;
 
 /// How many years are drawn.
 const YEARS_SHOWN: usize = 10;
@@ -51,92 +34,33 @@ const HEIGHT: u64 = 150;
 const LINE: u64 = 20;
 const GAP: u64 = 10;
 
-/// How many days back a year goes.
-const YEAR_DAYS: i32 = 366;
-
-/// All that the page says of an agency.
-pub(crate) struct Year {
-    agency: AgencySummary,
-    insight: InsightReport,
-    quality: QualityReport,
-    uses: CountReport,
-    newest: SearchPage,
-    /// What its data were used for, and what it was asked, in the last year.
-    known: Vec<NoteSummary>,
-    asked: Vec<NoteSummary>,
-    today: Day,
-}
-
-impl Year {
-    /// Looks up what there is to say.
-    pub(crate) fn of(
-        index: &Index,
-        agency: &AgencyId,
-        language: Language,
-    ) -> Result<Self, IndexError> {
-        let today = Day::of(now());
-        let newest = SearchRequest {
-            filters: Filters::default()
-                .with(Term::Agency, [agency.to_string()])
-                .with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
-            sort: Sort::Modified,
-            limit: DATASETS_SHOWN,
-            ..SearchRequest::default()
-        };
-        let notes = |kinds: &[NoteKind]| -> Result<Vec<NoteSummary>, IndexError> {
-            let request = NotesRequest::newest(kinds, NOTES_SHOWN).about([profile_iri(agency)]);
-            let is_recent = |one: &NoteSummary| Day::of(one.signed_at) >= today.before(YEAR_DAYS);
-            Ok(index.notes(&request)?.notes.into_iter().filter(is_recent).collect())
-        };
-        Ok(Self {
-            agency: index.agency(agency)?,
-            insight: index.insight(Some(agency), language)?,
-            quality: index.quality(Some(agency), language)?,
-            uses: index.uses(Some(agency), DATASETS_SHOWN, today)?,
-            newest: index.search(&newest)?,
-            known: notes(&[NoteKind::Use])?,
-            asked: notes(&[NoteKind::Request, NoteKind::Question])?,
-            today,
-        })
-    }
-
-    /// Returns whether there is room to say of each dataset what it is.
-    fn has_few(&self) -> bool {
-        !self.is_used() && self.insight.datasets <= FEW_DATASETS
-    }
-
-    fn is_used(&self) -> bool {
-        self.uses.uses.total() > 0
-    }
-
-    /// Returns what is drawn: uses by month, or else when datasets were last updated. Nothing
-    /// where there are few, or it would be one column.
-    fn columns(&self, language: Language) -> Option<(Words, Vec<Column>)> {
-        let (title, columns): (Words, Vec<Column>) = if self.is_used() {
-            let months = self.uses.months.iter().map(|one| {
-                let name = month(language, &one.month);
-                let name = name.split(' ').next().unwrap_or_default().to_owned();
-                (name, (one.counted_by > 0).then(|| one.uses.total()))
-            });
-            (say::CHART_USES, months.collect())
-        } else {
-            let years = &self.insight.changed_in;
-            let last = years.get(years.len().saturating_sub(YEARS_SHOWN)..).unwrap_or_default();
-            let years = last.iter().map(|one| (one.year.to_string(), Some(one.datasets)));
-            (say::CHART_YEARS, years.collect())
-        };
-        let is_drawn = columns.iter().filter(|(_, value)| value.is_some_and(|value| value > 0));
-        let says_something = is_drawn.count() > 1 && !self.has_few();
-        (says_something || self.is_used()).then_some((title, columns))
-    }
+/// Returns what is drawn: uses by month, or else when datasets were last updated. Nothing
+/// where there are few, or it would be one column.
+fn columns(year: &AnnualReport, language: Language) -> Option<(Words, Vec<Column>)> {
+    let (title, columns): (Words, Vec<Column>) = if year.is_used() {
+        let months = year.uses.months.iter().map(|one| {
+            let name = month(language, &one.month);
+            let name = name.split(' ').next().unwrap_or_default().to_owned();
+            (name, (one.counted_by > 0).then(|| one.uses.total()))
+        });
+        (say::CHART_USES, months.collect())
+    } else {
+        let years = &year.insight.changed_in;
+        let last = years.get(years.len().saturating_sub(YEARS_SHOWN)..).unwrap_or_default();
+        let years = last.iter().map(|one| (one.year.to_string(), Some(one.datasets)));
+        (say::CHART_YEARS, years.collect())
+    };
+    let is_drawn = columns.iter().filter(|(_, value)| value.is_some_and(|value| value > 0));
+    let says_something = is_drawn.count() > 1 && !year.has_few();
+    (says_something || year.is_used()).then_some((title, columns))
 }
 
 /// What a column is called, and how high it is; nothing where nobody has counted.
 type Column = (String, Option<u64>);
 
 /// Returns the picture of the page, which stands alone; `None` where there is nothing to draw.
-pub(crate) fn picture(year: &Year, language: Language) -> Option<Markup> {
-    let (title, columns) = year.columns(language)?;
+pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup> {
+    let (title, columns) = columns(year, language)?;
     let highest = columns.iter().filter_map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let count = u64::try_from(columns.len()).unwrap_or(1).max(1);
     let wide = WIDTH / count;
@@ -168,7 +92,7 @@ pub(crate) fn picture(year: &Year, language: Language) -> Option<Markup> {
 const ROOMY_NOTES_MAX: usize = 2;
 
 /// Returns the page.
-pub(crate) fn page(frame: &Frame, year: &Year) -> Markup {
+pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
     let id = year.agency.id.to_string();
     let notes = year.known.len().max(year.asked.len());
     let picture = picture(year, frame.language);
@@ -179,7 +103,7 @@ pub(crate) fn page(frame: &Frame, year: &Year) -> Markup {
             (head(frame, year))
             @if year.insight.datasets > 0 {
                 (figures(frame, year))
-                @if let Some((picture, (title, _))) = picture.zip(year.columns(frame.language)) {
+                @if let Some((picture, (title, _))) = picture.zip(columns(year, frame.language)) {
                     section { h2 { (frame.text(title)) } (picture) }
                 }
                 div.pair-of-year { (themes(frame, &year.insight)) (datasets(frame, year)) }
@@ -196,13 +120,13 @@ pub(crate) fn page(frame: &Frame, year: &Year) -> Markup {
     frame.around(&title, &html! {}, &main)
 }
 
-fn name<'a>(frame: &Frame, year: &'a Year) -> (&'a str, Option<&'a str>) {
+fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>) {
     let names = year.agency.profile.as_ref().map(|profile| &*profile.names).unwrap_or_default();
     frame.language.choose_text(names).unwrap_or((&year.agency.name, None))
 }
 
 /// What stands above the sheet, and is not printed.
-fn tools(frame: &Frame, year: &Year, id: &str, has_picture: bool) -> Markup {
+fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Markup {
     let pairs = [("lang", frame.language.tag()), ("agency", id)];
     let numbers = if year.is_used() { "uses-by-month.csv" } else { "years.csv" };
     html! {
@@ -224,7 +148,7 @@ fn tools(frame: &Frame, year: &Year, id: &str, has_picture: bool) -> Markup {
     }
 }
 
-fn head(frame: &Frame, year: &Year) -> Markup {
+fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     let language = frame.language;
     let (name, spoken) = name(frame, year);
     let (datasets, uses) = (year.insight.datasets, year.uses.uses.total());
@@ -255,7 +179,7 @@ fn head(frame: &Frame, year: &Year) -> Markup {
     }
 }
 
-fn figures(frame: &Frame, year: &Year) -> Markup {
+fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
     let (language, report) = (frame.language, &year.insight);
     let share = |name: Words, part| {
         figure(frame.text(name), &percent(language, part, report.datasets), &html! {})
@@ -295,7 +219,7 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
 }
 
 /// Names the datasets that are used most, or else those that were updated last.
-fn datasets(frame: &Frame, year: &Year) -> Markup {
+fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     let row = |id: String, title: &[Text], beside: Markup, about: &[Text]| {
         let (title, spoken) =
             frame.language.choose_text(title).unwrap_or((frame.words.untitled, None));
@@ -348,7 +272,7 @@ fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
     }
 }
 
-fn known(frame: &Frame, year: &Year) -> Markup {
+fn known(frame: &Frame, year: &AnnualReport) -> Markup {
     let beside = |one: &NoteSummary| match &one.note.benefit {
         Some(benefit) => format!("{} {}", benefit.value, benefit.unit),
         None => one.note.creator.clone().unwrap_or_else(|| one.agency_name.clone()),
@@ -363,15 +287,12 @@ fn known(frame: &Frame, year: &Year) -> Markup {
     }
 }
 
-/// Returns whether nobody has said anything to a request or a question.
-fn waits(one: &NoteSummary) -> bool {
-    one.state.is_none() && one.answer_count == 0
-}
-
-fn asked(frame: &Frame, year: &Year) -> Markup {
+fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
     let beside = |one: &NoteSummary| match one.state {
         Some(said) => frame.text(state(said)).to_lowercase(),
-        None => frame.text(if waits(one) { say::UNANSWERED } else { say::ANSWERED }).to_owned(),
+        None => {
+            frame.text(if is_unanswered(one) { say::UNANSWERED } else { say::ANSWERED }).to_owned()
+        }
     };
     html! {
         @if !year.asked.is_empty() {
@@ -383,40 +304,39 @@ fn asked(frame: &Frame, year: &Year) -> Markup {
     }
 }
 
-/// Something to do: what, why, and of how much that is known.
+/// The texts of a recommendation: the action, its reason, and a labelled count if there is one.
 type Step = (Words, Words, Option<(Words, u64)>);
 
-/// Returns what to do next, what gains most people first.
-fn steps(year: &Year) -> Vec<Step> {
-    let report = &year.insight;
-    let missed = |name: &str| {
-        let found = year.quality.indicators.iter().find(|one| one.name == name && one.checked);
-        found.map_or(0, IndicatorShare::missed)
-    };
-    let waiting = year.asked.iter().filter(|one| waits(one)).count();
-    let found = [
-        (say::ANSWER, say::ANSWER_WHY, say::WAITING, u64::try_from(waiting).unwrap_or(0)),
-        (say::MEND, say::MEND_WHY, say::BROKEN, missed("access_url_status")),
-        (say::LICENCE, say::LICENCE_WHY, say::MISSING, report.datasets - report.open_licence),
-        (say::FORMAT, say::FORMAT_WHY, say::MISSING, report.datasets - report.machine_readable),
-        (say::CONTACT, say::CONTACT_WHY, say::MISSING, missed("contact_point")),
-        (say::FIND, say::FIND_WHY, say::MISSING, missed("keyword_usage").max(missed("categories"))),
-    ];
-    let found = found.into_iter().filter(|(.., count)| *count > 0);
-    let found = found.map(|(what, why, of, count)| (what, why, Some((of, count))));
-    let always =
-        [(say::TELL, say::TELL_WHY), (say::SOUGHT, say::SOUGHT_WHY), (say::MORE, say::MORE_WHY)];
-    let always = always.into_iter().skip(usize::from(!year.known.is_empty()));
-    let always = always.map(|(what, why)| (what, why, None));
-    found.chain(always).take(STEPS_SHOWN).collect()
+const fn step(recommendation: Recommendation) -> Step {
+    match recommendation {
+        Recommendation::AnswerRequests(count) => {
+            (say::ANSWER, say::ANSWER_WHY, Some((say::WAITING, count)))
+        }
+        Recommendation::FixLinks(count) => (say::MEND, say::MEND_WHY, Some((say::BROKEN, count))),
+        Recommendation::AddLicence(count) => {
+            (say::LICENCE, say::LICENCE_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddFormat(count) => {
+            (say::FORMAT, say::FORMAT_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddContact(count) => {
+            (say::CONTACT, say::CONTACT_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AddKeywords(count) => {
+            (say::FIND, say::FIND_WHY, Some((say::MISSING, count)))
+        }
+        Recommendation::AskAboutUses => (say::TELL, say::TELL_WHY, None),
+        Recommendation::ReviewFailedSearches => (say::SOUGHT, say::SOUGHT_WHY, None),
+        Recommendation::ShareMore => (say::MORE, say::MORE_WHY, None),
+    }
 }
 
-fn next(frame: &Frame, year: &Year) -> Markup {
+fn next(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         section.next {
             h2 { (frame.text(say::NEXT)) }
             ol {
-                @for (what, why, of) in steps(year) {
+                @for (what, why, of) in year.recommendations().into_iter().map(step) {
                     li {
                         strong { (frame.text(what)) } ". " (frame.text(why))
                         @if let Some((of, count)) = of {

@@ -2,9 +2,10 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
+use dela_core::reports::notices::motion_name;
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, DomainCheck, EndedView, InvitationText,
-    MemberView, MotionKind, MotionProgress, MotionView, StandingView, VoteView,
+    MemberView, MotionProgress, MotionView, StandingView, VoteView,
 };
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::time::Timestamp;
@@ -14,7 +15,7 @@ use qrcode::render::svg;
 
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::council as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 
 /// Returns the page of the council.
 pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &InvitationText) -> Markup {
@@ -211,21 +212,9 @@ fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
     }
 }
 
-/// Says what is moved, before whom it is about.
-pub(crate) const fn of_kind(kind: MotionKind) -> Words {
-    match kind {
-        MotionKind::Admit => say::ADMIT,
-        MotionKind::Refuse => say::REFUSE,
-        MotionKind::Suspend => say::SUSPEND,
-        MotionKind::Revoke => say::REVOKE,
-        MotionKind::Quota => say::QUOTA,
-        MotionKind::Amend => say::AMEND,
-    }
-}
-
 /// What is moved, by whom, and how it stands.
 pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
-    let what = of_kind(one.kind);
+    let what = motion_name(one.kind);
     let progress = match one.progress {
         MotionProgress::Open => say::WAITS,
         MotionProgress::Passed => say::PASSED,
@@ -267,7 +256,7 @@ pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Markup {
     html! {
         div.errors {
             p { (frame.text(say::ENDS)) ":" }
-            ul { @for ended in ends { li { (frame.text(of_kind(ended.kind))) " " (ended.name) } } }
+            ul { @for ended in ends { li { (frame.text(motion_name(ended.kind))) " " (ended.name) } } }
         }
     }
 }

@@ -13,7 +13,7 @@ use super::statistics::quietly;
 use super::{quality, schema_org};
 use crate::ui::components::layout::Frame;
 use crate::ui::components::map;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::{dataset as say, uses};
 use crate::url;
 

@@ -15,12 +15,12 @@ use super::agency::when;
 use super::statistics::{figure, records_over_time};
 use crate::api::agencies::{SORTS, STATES};
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{council, federation as say, insight};
 use crate::url;
 
 /// What the page shows.
-pub(crate) struct Shown {
+pub(crate) struct FederationView {
     pub(crate) report: FederationReport,
     /// The agencies of this page, and which were asked for.
     pub(crate) request: AgencyRequest,
@@ -32,7 +32,7 @@ pub(crate) struct Shown {
 }
 
 /// Returns the page of the federation.
-pub(crate) fn page(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     let title = frame.text(say::TITLE);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
@@ -145,7 +145,7 @@ fn address(frame: &Frame, state: Option<&str>, sort: &str, after: Option<&str>) 
     format!("{address}#members")
 }
 
-fn members(frame: &Frame, shown: &Shown, now: Timestamp) -> Markup {
+fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     let request = &shown.request;
     let sort = SORTS.iter().find(|(_, sort)| *sort == request.sort).map_or("name", |(key, _)| key);
     let state = match request.state[..] {
@@ -199,7 +199,12 @@ pub(crate) const fn meaning(state: AgencyState) -> Words {
     }
 }
 
-fn member_table(frame: &Frame, shown: &Shown, state: Option<&str>, now: Timestamp) -> Markup {
+fn member_table(
+    frame: &Frame,
+    shown: &FederationView,
+    state: Option<&str>,
+    now: Timestamp,
+) -> Markup {
     let columns = [
         (AgencySort::Name, insight::AGENCY, "ascending", ""),
         (AgencySort::State, say::STATE, "other", ""),

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use super::dataset::{date, prose};
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::notes as say;
 use crate::ui::i18n::notes::{ask, desk};
 use crate::url;

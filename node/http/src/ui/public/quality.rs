@@ -3,6 +3,7 @@
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::words;
 use dela_catalogue::quality::{Dimension, Rating};
+use dela_core::reports::trend::Trend;
 use dela_protocol::api::{
     DatasetQuality, HighValueReport, HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport,
 };
@@ -12,11 +13,10 @@ use super::statistics::{View, heading, tabs};
 use crate::ui::components::chart;
 use crate::ui::components::chart::{Chart, Series};
 use crate::ui::components::layout::Frame;
-use crate::ui::components::trend::Trend;
 use crate::ui::i18n::insight::{
     CHART_POINTS, DOWNLOAD_CSV, HIGH_VALUE_DATA, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE,
 };
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::url;
 
 /// How many indicators are named as the best to mend first.
@@ -206,7 +206,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
 /// table of the overview.
 fn trend(frame: &Frame, days: &[HistoryPoint], today: Day) -> Markup {
     let language = frame.language;
-    let trend = Trend::of(days, today);
+    let trend = Trend::from_history(days, today);
     let (Some(first), Some(last)) = (trend.rows.first(), trend.rows.last()) else {
         return html! {};
     };

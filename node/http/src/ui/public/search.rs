@@ -12,7 +12,7 @@ use super::dataset::date;
 use super::notes;
 use crate::api::datasets::SORTS;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{files, notes as say};
 use crate::url;
 

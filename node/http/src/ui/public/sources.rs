@@ -11,7 +11,7 @@ use maud::{Markup, html};
 
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::admin;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 
 /// Returns one of two texts, by the language of the page.
 fn say(language: Language, swedish: &'static str, english: &'static str) -> &'static str {

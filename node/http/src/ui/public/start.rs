@@ -11,7 +11,7 @@ use maud::{Markup, html};
 use super::agency::in_words;
 use crate::ui::components::layout::Frame;
 use crate::ui::components::theme_icon;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::{about, admin, start as say};
 use crate::url;
 

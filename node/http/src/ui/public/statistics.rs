@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use super::quality::decimal;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::{insight as say, uses as used};
 use crate::url;
 

@@ -12,7 +12,7 @@ use crate::api::rows::{ESCAPE_FORMULAS, Question};
 use crate::ui::components::layout::{Frame, sentence};
 use crate::ui::components::visualisation;
 use crate::ui::i18n::files as say;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::url;
 
 /// How many rows a page has: what somebody scrolls through.
@@ -39,7 +39,7 @@ pub(crate) struct Sheet {
     pub(crate) table: Arc<Table>,
     pub(crate) question: Question,
     /// What its chart is to show.
-    pub(crate) picture: visualisation::Asked,
+    pub(crate) picture: visualisation::ChartOptions,
 }
 
 impl Sheet {

@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use super::{Ground, located};
 use crate::ui::components::chart::amount;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::picture as say;
 use crate::ui::public::table::cut;
 

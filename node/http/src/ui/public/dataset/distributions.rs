@@ -12,7 +12,7 @@ use super::code_samples::{ends_in_file, examples, examples_of};
 use super::origin::{Origins, read_here};
 use super::{chip, prose, say, stated, url};
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 
 /// How many are shown before the rest are folded.
 const SHOWN: usize = 12;

@@ -19,7 +19,7 @@ use super::{date, url};
 use crate::ui::components::layout::Frame;
 use crate::ui::components::visualisation;
 use crate::ui::i18n::files as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::links::{FROM, READ};
 
 /// How many tables are shown with their rows: the page stays below 100 kB.

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::date;
 use crate::ui::components::layout::Frame;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 
 /// The relations, as they are headed.
 const RELATIONS: [Relation; 4] =

@@ -9,7 +9,7 @@ use super::{Files, percent};
 use crate::ui::components::chart;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::insight as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::url;
 
 /// How many values of a property are shown, and how many more are folded.

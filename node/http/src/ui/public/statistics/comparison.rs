@@ -8,7 +8,7 @@ use super::{Files, View, heading, percent, tabs};
 use crate::api::statistics::SORTS;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::insight as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::public::federation::paging;
 use crate::ui::public::quality::decimal;
 use crate::url;

@@ -2,21 +2,21 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
+use dela_core::reports::trend::{Period, Row, Trend};
 use dela_protocol::api::InsightReport;
 use maud::{Markup, html};
 
 use crate::ui::components::chart;
-use crate::ui::components::chart::{Chart, Mark, Series};
+use crate::ui::components::chart::{Chart, Mark, Series, drawn};
 use crate::ui::components::layout::Frame;
-use crate::ui::components::trend::{Period, Row, Trend, drawn};
 use crate::ui::i18n::insight as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 use crate::ui::public::quality::decimal;
 
 /// Shows the history in charts and a table; nothing to draw, while there is one
 /// day.
 pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
-    let trend = Trend::of(&report.history, today);
+    let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
     let Some(first) = trend.rows.first() else {
         return html! { p { (frame.text(say::NO_HISTORY)) } };
@@ -44,7 +44,7 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
 
 /// Draws how many records there were, and what changed: for the federation.
 pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
-    let trend = Trend::of(&report.history, today);
+    let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));
     if trend.rows.len() < 2 {
         return over_time(frame, report, today);

@@ -8,10 +8,9 @@ use maud::{Markup, html};
 
 use super::{Files, View, heading, tabs};
 use crate::ui::components::chart;
-use crate::ui::components::chart::{Chart, Series};
+use crate::ui::components::chart::{Chart, Series, drawn};
 use crate::ui::components::layout::Frame;
-use crate::ui::components::trend::drawn;
-use crate::ui::i18n::language::{Language, Spoken as _};
+use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::{insight, uses as say};
 use crate::url;
 

@@ -5,11 +5,10 @@ use maud::{Markup, html};
 
 use super::Files;
 use crate::ui::components::chart;
-use crate::ui::components::chart::{Chart, Series};
+use crate::ui::components::chart::{Chart, Series, drawn};
 use crate::ui::components::layout::Frame;
-use crate::ui::components::trend::drawn;
 use crate::ui::i18n::insight as say;
-use crate::ui::i18n::language::Spoken as _;
+use crate::ui::i18n::language::Localised as _;
 
 /// How many years are shown; what is older is in the file.
 const YEARS_SHOWN: usize = 20;

@@ -7,15 +7,13 @@
 //! Invariant: an id resolves to exactly one file, or the request is rejected with the candidates.
 //! This agency's own datasets take precedence over those of other agencies.
 
-use dela_core::query::{DatasetName, Entry, Index, IndexError};
 use dela_protocol::dcat::{Distribution, Text, term};
 use dela_protocol::description::{Node, Object};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_search::{Condition, Key, Order, Selection, Term};
 
-use crate::error::{Kind, Refusal};
-use crate::request::shown;
+use crate::query::{DatasetName, Entry, Index, IndexError};
 
 /// The longest id: a UUID has 36 characters, and an alias is a word.
 const ID_BYTES_MAX: usize = 100;
@@ -23,13 +21,30 @@ const ID_BYTES_MAX: usize = 100;
 /// How many datasets that have the address are looked at: one, and those who repeat it.
 const CLAIMS_MAX: usize = 20;
 
+/// The reason why a RowStore id does not resolve to exactly one file.
+#[derive(Debug, thiserror::Error)]
+pub enum ResolveError {
+    /// No dataset claims the id.
+    #[error("no dataset with a shared table has this RowStore id")]
+    NotFound,
+    /// These datasets all claim the id.
+    #[error("several datasets have this RowStore id")]
+    SeveralDatasets(Vec<EntityId>),
+    /// The dataset has tables with these file names, and the id does not single one out.
+    #[error("the dataset has several tables, and none is named after this distribution")]
+    SeveralTables(Vec<String>),
+    /// The index query failed.
+    #[error(transparent)]
+    Index(#[from] IndexError),
+}
+
 /// Finds the dataset that an id stands for, and its file: the one that is named, or the one
 /// that the id stands for.
-pub(super) fn find(
+pub fn resolve(
     index: &Index,
     id: &str,
     named: Option<String>,
-) -> Result<(EntityId, Option<String>), Refusal> {
+) -> Result<(EntityId, Option<String>), ResolveError> {
     let own = id.parse::<DatasetName>().and_then(|name| index.record(&name));
     match own {
         Ok(record) => return Ok((record.entity(), named)),
@@ -43,15 +58,10 @@ pub(super) fn find(
     match found.as_slice() {
         [(entry, _)] if named.is_some() => Ok((entry.id, named)),
         [(entry, files)] => Ok((entry.id, Some(file(index, id, entry, files)?))),
-        [] => Err(Refusal::new(
-            Kind::NotFound,
-            format!("no dataset with a shared table has the URL …/rowstore/dataset/{}", shown(id)),
-            "the dataset's agency can share the file with `dela put`; a Dela dataset id also works \
-             here",
-        )),
+        [] => Err(ResolveError::NotFound),
         several => {
             let ids = several.iter().map(|(entry, _)| entry.id).collect();
-            Err(IndexError::Ambiguous { name: shown(id), ids }.into())
+            Err(ResolveError::SeveralDatasets(ids))
         }
     }
 }
@@ -62,7 +72,7 @@ fn claims(
     index: &Index,
     id: &str,
     among: Condition,
-) -> Result<Vec<(Entry, Vec<DataFile>)>, Refusal> {
+) -> Result<Vec<(Entry, Vec<DataFile>)>, ResolveError> {
     let mut found = Vec::new();
     if id.len() > ID_BYTES_MAX {
         return Ok(found);
@@ -81,7 +91,7 @@ fn claims(
     if claimed.total > CLAIMS_MAX as u64 {
         // Whoever repeats an address often enough would hide whose it is.
         let ids = claimed.entries.iter().map(|entry| entry.id).collect();
-        return Err(IndexError::Ambiguous { name: shown(id), ids }.into());
+        return Err(ResolveError::SeveralDatasets(ids));
     }
     for entry in claimed.entries {
         let editions = index.editions(&entry.agency.id, &entry.id)?;
@@ -106,7 +116,12 @@ fn is_at(form: &Distribution, id: &str) -> bool {
 
 /// Finds the file that a distribution stands for: the only one, or the one that is called as
 /// the distribution, or as the one that its API was made of.
-fn file(index: &Index, id: &str, entry: &Entry, files: &[DataFile]) -> Result<String, Refusal> {
+fn file(
+    index: &Index,
+    id: &str,
+    entry: &Entry,
+    files: &[DataFile],
+) -> Result<String, ResolveError> {
     if let [only] = files {
         return Ok(only.name.clone());
     }
@@ -130,12 +145,7 @@ fn file(index: &Index, id: &str, entry: &Entry, files: &[DataFile]) -> Result<St
     if let [one] = called.collect::<Vec<_>>().as_slice() {
         return Ok(one.name.clone());
     }
-    let all: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
-    Err(Refusal::new(
-        Kind::Ambiguous,
-        "the dataset has several tables, and none is named after this distribution",
-        format!("add _file= with one of {}", all.join(", ")),
-    ))
+    Err(ResolveError::SeveralTables(files.iter().map(|file| file.name.clone()).collect()))
 }
 
 /// Returns what a distribution is called: its titles, and the files at its addresses.

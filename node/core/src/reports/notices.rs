@@ -2,33 +2,56 @@
 //! for the operator.
 
 use dela_catalogue::language::{Language, Words, words};
-use dela_core::ops::webhook::Notice;
-use dela_core::query::IndexError;
-use dela_protocol::api::{HealthState, MotionProgress};
+use dela_protocol::api::{HealthState, MotionKind, MotionProgress};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{App, ui};
+use super::health::HealthReporter;
+use crate::ops::webhook::Notice;
+use crate::query::IndexError;
 
 const TO_VOTE_ON: Words = words("Att rösta om", "To vote on");
 const APPLIES: Words = words("ansöker om medlemskap", "applies for membership");
 const CANNOT_WAIT: Words = words("Noden behöver dig", "The node needs attention");
 
-impl App {
-    /// Returns what waits for the council, the newest first.
-    pub(crate) fn waiting_for_council(&self, language: Language) -> Vec<Notice> {
-        let Some(council) = &self.council else { return Vec::new() };
+/// The name of a motion to admit.
+pub const ADMIT: Words = words("Anta", "Admit");
+/// The name of a motion to refuse.
+pub const REFUSE: Words = words("Avslå ansökan från", "Refuse the application from");
+/// The name of a motion to suspend.
+pub const SUSPEND: Words = words("Stäng av", "Suspend");
+/// The name of a motion to revoke.
+pub const REVOKE: Words = words("Uteslut", "Expel");
+const QUOTA: Words = words("Ändra högsta antal poster för", "Change the record limit for");
+const AMEND: Words = words("Ändra stadgan för", "Change the charter of");
+
+/// Returns the name of a kind of motion, which is followed by the agency's name.
+pub const fn motion_name(kind: MotionKind) -> Words {
+    match kind {
+        MotionKind::Admit => ADMIT,
+        MotionKind::Refuse => REFUSE,
+        MotionKind::Suspend => SUSPEND,
+        MotionKind::Revoke => REVOKE,
+        MotionKind::Quota => QUOTA,
+        MotionKind::Amend => AMEND,
+    }
+}
+
+impl HealthReporter<'_> {
+    /// Returns the open motions and applications, newest first.
+    pub fn waiting_for_council(&self, language: Language) -> Vec<Notice> {
+        let Some(council) = self.council else { return Vec::new() };
         let report = council.report();
         let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
         let motions = open.map(|one| {
-            let what = ui::motion_name(one.kind).text(language);
+            let what = motion_name(one.kind).text(language);
             Notice {
                 id: format!("motion-{}", one.id),
                 kind: "motion",
                 title: format!("{}: {what} {}", TO_VOTE_ON.text(language), one.name),
                 text: one.reason.clone(),
                 since: one.issued_at,
-                data: told(one),
+                data: to_json(one),
             }
         });
         let unanswered = report.applications.iter().filter(|one| one.refused.is_none());
@@ -38,18 +61,18 @@ impl App {
             title: format!("{} {}", one.name, APPLIES.text(language)),
             text: one.domain.clone(),
             since: one.since,
-            data: told(one),
+            data: to_json(one),
         });
         let mut all: Vec<Notice> = motions.chain(applications).collect();
         all.sort_by_key(|notice| core::cmp::Reverse(notice.since));
         all
     }
 
-    /// Returns all that waits for people.
+    /// Returns all notifications: urgent health alerts, then motions and applications.
     ///
     /// # Errors
     ///
-    /// When it cannot be known how the node is.
+    /// Fails if the node's status cannot be read.
     pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
         let health = self.health_with(&self.status()?, language);
         let bad = health.all().filter(|part| part.state == HealthState::Bad);
@@ -59,7 +82,7 @@ impl App {
             title: format!("{}: {}", CANNOT_WAIT.text(language), part.message),
             text: part.hint.clone().unwrap_or_default(),
             since: health.examined_at,
-            data: told(&part),
+            data: to_json(&part),
         });
         let mut all: Vec<Notice> = of_node.collect();
         all.extend(self.waiting_for_council(language));
@@ -67,6 +90,6 @@ impl App {
     }
 }
 
-fn told(of: &impl Serialize) -> Value {
+fn to_json(of: &impl Serialize) -> Value {
     serde_json::to_value(of).unwrap_or_default()
 }

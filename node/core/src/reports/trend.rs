@@ -4,18 +4,20 @@
 //! produces one row per period with no gaps, and few enough rows to keep the page small.
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Language;
 use dela_protocol::api::HistoryPoint;
-
-use crate::ui::i18n::language::Language;
 
 /// The most rows: what a chart of the width of a page can show apart.
 const ROWS_MAX: i32 = 60;
 
 /// How long one row is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Period {
+pub enum Period {
+    /// One day.
     Day,
+    /// One week.
     Week,
+    /// One calendar month.
     Month,
 }
 
@@ -52,27 +54,31 @@ impl Period {
 
 /// One row.
 #[derive(Debug, Clone)]
-pub(crate) struct Row {
+pub struct Row {
     /// Its first day.
-    pub(crate) begin: Day,
+    pub begin: Day,
     /// How it was at its end.
-    pub(crate) state: HistoryPoint,
-    /// What changed in it, where anybody counted.
-    pub(crate) created: Option<u64>,
-    pub(crate) changed: Option<u64>,
-    pub(crate) withdrawn: Option<u64>,
+    pub state: HistoryPoint,
+    /// The number of datasets created in the period, if changes were counted.
+    pub created: Option<u64>,
+    /// The number of datasets changed in the period, if changes were counted.
+    pub changed: Option<u64>,
+    /// The number of datasets withdrawn in the period, if changes were counted.
+    pub withdrawn: Option<u64>,
 }
 
 /// A history in rows of one length, the oldest first.
 #[derive(Debug)]
-pub(crate) struct Trend {
-    pub(crate) period: Period,
-    pub(crate) rows: Vec<Row>,
+pub struct Trend {
+    /// The length of each row.
+    pub period: Period,
+    /// The rows, oldest first.
+    pub rows: Vec<Row>,
 }
 
 impl Trend {
     /// Divides a history up to today into rows.
-    pub(crate) fn of(history: &[HistoryPoint], today: Day) -> Self {
+    pub fn from_history(history: &[HistoryPoint], today: Day) -> Self {
         let days: Vec<(Day, &HistoryPoint)> =
             history.iter().filter_map(|point| Some((Day::parse(&point.date)?, point))).collect();
         let (Some((first, _)), Some((last, _))) = (days.first(), days.last()) else {
@@ -96,7 +102,7 @@ impl Trend {
     }
 
     /// Returns what the rows are called below a chart.
-    pub(crate) fn labels(&self, language: Language) -> Vec<String> {
+    pub fn labels(&self, language: Language) -> Vec<String> {
         let label = |row: &Row| match self.period {
             Period::Day | Period::Week => row.begin.short(language),
             Period::Month => row.begin.month(language),
@@ -105,7 +111,7 @@ impl Trend {
     }
 
     /// Returns one number of each row.
-    pub(crate) fn values(&self, value: impl Fn(&Row) -> Option<f64>) -> Vec<Option<f64>> {
+    pub fn values(&self, value: impl Fn(&Row) -> Option<f64>) -> Vec<Option<f64>> {
         self.rows.iter().map(value).collect()
     }
 }
@@ -131,12 +137,6 @@ fn row(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Ro
     })
 }
 
-/// Returns a count as a chart draws it.
-#[expect(clippy::cast_precision_loss, reason = "counts of datasets are far below 2^52")]
-pub(crate) const fn drawn(count: u64) -> f64 {
-    count as f64
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -153,7 +153,7 @@ mod tests {
     #[test]
     fn days_without_a_line_are_as_the_day_before() {
         let history = [point("2026-11-01", 5, None), point("2026-11-03", 7, Some(2))];
-        let trend = Trend::of(&history, day("2026-11-05"));
+        let trend = Trend::from_history(&history, day("2026-11-05"));
         let seen: Vec<_> = trend.rows.iter().map(|row| (row.state.datasets, row.created)).collect();
         assert_eq!(
             seen,
@@ -171,13 +171,13 @@ mod tests {
             ("2026-11-26", Period::Month),
             ("9999-12-31", Period::Month),
         ] {
-            let trend = Trend::of(&history, day(today));
+            let trend = Trend::from_history(&history, day(today));
             assert_eq!(trend.period, period, "{today}");
             assert!(trend.rows.len() <= 60 && trend.rows.last().unwrap().state.datasets == 9);
         }
-        let short = Trend::of(&history[1..], day("2027-06-01"));
+        let short = Trend::from_history(&history[1..], day("2027-06-01"));
         assert_eq!(short.period, Period::Week);
         assert_eq!(short.rows.iter().filter_map(|row| row.created).sum::<u64>(), 8);
-        assert!(Trend::of(&[], day("2026-11-26")).rows.is_empty());
+        assert!(Trend::from_history(&[], day("2026-11-26")).rows.is_empty());
     }
 }

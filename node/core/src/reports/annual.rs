@@ -1,0 +1,142 @@
+//! The figures and recommendations of an agency's annual report.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Language;
+use dela_os::clock::now;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{
+    AgencySummary, CountReport, DatasetKind, IndicatorShare, InsightReport, NoteSummary,
+    QualityReport, SearchPage, Sort,
+};
+use dela_protocol::id::AgencyId;
+use dela_protocol::note::NoteKind;
+use dela_search::{Filters, Term, kind_name};
+
+use crate::query::{Index, IndexError, NotesRequest, SearchRequest};
+
+/// The number of themes and datasets that are listed.
+pub const DATASETS_SHOWN: usize = 5;
+
+/// The number of uses, and of requests, that are listed.
+const NOTES_SHOWN: usize = 3;
+
+/// The number of recommendations.
+const RECOMMENDATIONS_SHOWN: usize = 3;
+
+/// With at most this many datasets, the report has room to describe each.
+const FEW_DATASETS: u64 = 3;
+
+/// The length of the reporting period, in days.
+const YEAR_DAYS: i32 = 366;
+
+/// The contents of an agency's annual report.
+#[derive(Debug)]
+pub struct AnnualReport {
+    /// The agency.
+    pub agency: AgencySummary,
+    /// The statistics of its datasets.
+    pub insight: InsightReport,
+    /// The quality of its metadata.
+    pub quality: QualityReport,
+    /// Its usage counts.
+    pub uses: CountReport,
+    /// Its most recently updated datasets.
+    pub newest: SearchPage,
+    /// The uses of its data that were reported in the last year.
+    pub known: Vec<NoteSummary>,
+    /// The requests and questions that it received in the last year.
+    pub asked: Vec<NoteSummary>,
+    /// The date of the report.
+    pub today: Day,
+}
+
+/// An action that the report recommends. A number counts the notes or datasets concerned.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Recommendation {
+    /// Answer open requests and questions.
+    AnswerRequests(u64),
+    /// Fix broken links.
+    FixLinks(u64),
+    /// Add an open licence.
+    AddLicence(u64),
+    /// Offer a machine-readable format.
+    AddFormat(u64),
+    /// Add a contact point.
+    AddContact(u64),
+    /// Add keywords and themes.
+    AddKeywords(u64),
+    /// Ask people how they use the data.
+    AskAboutUses,
+    /// Review the searches without results.
+    ReviewFailedSearches,
+    /// Share more data.
+    ShareMore,
+}
+
+impl AnnualReport {
+    /// Collects the figures for an agency.
+    pub fn new(index: &Index, agency: &AgencyId, language: Language) -> Result<Self, IndexError> {
+        let today = Day::of(now());
+        let newest = SearchRequest {
+            filters: Filters::default()
+                .with(Term::Agency, [agency.to_string()])
+                .with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
+            sort: Sort::Modified,
+            limit: DATASETS_SHOWN,
+            ..SearchRequest::default()
+        };
+        let notes = |kinds: &[NoteKind]| -> Result<Vec<NoteSummary>, IndexError> {
+            let request = NotesRequest::newest(kinds, NOTES_SHOWN).about([profile_iri(agency)]);
+            let is_recent = |one: &NoteSummary| Day::of(one.signed_at) >= today.before(YEAR_DAYS);
+            Ok(index.notes(&request)?.notes.into_iter().filter(is_recent).collect())
+        };
+        Ok(Self {
+            agency: index.agency(agency)?,
+            insight: index.insight(Some(agency), language)?,
+            quality: index.quality(Some(agency), language)?,
+            uses: index.uses(Some(agency), DATASETS_SHOWN, today)?,
+            newest: index.search(&newest)?,
+            known: notes(&[NoteKind::Use])?,
+            asked: notes(&[NoteKind::Request, NoteKind::Question])?,
+            today,
+        })
+    }
+
+    /// Returns whether the datasets are so few that each can be described.
+    pub fn has_few(&self) -> bool {
+        !self.is_used() && self.insight.datasets <= FEW_DATASETS
+    }
+
+    /// Returns whether any use of the data was counted.
+    pub fn is_used(&self) -> bool {
+        self.uses.uses.total() > 0
+    }
+
+    /// Returns the next steps, starting with the one that benefits the most people.
+    pub fn recommendations(&self) -> Vec<Recommendation> {
+        let report = &self.insight;
+        let missed = |name: &str| {
+            let found = self.quality.indicators.iter().find(|one| one.name == name && one.checked);
+            found.map_or(0, IndicatorShare::missed)
+        };
+        let waiting = self.asked.iter().filter(|one| is_unanswered(one)).count();
+        let if_any = |count: u64, step: fn(u64) -> Recommendation| (count > 0).then(|| step(count));
+        let steps = [
+            if_any(u64::try_from(waiting).unwrap_or(0), Recommendation::AnswerRequests),
+            if_any(missed("access_url_status"), Recommendation::FixLinks),
+            if_any(report.datasets - report.open_licence, Recommendation::AddLicence),
+            if_any(report.datasets - report.machine_readable, Recommendation::AddFormat),
+            if_any(missed("contact_point"), Recommendation::AddContact),
+            if_any(missed("keyword_usage").max(missed("categories")), Recommendation::AddKeywords),
+            self.known.is_empty().then_some(Recommendation::AskAboutUses),
+            Some(Recommendation::ReviewFailedSearches),
+            Some(Recommendation::ShareMore),
+        ];
+        steps.into_iter().flatten().take(RECOMMENDATIONS_SHOWN).collect()
+    }
+}
+
+/// Returns whether a request or a question has neither a state nor an answer.
+pub fn is_unanswered(note: &NoteSummary) -> bool {
+    note.state.is_none() && note.answer_count == 0
+}

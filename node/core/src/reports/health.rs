@@ -1,0 +1,122 @@
+//! The node's status and its full health report, gathered from all services.
+
+use dela_catalogue::language::{Language, Words, words};
+use dela_os::clock::now;
+use dela_protocol::api::{
+    Extended, HealthChecks, HealthPart, HealthReport, HealthState, Role, SourcesStatus, Status,
+};
+use dela_protocol::time::Timestamp;
+
+use crate::federation::council::Council;
+use crate::harvest::source::Scheduler;
+use crate::ops::health::{DataFolder, Examined, files};
+use crate::publish::Publisher;
+use crate::publish::inbox::{Inbox, Received};
+use crate::publish::own_files::Depth;
+use crate::query::{Index, IndexError};
+
+/// The health report with all its checks.
+pub type FullHealth = Extended<HealthReport, HealthChecks>;
+
+/// The maximum number of unanswered requests that are counted.
+const ASKED_MAX: usize = 50;
+
+const NONE_OVERDUE: Words = words(
+    "Ingen fråga har väntat en vecka på svar.",
+    "No question has waited a week for an answer.",
+);
+const OVERDUE: Words = words(
+    "Någon har väntat på svar i minst en vecka.",
+    "A question has waited a week or more for an answer.",
+);
+
+/// The lowest role that sees unpublished submissions from the public.
+pub const SEES_SUBMISSIONS: Role = Role::Publish;
+
+/// The services that the status, the health report and the notifications are built from.
+#[derive(Debug, Clone, Copy)]
+pub struct HealthReporter<'a> {
+    /// The query service.
+    pub index: &'a Index,
+    /// The publisher, whose files are checked.
+    pub publisher: &'a Publisher,
+    /// The data folder.
+    pub folder: &'a DataFolder,
+    /// The harvest scheduler, if the node has one.
+    pub scheduler: Option<&'a Scheduler>,
+    /// The council, if the node is part of a federation.
+    pub council: Option<&'a Council>,
+    /// The inbox, if the node accepts submissions from the public.
+    pub inbox: Option<&'a Inbox>,
+}
+
+impl HealthReporter<'_> {
+    /// Returns the node's status, including its sources and its last backup.
+    pub fn status(&self) -> Result<Status, IndexError> {
+        let mut status = self.index.status()?;
+        status.sources = self.sources_status();
+        status.backed_up_at = self.folder.backed_up_at();
+        Ok(status)
+    }
+
+    /// Returns the status of the harvest sources.
+    pub fn sources_status(&self) -> SourcesStatus {
+        self.scheduler.map(|scheduler| scheduler.sources().status()).unwrap_or_default()
+    }
+
+    /// Returns the unpublished submissions that a role may see.
+    pub fn submissions_for(&self, role: Role) -> Vec<Received> {
+        let inbox = self.inbox.filter(|_| role >= SEES_SUBMISSIONS);
+        inbox.map(Inbox::waiting).unwrap_or_default()
+    }
+
+    /// Examines the node for the holder of a token. Below [`SEES_SUBMISSIONS`], the report says
+    /// only whether an answer is overdue, as `/metrics` does, and counts no submissions.
+    pub fn health_for(&self, role: Role, language: Language) -> Result<FullHealth, IndexError> {
+        let mut report = self.health(language)?;
+        let questions = report.base.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
+        if let Some(questions) = questions.filter(|_| role < SEES_SUBMISSIONS) {
+            let message = if questions.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
+            message.text(language).clone_into(&mut questions.message);
+        }
+        Ok(report)
+    }
+
+    /// Examines the node for a person, which includes a fresh check of its files.
+    fn health(&self, language: Language) -> Result<FullHealth, IndexError> {
+        Ok(self.examine(&self.status()?, language, Depth::Thorough))
+    }
+
+    /// Returns the time of each question that awaits the agency's answer, oldest first. While the
+    /// index is unavailable, only the submissions in this node's inbox are included.
+    pub fn unanswered_since(&self, role: Role) -> Vec<Timestamp> {
+        let letters = self.submissions_for(role);
+        let notes = self.index.asked_of_own(ASKED_MAX).map(|list| list.notes).unwrap_or_default();
+        let mut since: Vec<_> = letters.iter().map(|one| one.at).collect();
+        since.extend(notes.iter().map(|one| one.signed_at));
+        since.sort_unstable();
+        since
+    }
+
+    /// Examines the node for metrics and notifications, which are requested often.
+    pub fn health_with(&self, status: &Status, language: Language) -> FullHealth {
+        self.examine(status, language, Depth::Quick)
+    }
+
+    fn examine(&self, status: &Status, language: Language, depth: Depth) -> FullHealth {
+        let head = self.index.head_of(&self.index.own());
+        let examined = Examined {
+            folder: self.folder,
+            status,
+            peers: &self.index.peers().peers,
+            published_at: head.map(|head| head.commitment().issued_at),
+            awaiting: self.council.map_or(0, Council::awaiting_own),
+            applications: self.index.applications().len(),
+            asked: self.unanswered_since(SEES_SUBMISSIONS),
+        };
+        let is_recovering = self.index.live().borrow().is_recovering();
+        let checks =
+            files::checks(&self.publisher.own_files().check(depth), is_recovering, language);
+        Extended { base: examined.report(now(), language), more: checks.into() }
+    }
+}

@@ -1,0 +1,226 @@
+//! The state that all handlers share: the services of the node, its access rules and its limits.
+
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_core::federation::council::Council;
+use dela_core::files::cache::FileCache;
+use dela_core::harvest::source::Scheduler;
+use dela_core::links::Links;
+use dela_core::ops::health::DataFolder;
+use dela_core::ops::webhook::Notice;
+use dela_core::publish::inbox::Inbox;
+use dela_core::publish::{Publisher, Withdrawals};
+use dela_core::query::{Index, IndexError};
+use dela_core::reports::health::HealthReporter;
+use dela_core::site::Site;
+use dela_core::telemetry::Metrics;
+use dela_core::usage::UsageCounter;
+use dela_p2p::ws_inbound::Call;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use crate::access::Access;
+use crate::limits::Limits;
+use crate::response::cache::ResponseCache;
+use crate::session::{AnyWorkspace, Sessions};
+
+/// The state that all handlers share. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct App {
+    pub(crate) index: Index,
+    pub(crate) publisher: Publisher,
+    pub(crate) scheduler: Option<Scheduler>,
+    pub(crate) access: Access,
+    pub(crate) metrics: Metrics,
+    pub(crate) stop: CancellationToken,
+    pub(crate) limits: Arc<Limits>,
+    pub(crate) response_cache: ResponseCache,
+    pub(crate) sessions: Sessions<AnyWorkspace>,
+    pub(crate) withdrawals: Option<Withdrawals>,
+    pub(crate) council: Option<Council>,
+    pub(crate) file_cache: Option<FileCache>,
+    pub(crate) links: Option<Links>,
+    pub(crate) inbox: Option<Inbox>,
+    pub(crate) usage_counter: Option<UsageCounter>,
+    pub(crate) site: Arc<Site>,
+    pub(crate) folder: DataFolder,
+    pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
+}
+
+impl App {
+    /// Joins what the handlers share; when `stop` is cancelled, streams end.
+    pub fn new(
+        index: Index,
+        publisher: Publisher,
+        access: Access,
+        metrics: Metrics,
+        stop: CancellationToken,
+    ) -> Self {
+        Self {
+            index,
+            publisher,
+            scheduler: None,
+            access,
+            metrics,
+            stop,
+            limits: Arc::default(),
+            response_cache: ResponseCache::default(),
+            sessions: Sessions::default(),
+            withdrawals: None,
+            council: None,
+            file_cache: None,
+            links: None,
+            inbox: None,
+            usage_counter: None,
+            site: Arc::default(),
+            folder: DataFolder::default(),
+            inbound_peers: None,
+        }
+    }
+
+    /// Sets the agency's branding and its own pages in the web UI.
+    #[must_use]
+    pub fn with_site(self, site: Site) -> Self {
+        Self { site: Arc::new(site), ..self }
+    }
+
+    /// Enables imports from URLs and the harvesting of sources.
+    #[must_use]
+    pub fn with_scheduler(self, scheduler: Scheduler) -> Self {
+        Self { scheduler: Some(scheduler), ..self }
+    }
+
+    /// Includes the data folder in the health checks.
+    #[must_use]
+    pub fn with_data_folder(self, folder: DataFolder) -> Self {
+        Self { folder, ..self }
+    }
+
+    /// Accepts WebSocket connections from peers and passes them to the network.
+    #[must_use]
+    pub fn with_inbound_peers(self, inbound_peers: mpsc::Sender<Call>) -> Self {
+        Self { inbound_peers: Some(inbound_peers), ..self }
+    }
+
+    /// Enables serving other agencies' files from the cache.
+    #[must_use]
+    pub fn with_file_cache(self, file_cache: FileCache) -> Self {
+        Self { file_cache: Some(file_cache), ..self }
+    }
+
+    /// Enables the checking of this agency's links.
+    #[must_use]
+    pub fn with_links(self, links: Links) -> Self {
+        Self { links: Some(links), ..self }
+    }
+
+    /// Accepts submissions from the public.
+    #[must_use]
+    pub fn with_inbox(self, inbox: Inbox) -> Self {
+        Self { inbox: Some(inbox), ..self }
+    }
+
+    /// Sets the counter that records how data is used.
+    #[must_use]
+    pub fn with_usage_counter(self, usage_counter: Option<UsageCounter>) -> Self {
+        Self { usage_counter, ..self }
+    }
+
+    /// Enables the council's endpoints and pages, including motions and votes.
+    #[must_use]
+    pub fn with_council(self, council: Council) -> Self {
+        Self { council: Some(council), ..self }
+    }
+
+    /// Enables withdrawals from the web UI, with a delay in which they can be undone.
+    #[must_use]
+    pub fn with_withdrawals(self, withdrawals: Withdrawals) -> Self {
+        Self { withdrawals: Some(withdrawals), ..self }
+    }
+
+    /// Returns all notifications: urgent health alerts, then motions and applications.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the node's status cannot be read.
+    pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
+        self.reporter().waiting(language)
+    }
+
+    /// Returns the services that report the node's status and health.
+    pub(crate) fn reporter(&self) -> HealthReporter<'_> {
+        HealthReporter {
+            index: &self.index,
+            publisher: &self.publisher,
+            folder: &self.folder,
+            scheduler: self.scheduler.as_ref(),
+            council: self.council.as_ref(),
+            inbox: self.inbox.as_ref(),
+        }
+    }
+}
+
+/// The released names of the builder methods, which existing programs use.
+#[doc(hidden)]
+impl App {
+    /// An alias of [`Self::with_site`].
+    #[must_use]
+    pub fn looking_like(self, site: Site) -> Self {
+        self.with_site(site)
+    }
+
+    /// An alias of [`Self::with_scheduler`].
+    #[must_use]
+    pub fn keeping(self, scheduler: Scheduler) -> Self {
+        self.with_scheduler(scheduler)
+    }
+
+    /// An alias of [`Self::with_data_folder`].
+    #[must_use]
+    pub fn examining(self, folder: DataFolder) -> Self {
+        self.with_data_folder(folder)
+    }
+
+    /// An alias of [`Self::with_inbound_peers`].
+    #[must_use]
+    pub fn taking(self, inbound_peers: mpsc::Sender<Call>) -> Self {
+        self.with_inbound_peers(inbound_peers)
+    }
+
+    /// An alias of [`Self::with_file_cache`].
+    #[must_use]
+    pub fn copying(self, file_cache: FileCache) -> Self {
+        self.with_file_cache(file_cache)
+    }
+
+    /// An alias of [`Self::with_links`].
+    #[must_use]
+    pub fn linking(self, links: Links) -> Self {
+        self.with_links(links)
+    }
+
+    /// An alias of [`Self::with_inbox`].
+    #[must_use]
+    pub fn receiving(self, inbox: Inbox) -> Self {
+        self.with_inbox(inbox)
+    }
+
+    /// An alias of [`Self::with_usage_counter`].
+    #[must_use]
+    pub fn counting(self, usage_counter: Option<UsageCounter>) -> Self {
+        self.with_usage_counter(usage_counter)
+    }
+
+    /// An alias of [`Self::with_council`].
+    #[must_use]
+    pub fn governing(self, council: Council) -> Self {
+        self.with_council(council)
+    }
+
+    /// An alias of [`Self::with_withdrawals`].
+    #[must_use]
+    pub fn withdrawing(self, withdrawals: Withdrawals) -> Self {
+        self.with_withdrawals(withdrawals)
+    }
+}

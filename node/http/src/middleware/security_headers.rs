@@ -1,0 +1,47 @@
+//! Security headers: the content security policy (CSP), the referrer policy, and protection
+//! against framing, content sniffing and the caching of private pages.
+
+use axum::extract::Request;
+use axum::http::{HeaderName, HeaderValue, header};
+use axum::middleware::Next;
+use axum::response::Response;
+
+use crate::paths;
+
+/// What the page may load: its own script, style and pictures, and nothing else.
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
+     style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+/// A mark on a page that shows something to one who is signed in, and nobody else.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PrivatePage;
+
+/// Sets the headers that keep browsers from doing what they need not.
+pub(crate) async fn set(request: Request, next: Next) -> Response {
+    let is_shared = paths::is_behind_sign_in(request.uri().path());
+    let mut response = next.run(request).await;
+    let is_shared = is_shared || response.extensions().get::<PrivatePage>().is_some();
+    let is_page = response
+        .headers()
+        .get(header::CONTENT_TYPE)
+        .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
+    // A shared HTML file is no page of this site, and keeps its stricter policy.
+    let is_page = is_page && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
+    let headers = response.headers_mut();
+    let mut set = |name: HeaderName, value: &'static str| {
+        headers.insert(name, HeaderValue::from_static(value));
+    };
+    set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
+    set(header::REFERRER_POLICY, "no-referrer");
+    if is_shared {
+        // Kept by no cache, and its forms name where they come from: under
+        // `no-referrer` a browser sends `Origin: null`.
+        set(header::REFERRER_POLICY, "same-origin");
+        set(header::CACHE_CONTROL, "no-store");
+    }
+    if is_page {
+        set(header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY);
+        set(header::X_FRAME_OPTIONS, "DENY");
+    }
+    response
+}

@@ -1,0 +1,39 @@
+//! Session lookup: finds the web UI session that a request's cookie belongs to.
+
+use axum::http::HeaderMap;
+use axum::http::header::COOKIE;
+use dela_core::identity::tokens::TokenHolder;
+use dela_os::clock::now;
+
+use crate::app::App;
+use crate::session::{Secret, SessionKey};
+
+/// Returns the name of the cookie. It has the agency's id in it, because
+/// browsers do not tell the ports of a machine apart: two nodes on one would
+/// sign each other's people out.
+pub(crate) fn cookie_name(app: &App) -> String {
+    format!("dela-session-{}", app.index.own().short())
+}
+
+/// Finds the session that a request belongs to, as long as the token opens anything that it
+/// was begun with.
+pub(crate) fn session_of(
+    app: &App,
+    headers: &HeaderMap,
+) -> Option<(SessionKey, Secret, TokenHolder)> {
+    let cookie = cookie(headers, &cookie_name(app))?;
+    let (key, secret, token) = app.sessions.find(&cookie, now())?;
+    Some((key, secret, app.access.holder(&token)?))
+}
+
+/// Returns who asks, if they are signed in.
+pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
+    session_of(app, headers).map(|(.., holder)| holder)
+}
+
+/// Returns the value of a cookie.
+pub(crate) fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+    let lines = headers.get_all(COOKIE).into_iter().filter_map(|line| line.to_str().ok());
+    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.split_once('='));
+    pairs.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim().to_owned())
+}

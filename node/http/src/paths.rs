@@ -1,0 +1,96 @@
+//! Classification of request paths: admin pages and the roles they require, CKAN actions and file
+//! uploads. The middleware uses it before any handler runs.
+
+use axum::http::Method;
+use dela_protocol::api::Role;
+
+/// Returns whether a path belongs to what people sign in for.
+pub(crate) fn is_behind_sign_in(path: &str) -> bool {
+    path == "/share" || path.starts_with("/share/")
+}
+
+/// Returns whether the form of a path changes more than what lies on somebody's desk.
+pub(crate) fn changes_something(path: &str) -> bool {
+    const ON_THE_DESK: [&str; 6] = [
+        "/share/sign-in",
+        "/share/dataset",
+        "/share/dataset/check",
+        "/share/import/file",
+        "/share/import/address",
+        "/share/files/send",
+    ];
+    is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
+}
+
+/// Returns what role it takes to see a page behind the sign-in, or to send its form. What is
+/// not named here takes the most.
+pub(crate) fn required_role(method: &Method, path: &str) -> Role {
+    const SEEN: [&str; 6] = [
+        "/share",
+        "/share/datasets",
+        "/share/sources",
+        "/share/links",
+        "/share/notes",
+        "/share/health",
+    ];
+    const PUBLISHING: [&str; 11] = [
+        "/share/trash",
+        "/share/dataset",
+        "/share/withdraw",
+        "/share/undo",
+        "/share/resume",
+        "/share/files",
+        "/share/import",
+        "/share/sources",
+        "/share/links",
+        "/share/notes",
+        "/share/note",
+    ];
+    let is_within = |begin: &&str| {
+        path.strip_prefix(*begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    };
+    if path == "/share/sign-out" || method.is_safe() && SEEN.contains(&path) {
+        Role::Read
+    } else if PUBLISHING.iter().any(is_within) {
+        Role::Publish
+    } else {
+        Role::Govern
+    }
+}
+
+/// Returns whether a path is a CKAN action: what other sites may ask with POST,
+/// because nothing is changed by it.
+pub(crate) fn is_ckan_action(path: &str) -> bool {
+    path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
+}
+
+/// Returns whether this is where files are sent, which are written to the disk as they come.
+pub(crate) fn takes_files(path: &str) -> bool {
+    path.starts_with("/api/v1/datasets/") && path.ends_with("/files")
+        || path.starts_with("/api/v1/uploads/")
+        || path == "/share/files/send"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_not_known_takes_the_most() {
+        let (get, post) = (Method::GET, Method::POST);
+        for (method, path, role) in [
+            (&get, "/share", Role::Read),
+            (&get, "/share/sources", Role::Read),
+            (&post, "/share/sign-out", Role::Read),
+            (&post, "/share/sources", Role::Publish),
+            (&post, "/share/import/do", Role::Publish),
+            (&get, "/share/dataset", Role::Publish),
+            (&post, "/share/datasets", Role::Govern),
+            (&get, "/share/federation", Role::Govern),
+            (&post, "/share/access/add", Role::Govern),
+            (&get, "/share/linksandmore", Role::Govern),
+        ] {
+            assert_eq!(required_role(method, path), role, "{method} {path}");
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! The router: all routes with their timeouts, and the order of the middleware.
+
+use core::time::Duration;
+
+use axum::Router;
+use axum::http::StatusCode;
+use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::get;
+use dela_core::harvest::source;
+use tower::ServiceBuilder;
+use tower_http::catch_panic::CatchPanicLayer;
+use tower_http::timeout::TimeoutLayer;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::api::{
+    agencies, check, council, dataset_table, datasets, events, federation, files, health, hidden,
+    imports, links, nodes, notes, openapi, operations, own_records, peers, publish, quality, rdf,
+    rows, sources, statistics, status, tokens, trash, uploads, usage,
+};
+use crate::app::App;
+use crate::compat::{ckan, data_json, rowstore};
+use crate::feeds::{atom, hydra, ldes, sitemap};
+use crate::limits::IMPORT_TIMEOUT;
+use crate::middleware::{auth, cors, request_context, request_log, security_headers, websocket};
+use crate::{error, middleware, ui};
+
+mod description;
+
+/// The request timeout. A search over a million records takes tens of milliseconds, so a request
+/// that runs this long is stuck.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long it may take where the node fetches it: as long as reading an
+/// address may, so that who waits hears how it went, and an import beside.
+const RUN_TIMEOUT: Duration = source::READ_MAX.saturating_add(IMPORT_TIMEOUT);
+
+/// Returns the routes of the API, with their description.
+fn api_routes() -> OpenApiRouter<App> {
+    let slow = OpenApiRouter::new()
+        .routes(routes!(imports::import))
+        .routes(routes!(check::check))
+        .routes(routes!(files::put, files::remove))
+        .routes(routes!(sources::run, sources::cancel))
+        .routes(routes!(sources::accept))
+        .routes(routes!(own_records::export_records))
+        .merge(trash::routes())
+        .merge(
+            OpenApiRouter::new()
+                .routes(routes!(uploads::begin, uploads::tus_options))
+                .routes(routes!(uploads::offset, uploads::append_upload, uploads::abort_upload))
+                .layer(from_fn(uploads::speak_tus)),
+        )
+        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT));
+    let quick = OpenApiRouter::new()
+        .routes(routes!(status::status))
+        .routes(routes!(health::health))
+        .routes(routes!(datasets::search, publish::publish))
+        .routes(routes!(dataset_table::table))
+        .routes(routes!(datasets::dataset, publish::withdraw))
+        .routes(routes!(publish::withdraw_all))
+        .routes(routes!(rows::rows))
+        .routes(routes!(rowstore::rows))
+        .routes(routes!(rowstore::form))
+        .routes(routes!(files::file))
+        .routes(routes!(datasets::proof))
+        .routes(routes!(datasets::record))
+        .routes(routes!(quality::quality))
+        .routes(routes!(quality::dataset_quality))
+        .routes(routes!(sources::sources, sources::add))
+        .routes(routes!(sources::source, sources::change, sources::remove))
+        .routes(routes!(links::links, links::set_link_checking))
+        .routes(routes!(agencies::agencies))
+        .routes(routes!(agencies::agency))
+        .routes(routes!(agencies::catalogue))
+        .routes(routes!(peers::peers))
+        .routes(routes!(nodes::nodes))
+        .merge(notes::routes())
+        .routes(routes!(events::events))
+        .routes(routes!(events::latest))
+        .routes(routes!(federation::federation))
+        .routes(routes!(hidden::list))
+        .routes(routes!(hidden::hide, hidden::unhide))
+        .routes(routes!(council::council))
+        .routes(routes!(council::acts))
+        .routes(routes!(council::card))
+        .routes(routes!(council::motion))
+        .routes(routes!(council::vote))
+        .routes(routes!(council::resignation))
+        .routes(routes!(council::key))
+        .routes(routes!(council::invitation))
+        .routes(routes!(council::domain))
+        .routes(routes!(council::policy, council::set_policy))
+        .routes(routes!(council::join))
+        .routes(routes!(council::found))
+        .merge(figures())
+        .merge(tokens::api())
+        .routes(routes!(description::openapi))
+        .routes(routes!(rdf::own_catalogue))
+        .routes(routes!(data_json::data_json))
+        .routes(routes!(hydra::pages))
+        .routes(routes!(ldes::root))
+        .routes(routes!(operations::healthz))
+        .routes(routes!(operations::readyz))
+        .routes(routes!(operations::metrics))
+        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
+    OpenApiRouter::with_openapi(openapi::frame()).merge(slow).merge(quick)
+}
+
+/// Returns the routes of what is counted.
+fn figures() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(statistics::insight))
+        .routes(routes!(statistics::agencies))
+        .routes(routes!(usage::counts))
+        .routes(routes!(usage::searches))
+        .routes(routes!(usage::days))
+}
+
+/// Returns the router of the whole HTTP side.
+pub fn router(app: App) -> Router {
+    let (api, _) = api_routes().split_for_parts();
+    let by_extension = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
+        router.route(&format!("/catalog.{extension}"), get(hydra::pages))
+    });
+    let page = by_extension
+        .route("/feed/{part}", get(ldes::part))
+        .route("/.well-known/dela.json", get(council::well_known))
+        .route("/robots.txt", get(sitemap::robots))
+        .route("/sitemap.xml", get(sitemap::index))
+        .route("/sitemap/{part}", get(sitemap::part))
+        .route("/", get(ui::start))
+        .route("/search", get(ui::search))
+        .route("/dataset/{id}", get(ui::dataset_or_graph))
+        .route("/dataset/{id}/table", get(ui::table))
+        .route("/notes", get(ui::notes))
+        .route("/note/{id}", get(ui::note))
+        .route("/agencies", get(ui::agency_list))
+        .route("/agency/{id}", get(ui::agency))
+        .route("/agency/{id}/year", get(ui::year))
+        .route("/agency/{id}/year.svg", get(ui::year_picture))
+        .route("/federation", get(ui::federation))
+        .route("/federation/council", get(ui::council))
+        .route("/insight", get(ui::insight))
+        .route("/insight/agencies", get(ui::side_by_side))
+        .route("/insight/uses", get(ui::uses))
+        .route("/insight/sought", get(ui::sought))
+        .route("/insight/{table}", get(statistics::table))
+        .route("/quality", get(ui::quality))
+        .route("/sources", get(ui::sources))
+        .route("/about", get(ui::about))
+        .route("/accessibility", get(ui::accessibility))
+        .route("/privacy", get(ui::privacy))
+        .route("/style.css", get(ui::style))
+        .route("/script.js", get(ui::script))
+        .route("/icon.svg", get(ui::icon))
+        .route("/logo", get(ui::logo))
+        .merge(ui::share_routes())
+        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT))
+        .merge(
+            ui::share_slow_routes()
+                .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, IMPORT_TIMEOUT)),
+        );
+    let roles: auth::RoleLookup = description::requirement;
+    let outside = ServiceBuilder::new()
+        .layer(from_fn_with_state(app.clone(), request_log::trace))
+        .layer(from_fn(security_headers::set))
+        .layer(from_fn(cors::allow_public_reads))
+        .layer(from_fn(error::explain))
+        .layer(CatchPanicLayer::custom(|_| error::panicked()))
+        .layer(from_fn_with_state(app.clone(), auth::check_host))
+        .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
+        .layer(from_fn_with_state((app.clone(), roles), auth::authorise))
+        .layer(from_fn_with_state(app.clone(), middleware::usage::count))
+        .layer(from_fn_with_state(app.clone(), websocket::take_calls));
+    let others = ckan::routes()
+        .merge(atom::routes())
+        .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
+    api.merge(page).merge(others).fallback(nothing_there).layer(outside).with_state(app)
+}
+
+/// Returns the description of the API.
+pub fn api_description() -> utoipa::openapi::OpenApi {
+    openapi::narrow(api_routes().into_openapi())
+}
+
+async fn nothing_there(visit: ui::PageRequest) -> Response {
+    ui::nothing_there(&visit).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())
+}

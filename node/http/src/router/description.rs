@@ -1,0 +1,153 @@
+//! The finished OpenAPI document: the endpoint that serves it, and the roles that it declares.
+//!
+//! Invariant: the role that the document lists for an operation is the role that is enforced
+//! ([`requirement`]).
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use axum::http::Method;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse as _, Response};
+use dela_protocol::api::Role;
+
+use super::api_description;
+use crate::middleware::auth::RouteRequirement;
+
+/// The description as JSON, made once.
+static TEXT: LazyLock<String> =
+    LazyLock::new(|| api_description().to_pretty_json().unwrap_or_default() + "\n");
+
+/// What each request takes, by its path and method.
+static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = LazyLock::new(|| {
+    let description = serde_json::to_value(api_description()).unwrap_or_default();
+    let mut demands = BTreeMap::new();
+    for (path, item) in description["paths"].as_object().into_iter().flatten() {
+        for (method, operation) in item.as_object().into_iter().flatten() {
+            if let Some(demanded) = operation.get("security") {
+                let role = demanded[0]["token"][0].as_str().and_then(|role| role.parse().ok());
+                // What cannot be read takes the most.
+                let role = role.unwrap_or(Role::Govern);
+                let parameters = operation["parameters"].as_array();
+                let has_dry_run =
+                    parameters.into_iter().flatten().any(|one| one["name"] == "dry_run");
+                demands
+                    .insert((path.clone(), method.clone()), RouteRequirement { role, has_dry_run });
+            }
+        }
+    }
+    demands
+});
+
+/// Returns what a request takes; nothing, where everybody may ask.
+pub(crate) fn requirement(method: &Method, path: &str) -> Option<RouteRequirement> {
+    let of =
+        |method: &str| REQUIREMENTS.get(&(path.to_owned(), method.to_ascii_lowercase())).copied();
+    of(method.as_str()).or_else(|| of("get").filter(|_| method == Method::HEAD))
+}
+
+/// Get this OpenAPI document
+#[utoipa::path(
+    get,
+    path = "/api/v1/openapi.json",
+    operation_id = "openapi",
+    tag = "node",
+    responses((status = 200, body = Object, description = "The document, in OpenAPI 3.1"))
+)]
+pub(crate) async fn openapi() -> Response {
+    ([(CONTENT_TYPE, "application/json")], TEXT.as_str()).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Requests with these methods that change nothing, or nothing of the agency's.
+    const OPEN: [(&str, &str); 2] = [
+        // Reads a file that is sent; where it has the node ask an address, it looks for itself.
+        ("/api/v1/check", "post"),
+        // Tells what can be sent.
+        ("/api/v1/uploads", "options"),
+    ];
+
+    /// Returns every operation in the document, labelled with its method and path.
+    fn operations(document: &serde_json::Value) -> Vec<(String, &serde_json::Value)> {
+        let mut operations = Vec::new();
+        for (path, item) in document["paths"].as_object().unwrap() {
+            for (method, operation) in item.as_object().unwrap() {
+                operations.push((format!("{method} {path}"), operation));
+            }
+        }
+        assert!(!operations.is_empty());
+        operations
+    }
+
+    /// Returns the target of every `$ref` in a value.
+    fn references(value: &serde_json::Value) -> Vec<&str> {
+        match value {
+            serde_json::Value::Object(fields) => {
+                let own = fields.get("$ref").and_then(serde_json::Value::as_str);
+                own.into_iter().chain(fields.values().flat_map(references)).collect()
+            }
+            serde_json::Value::Array(elements) => elements.iter().flat_map(references).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    #[test]
+    fn operation_ids_are_unique() {
+        let document = serde_json::to_value(api_description()).unwrap();
+        let mut seen = BTreeMap::new();
+        for (label, operation) in operations(&document) {
+            let id = operation["operationId"].as_str().unwrap();
+            assert_eq!(seen.insert(id, label.clone()), None, "{label} reuses the id {id}");
+        }
+    }
+
+    #[test]
+    fn every_reference_resolves() {
+        let document = serde_json::to_value(api_description()).unwrap();
+        let targets = references(&document);
+        assert!(targets.contains(&"#/components/schemas/Problem"));
+        for target in targets {
+            let found = target.strip_prefix('#').and_then(|pointer| document.pointer(pointer));
+            assert!(found.is_some(), "{target} is not defined");
+        }
+    }
+
+    /// OpenAPI 3.1 requires the description, and utoipa omits it unless it is set.
+    #[test]
+    fn every_response_has_a_description() {
+        let document = serde_json::to_value(api_description()).unwrap();
+        for (label, operation) in operations(&document) {
+            for (status, response) in operation["responses"].as_object().unwrap() {
+                assert!(response["description"].is_string(), "{label}: {status} has none");
+            }
+        }
+    }
+
+    #[test]
+    fn whatever_changes_something_takes_a_role_that_is_written_there() {
+        let description = serde_json::to_value(api_description()).unwrap();
+        let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
+        for (path, item) in description["paths"].as_object().unwrap() {
+            for (method, operation) in item.as_object().unwrap() {
+                let what = format!("{method} {path}");
+                let is_open = ["get", "head"].contains(&method.as_str())
+                    || OPEN.contains(&(path.as_str(), method.as_str()));
+                let Some(demanded) = operation.get("security") else {
+                    assert!(is_open, "{what} takes no role: name one with `security`");
+                    continue;
+                };
+                let role = demanded[0]["token"][0].as_str().unwrap_or_default();
+                assert!(roles.contains(&role), "{what}: {role:?} is none of {roles:?}");
+                let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes()).unwrap();
+                assert_eq!(requirement(&method, path).unwrap().role.name(), role, "{what}");
+            }
+        }
+        let health = requirement(&Method::HEAD, "/api/v1/health").unwrap();
+        assert_eq!(health, RouteRequirement { role: Role::Read, has_dry_run: false });
+        assert!(requirement(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
+        assert_eq!(requirement(&Method::GET, "/api/v1/datasets"), None);
+    }
+}
