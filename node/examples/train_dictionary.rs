@@ -3,7 +3,7 @@
 //! `cargo run -p dela-node --example train_dictionary -- FILE`
 //!
 //! Never change a dictionary that existing stores use. Add a better one as a new file in
-//! `node/src/storage/`, with a new codec number in `storage/compression.rs`.
+//! `node/store/src/`, with a new codec number in `storage/compression.rs`.
 
 use std::error::Error;
 use std::path::PathBuf;

@@ -49,9 +49,10 @@ fn code(text: &str) -> String {
 
 /// Returns the first segment of each path that starts with `prefix`, also inside braces.
 fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
-    let paths = Regex::new(&format!(r"(?:^|[^:\w]){prefix}(\w+|\{{[^;]*\}};)")).unwrap();
-    let segments = Regex::new(r"(?:^|[{,])\s*(\w+)").unwrap();
-    let nested = Regex::new(r"::\{[^{}]*\}").unwrap();
+    let paths = Regex::new(&format!(r"(?:^|[^:\w]){prefix}(\w+|\{{[^;]*\}};)"))
+        .expect("the pattern is valid");
+    let segments = Regex::new(r"(?:^|[{,])\s*(\w+)").expect("the pattern is valid");
+    let nested = Regex::new(r"::\{[^{}]*\}").expect("the pattern is valid");
     let mut names = BTreeSet::new();
     for path in paths.captures_iter(code) {
         let flat = nested.replace_all(&path[1], "");
@@ -122,7 +123,7 @@ fn large_libraries_stay_in_one_place() {
     let is_source = |path: &str| path.starts_with("node/") && path.contains("/src/");
     let sources: Vec<_> = rust_files().filter(|file| is_source(&file.path)).collect();
     for (library, home) in CONFINED {
-        let usage = Regex::new(&format!(r"(?:^|[^:\w]){library}::")).unwrap();
+        let usage = Regex::new(&format!(r"(?:^|[^:\w]){library}::")).expect("the pattern is valid");
         let candidates = sources.iter().filter(|file| file.text.contains(library));
         let users: Vec<_> = candidates.filter(|file| usage.is_match(&code(&file.text))).collect();
         assert!(!users.is_empty(), "nothing uses {library}");
@@ -140,7 +141,7 @@ fn packages(arguments: &[&str]) -> BTreeSet<String> {
         .args(arguments)
         .current_dir(root())
         .output()
-        .unwrap();
+        .expect("cargo runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8_lossy(&output.stdout);
     text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()

@@ -177,7 +177,7 @@ pub struct Metrics {
     sources: SourceGauges,
 }
 
-/// Which source; there are at most [`crate::source::SOURCES_MAX`].
+/// Which source; there are at most [`crate::harvest::source::SOURCES_MAX`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct OfSource {
     source: String,

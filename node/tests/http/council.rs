@@ -338,7 +338,7 @@ async fn an_invitation_says_where_to_go_and_moving_is_asked_for_once() {
         // It has a peer, and so needs no others.
         ("dela:test?peer=/ip4/192.0.2.99/tcp/4801", StatusCode::CONFLICT, "already"),
         ("nothing", StatusCode::UNPROCESSABLE_ENTITY, "is not an invitation"),
-        ("dela:x?peer=nowhere", StatusCode::UNPROCESSABLE_ENTITY, "nowhere is not the address"),
+        ("dela:x?peer=nowhere", StatusCode::UNPROCESSABLE_ENTITY, "nowhere is not a valid peer"),
     ];
     for (invitation, wanted, word) in refused {
         let join = format!(r#"{{"invitation": "{invitation}"}}"#);

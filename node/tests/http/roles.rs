@@ -132,7 +132,7 @@ async fn a_read_token_sees_nothing_of_unpublished_submissions() {
     assert!(health.contains("No question has waited a week"), "{health}");
     let publisher = Browser::sign_in_with(&node, &publish).await;
     assert!(publisher.get("/share/notes").await.text().contains("Min färdtjänst"));
-    assert!(questions(&publish).await.message.contains("answer: 1,"));
+    assert!(questions(&publish).await.message.contains("reply: 1."));
 }
 
 #[tokio::test]

@@ -161,7 +161,7 @@ fn neither_a_redirect_nor_another_host_leads_inside() {
         _ => redirect(307, "http://localhost/"),
     });
     for (path, reason) in [
-        ("/metadata", "not in `source_networks`"),
+        ("/metadata", "not listed in `source_networks`"),
         ("/file", "it is not a valid URL"),
         // Listed, but not what the source names.
         ("/other", "localhost"),
