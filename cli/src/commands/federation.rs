@@ -160,7 +160,7 @@ struct RevokeArgs {
     /// Choose what happens to the member's records
     #[arg(long, value_name = "ACTION")]
     records: RecordDisposition,
-    /// Name the member that takes over its work
+    /// Name the member to show as its successor
     #[arg(long, value_name = "AGENCY")]
     successor: Option<String>,
     #[command(flatten)]
@@ -176,7 +176,7 @@ struct RevokeArgs {
 #[derive(Debug, Args)]
 struct ResignArgs {
     /// Resign even if the council could no longer make decisions, or your agency has voted for
-    /// another amendment that can still pass
+    /// a charter amendment that can still pass
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]
@@ -233,7 +233,7 @@ struct AmendArgs {
     /// Set the number of votes needed to amend the charter
     #[arg(long, value_name = "N")]
     amend: Option<u16>,
-    /// Allow or forbid non-members' nodes to fetch records and files; either way, each member's web
+    /// Set whether non-members' nodes may fetch records and files; either way, each member's web
     /// UI and HTTP API serve them to anyone who can connect
     #[arg(long, value_name = "BOOL")]
     guests_read: Option<bool>,

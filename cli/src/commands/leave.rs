@@ -24,7 +24,7 @@ use crate::output::{Output, clean, count};
 #[derive(Debug, Args)]
 pub(crate) struct LeaveArgs {
     /// Leave even if the council could no longer make decisions, or your agency has voted for
-    /// another amendment that can still pass
+    /// a charter amendment that can still pass
     #[arg(long, alias = "anyway")]
     force: bool,
     #[command(flatten)]

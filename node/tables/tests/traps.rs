@@ -61,7 +61,7 @@ const TRAPS: [Trap; 59] = [
     ("a column without a name", b"a;;c\n1;2;3\n", &["-", "a|column_2|c", "1|2|3"], "no name"),
     ("a delimiter too many", b"a;b;\n1;2;\n3;4;\n", &["-", "a|b", "1|2", "3|4"], ""),
     ("rows of uneven length", b"a;b;c\n1\n1;2;3;4\n1;2;3\n", &["-", "a|b|c|column_4", "1|||", "1|2|3|4", "1|2|3|"], "no name"),
-    ("no names", b"0164;x;2,5\n0165;y;3,5\n", &["-", "column_1|column_2|column_3", "0164|x|2,5", "0165|y|3,5"], "names"),
+    ("no names", b"0164;x;2,5\n0165;y;3,5\n", &["-", "column_1|column_2|column_3", "0164|x|2,5", "0165|y|3,5"], "No header row"),
     ("years as names", b"Kommun;2022;2023\nX;5;6\nY;7;8\n", &["-", "Kommun|2022|2023", "X|5|6", "Y|7|8"], ""),
     ("one column", b"Namn\nX\nY\n", &["-", "Namn", "X", "Y"], "only one column"),
     ("one row", b"a;b\n", &["-", "a|b"], ""),

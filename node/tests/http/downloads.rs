@@ -90,10 +90,7 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let checked = browser.post("/share/dataset/check?lang=en", &fields).await.text();
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     for page in [checked, browser.follow(&sent).await.text()] {
-        assert!(
-            page.contains("class=\"score\"") && !page.contains("+20 Download URL"),
-            "{page}"
-        );
+        assert!(page.contains("class=\"score\"") && !page.contains("+20 Download URL"), "{page}");
     }
 }
 

@@ -14,7 +14,7 @@ use crate::output::{Output, Terminal, clean, number};
 
 #[derive(Debug, Args)]
 pub(in crate::commands) struct ConfirmArgs {
-    /// Skip the confirmation prompt (there is none without a terminal)
+    /// Skip the confirmation prompt; without a terminal, the command proceeds without one
     #[arg(long)]
     yes: bool,
 }

@@ -1,4 +1,5 @@
-//! The harvest schedule: intervals with jitter, and retry with exponential backoff.
+//! Scheduling for sources and link checks: intervals with jitter, and retry with exponential
+//! backoff.
 //!
 //! Invariant: regardless of failures and clock changes, a source that is not paused is harvested
 //! again within its interval. If the interval is shorter than a day, the server can extend the wait
