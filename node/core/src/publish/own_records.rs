@@ -187,7 +187,7 @@ impl Restored {
     }
 
     /// Loads the records into the store unchanged, if they are whole and valid here and the
-    /// store has nothing of the agency. Otherwise [`Self::statements`] signs them again.
+    /// store has nothing of the agency. Otherwise `statements` signs them again.
     pub fn load(&self, store: &mut SledStore) -> Result<(), StoreError> {
         let held = store.reader().catalogue(&self.agency.id());
         let is_empty = held.is_none_or(|it| it.cursor == Position::START && it.claimed.is_none());

@@ -7,7 +7,7 @@
 //! Invariants:
 //! - A script on any site can read anything that is public, in every way that the path supports.
 //! - No response allows a method that changes data. A cross-site write that needs no preflight is
-//!   rejected by [`limit_per_client`](super::request_context::within_share).
+//!   rejected by [`limit_per_client`](super::request_context::limit_per_client).
 
 use axum::extract::Request;
 use axum::http::header::{
