@@ -95,7 +95,7 @@ pub(super) const MOVED_MODULES: &[(&str, &str)] = &[
     ("http::page::start", "dela_http::ui::public::start"),
     ("http::page::table", "dela_http::ui::public::table"),
     ("http::page::theme", "dela_http::ui::components::theme_icon"),
-    ("http::page::trend", "dela_http::ui::components::trend"),
+    ("http::page::trend", "dela_core::reports::trend"),
     ("http::page::words", "dela_http::ui::i18n"),
     ("http::page::words::share", "dela_http::ui::i18n::admin"),
     ("http::page::year", "dela_http::ui::public::annual_report"),
