@@ -39,7 +39,7 @@ pub struct Cluster {
 impl Cluster {
     /// Starts a node for each agency, with its data in `folder`, or in a
     /// temporary folder that goes with the cluster. `program` is
-    /// `dela-testnet`, which runs each of them.
+    /// `dela-testnet`, which runs each of them. Returns when every node may publish.
     pub fn start(
         program: &Path,
         samples: Vec<Sample>,
@@ -49,6 +49,10 @@ impl Cluster {
         cluster.start_all()?;
         for index in 0..cluster.members.len() {
             cluster.wait_for_peers(index)?;
+            // A node with data from an earlier run needs a peer's confirmation first.
+            cluster.wait_for(index, "a node to be allowed to publish", |status| {
+                status.recovery.is_none()
+            })?;
         }
         Ok(cluster)
     }

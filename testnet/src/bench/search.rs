@@ -90,7 +90,7 @@ fn compare(
     }
     let row = |what: &str, unit, values| Row::new(NAME, format!("{what}, {how}"), unit, values);
     Ok(vec![
-        row("p99 / tantivy's p99", Unit::Ratio, ratios).at_most(2.0),
+        row("p99 / tantivy's p99", Unit::Ratio, ratios).at_most(1.5),
         row("p99", Unit::Milliseconds, ours),
         row("tantivy's p99", Unit::Milliseconds, theirs),
     ])

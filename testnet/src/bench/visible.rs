@@ -57,7 +57,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             Unit::Milliseconds,
             medians,
         )
-        .at_most(100.0),
+        .at_most(50.0),
         Row::new(
             NAME,
             "from publish to another node's search, maximum",
