@@ -48,28 +48,27 @@ pub use uploads::{Begun, PutOptions};
 
 use crate::format::InputFormat;
 
-/// How long a node may take to accept a connection: across the world it is half
-/// a second.
+/// The connect timeout. Even an intercontinental connection takes only half a second.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a node may take to begin its answer. It answers in milliseconds;
-/// what takes a minute has failed.
+/// The timeout for the start of a response. A node normally responds in milliseconds, so a request
+/// that takes a minute has failed.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long a node may take to read and sign a whole catalogue: a thousand
-/// datasets take seconds, 64 MiB a few minutes. Where it fetches the catalogue
-/// itself it gives up after fifty minutes, and then says so.
+/// The timeout for parsing and signing a whole catalogue. A thousand datasets take seconds, and 64
+/// MiB a few minutes. A node that fetches the catalogue itself returns an error after fifty
+/// minutes.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
-/// How long an answer may pause between two reads.
+/// The timeout between two reads of a response.
 const PAUSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The longest JSON answer read: a page of 100 datasets with descriptions in
-/// full is some 2 MiB, a proof with all its statements 1 MiB.
+/// The maximum size of a JSON response. A page of 100 datasets with full descriptions is about 2
+/// MiB, and a proof with all its statements 1 MiB.
 const JSON_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// From this length on, the node is asked whether it wants a body before it is
-/// sent, so that a refusal is heard and not drowned.
+/// Bodies of at least this size are sent with `Expect: 100-continue`, so that the client receives
+/// an early error response instead of a broken connection.
 const ASK_FIRST_BYTES: u64 = 1024 * 1024;
 
 /// The body of a POST or PUT that has none. It is sent with `Content-Length: 0`, whereas `()` is
@@ -85,13 +84,13 @@ pub struct Client {
     unknown: Option<UnknownValueLog>,
 }
 
-/// What a node answered: the value, and its own JSON.
+/// A decoded response, with the original JSON.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer<T> {
     /// The decoded response. An enum value that this version does not know is replaced by a
     /// placeholder: check [`Answer::unknown_values`] before relying on one.
     pub value: T,
-    /// The answer as the node wrote it, with what later versions have added.
+    /// The JSON as the node sent it, including fields that later versions have added.
     pub json: String,
 }
 
@@ -111,17 +110,17 @@ impl<T> Answer<T> {
     }
 }
 
-/// RDF on its way to a node.
+/// An RDF document to upload.
 pub struct Upload<'a> {
-    /// The bytes.
+    /// The request body.
     pub body: &'a mut dyn Read,
-    /// How many there are.
+    /// The length in bytes.
     pub bytes: u64,
-    /// Their media type.
+    /// The media type.
     pub media_type: &'a str,
-    /// Their form, if it was said and not guessed.
+    /// The format, if the user specified it.
     pub format: Option<InputFormat>,
-    /// What relative IRIs are resolved against.
+    /// The base for resolving relative IRIs.
     pub base: Option<&'a str>,
 }
 
@@ -134,8 +133,8 @@ impl core::fmt::Debug for Upload<'_> {
     }
 }
 
-/// Reads from the node, and says so when that fails: whoever copies it on must
-/// not take it for a failure to write.
+/// A reader of a response body that marks its errors as the node's, so that code that copies the
+/// body does not report them as write errors.
 struct ResponseReader<R> {
     body: R,
     node: String,
@@ -151,7 +150,7 @@ impl<R: Read> Read for ResponseReader<R> {
 }
 
 impl Client {
-    /// Makes a client of the node at `node`; does not talk to it yet.
+    /// Creates a client for the node at `node`, without connecting to it.
     pub fn new(node: NodeAddress) -> Self {
         let mut config = Agent::config_builder()
             .user_agent(concat!("dela/", env!("CARGO_PKG_VERSION")))
@@ -172,7 +171,7 @@ impl Client {
         self
     }
 
-    /// Takes the token for writing from there instead of looking for it.
+    /// Sets the source of the token, instead of finding it automatically.
     #[must_use]
     pub fn with_token(mut self, token: TokenSource) -> Self {
         self.token = token;
@@ -253,7 +252,7 @@ impl Client {
         configured.run().map_err(|error| self.failure(&error))
     }
 
-    /// Tells apart "nobody there", "not a node" and "went away".
+    /// Classifies a transport error: unreachable, not a node, or interrupted.
     fn failure(&self, error: &ureq::Error) -> ClientError {
         let node = self.node.to_string();
         match error {
@@ -295,7 +294,7 @@ impl Client {
         Ok(value)
     }
 
-    /// Passes a response with that media type; any other is a refusal.
+    /// Returns an error unless the response is successful and has this media type.
     fn expect(&self, response: &mut Response<Body>, expected: &str) -> Result<(), ClientError> {
         if response.status().is_success() && media_type(response) == expected {
             return Ok(());
@@ -336,7 +335,7 @@ const fn is_broken_off(kind: std::io::ErrorKind) -> bool {
     matches!(kind, BrokenPipe | ConnectionAborted | ConnectionReset | UnexpectedEof)
 }
 
-/// Says what happened on the network in words of people.
+/// Describes a network error in plain words.
 pub(crate) fn plain(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Io(io) => match io.kind() {

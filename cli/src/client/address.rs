@@ -10,17 +10,16 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-/// The base URL of a node: scheme, host and port, and a path where the node is
-/// served below one.
+/// The base URL of a node: its scheme, host and port, and an optional path prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeAddress {
-    /// Without a slash at its end.
+    /// The URL, without a trailing slash.
     base: String,
     host: String,
     encrypted: bool,
 }
 
-/// Why a text is not the address of a node.
+/// The reason why a string is not a valid node URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}; expected a URL such as http://127.0.0.1:4800")]
 pub struct AddressError {
@@ -42,12 +41,12 @@ impl NodeAddress {
         }
     }
 
-    /// Returns whether requests to it are encrypted.
+    /// Returns whether requests to the node use HTTPS.
     pub const fn is_encrypted(&self) -> bool {
         self.encrypted
     }
 
-    /// Returns the URL of a path below the node, with a query.
+    /// Returns the URL of a path on the node, with a query string.
     pub(crate) fn url(&self, path: &[&str], query: &[(&str, &str)]) -> String {
         let mut url = self.base.clone();
         for segment in path {

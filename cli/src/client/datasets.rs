@@ -8,31 +8,31 @@ use ureq::http::{Request, StatusCode, header};
 use super::{Answer, Client, ClientError, ResponseReader, media_type};
 use crate::format::{OutputFormat, Profile};
 
-/// The longest signed record read: twice what the protocol allows, so that a
-/// node that breaks the rule is found out by whoever checks the record.
+/// The maximum size of a downloaded signed record. It is twice the protocol's limit, so that an
+/// oversized record is reported by validation and not as a failed download.
 const RECORD_BYTES_MAX: u64 = 2 * dela_protocol::limits::RECORD_BYTES_MAX as u64;
 
-/// What to look for, as `GET /api/v1/datasets` takes it.
+/// The parameters of a search with `GET /api/v1/datasets`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SearchQuery {
-    /// The words; none finds everything.
+    /// The search words. An empty query matches everything.
     pub words: String,
-    /// Filters: the name of a facet and a value. Several of one facet widen,
-    /// those of different facets narrow.
+    /// The filters, as pairs of a facet name and a value. Values of the same facet are combined
+    /// with OR, and different facets with AND.
     pub filters: Vec<(&'static str, String)>,
-    /// The order; the node's own where it is `None`.
+    /// The sort order, or `None` for the node's default.
     pub sort: Option<&'static str>,
-    /// How many on a page.
+    /// The page size.
     pub limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
+    /// The pagination cursor: `next` of the previous page.
     pub after: Option<String>,
 }
 
-/// RDF on its way from a node.
+/// A streaming download from a node.
 pub struct Rdf {
-    /// The bytes, as they come.
+    /// The response body.
     pub body: Box<dyn Read + Send>,
-    /// How many there are, if the node said so.
+    /// The length in bytes, if the node sent it.
     pub bytes: Option<u64>,
 }
 
@@ -43,7 +43,7 @@ impl core::fmt::Debug for Rdf {
 }
 
 impl Client {
-    /// `GET /api/v1/datasets`: searches.
+    /// `GET /api/v1/datasets`: searches the datasets.
     pub fn search(&self, query: &SearchQuery) -> Result<Answer<SearchPage>, ClientError> {
         let limit = query.limit.map(|limit| limit.to_string());
         let mut parameters = Vec::new();
@@ -57,23 +57,22 @@ impl Client {
         self.get(&["datasets"], &parameters)
     }
 
-    /// `GET /api/v1/datasets?iri=`: the datasets with that IRI, seldom more
-    /// than one.
+    /// `GET /api/v1/datasets?iri=`: returns the datasets with this IRI, usually only one.
     pub fn datasets_with_iri(&self, iri: &str) -> Result<Answer<SearchPage>, ClientError> {
         self.get(&["datasets"], &[("iri", iri)])
     }
 
-    /// `GET /api/v1/datasets/{id}`: one dataset, by its id or its beginning.
+    /// `GET /api/v1/datasets/{id}`: returns one dataset, by its id or an id prefix.
     pub fn dataset(&self, id: &str) -> Result<Answer<DatasetView>, ClientError> {
         self.get(&["datasets", id], &[])
     }
 
-    /// `GET /api/v1/datasets/{id}/proof`: what proves who published it.
+    /// `GET /api/v1/datasets/{id}/proof`: returns the proof of who published a dataset.
     pub fn proof(&self, id: &str) -> Result<Answer<Proof>, ClientError> {
         self.get(&["datasets", id, "proof"], &[])
     }
 
-    /// `GET /api/v1/datasets/{id}/record`: the exact signed bytes.
+    /// `GET /api/v1/datasets/{id}/record`: returns the exact signed bytes of a dataset's record.
     pub fn record(&self, id: &str) -> Result<Vec<u8>, ClientError> {
         let url = self.node.url(&["api", "v1", "datasets", id, "record"], &[]);
         let request = Request::get(url).header(header::ACCEPT, "application/cose");
@@ -83,7 +82,7 @@ impl Client {
         body.read_to_vec().map_err(|error| self.broken_off(&error))
     }
 
-    /// `GET /dataset/{id}.ttl` and its siblings: one dataset as RDF.
+    /// `GET /dataset/{id}.ttl`, or another extension: downloads one dataset as RDF.
     pub fn dataset_rdf(
         &self,
         id: &str,
@@ -94,7 +93,7 @@ impl Client {
         self.rdf(&self.node.url(&["dataset", &file], profile.query()))
     }
 
-    /// `GET /api/v1/agencies/{id}/catalogue`: a whole catalogue as RDF.
+    /// `GET /api/v1/agencies/{id}/catalogue`: downloads an agency's catalogue as RDF.
     pub fn catalogue_rdf(
         &self,
         agency: &str,

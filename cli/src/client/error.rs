@@ -5,59 +5,59 @@ use dela_protocol::api::Problem;
 use super::address::AddressError;
 use super::token::TokenError;
 
-/// Why a node did not do what it was asked.
+/// The reason why a request to a node failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
-    /// Not the address of a node.
+    /// The node's URL is invalid.
     #[error(transparent)]
     Address(#[from] AddressError),
-    /// Nothing answers there.
+    /// The connection to the node failed.
     #[error("cannot reach a node at {node}: {reason}")]
     Unreachable {
-        /// The node.
+        /// The node's URL.
         node: String,
-        /// What happened instead.
+        /// The cause of the failure.
         reason: String,
     },
-    /// Something answers, but not as a node does.
+    /// The server responded, but it is not a Dela node.
     #[error("the server at {node} is not a Dela node: {found}")]
     NotANode {
-        /// The address.
+        /// The server's URL.
         node: String,
-        /// What it answered.
+        /// A description of the response.
         found: String,
     },
-    /// A node answers, but differently than this version reads it.
+    /// The node sent a response that this version cannot decode.
     #[error("the node at {node} sent a response that this version of dela cannot parse: {reason}")]
     Unknown {
-        /// The node.
+        /// The node's URL.
         node: String,
-        /// What was not understood.
+        /// The decoding error.
         reason: String,
     },
-    /// The node was reached, but did not finish.
+    /// The node was reached, but did not complete its response.
     #[error("the connection to {node} was interrupted: {reason}")]
     BrokenOff {
-        /// The node.
+        /// The node's URL.
         node: String,
-        /// What happened.
+        /// The cause of the failure.
         reason: String,
     },
-    /// The node said no.
+    /// The node returned an error response.
     #[error("{}", problem.detail)]
     Refused {
-        /// What it said.
+        /// The error that the node returned.
         problem: Box<Problem>,
-        /// Where the token that was sent came from.
+        /// The origin of the token that was sent.
         token_from: Option<String>,
     },
-    /// There is no token to write with.
+    /// The request needs a token, and none is available.
     #[error(transparent)]
     Token(#[from] TokenError),
 }
 
 impl ClientError {
-    /// Returns the status code of the node's refusal, if it is one.
+    /// Returns the HTTP status code, if the node returned an error response.
     pub fn status(&self) -> Option<u16> {
         match self {
             Self::Refused { problem, .. } => Some(problem.status),

@@ -10,21 +10,21 @@ use ureq::http::{Request, header};
 use super::decode::{UnknownValue, decode};
 use super::{Answer, Client, ClientError};
 
-/// The longest line of a stream: an event is some 500 bytes, and its title is
-/// bounded by the 512 KiB a record may have.
+/// The maximum length of a line in the stream. An event is about 500 bytes, and its title is
+/// limited by the maximum record size of 512 KiB.
 const LINE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// One event, and where to resume after it.
+/// An event from the node's stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerEvent {
-    /// The event.
+    /// The decoded event.
     pub event: Event,
-    /// The node's own JSON.
+    /// The JSON as the node sent it.
     pub json: String,
 }
 
-/// Events as they come; ends when the node ends the stream. The iterator skips events of a
-/// kind that this version does not know.
+/// An iterator over the node's events, which ends when the node closes the stream. It skips events
+/// of a kind that this version does not know.
 pub struct Events {
     lines: BufReader<Box<dyn Read + Send>>,
     last: Option<u64>,
@@ -41,17 +41,17 @@ impl Events {
         Self { lines: BufReader::new(Box::new(body)), last: None }
     }
 
-    /// Returns the number to resume after, if the node has told one.
+    /// Returns the event number to resume after, if the node has sent one.
     pub const fn resume_after(&self) -> Option<u64> {
         self.last
     }
 
-    /// Returns the next line without its end, `None` at the end of the stream.
+    /// Returns the next line without its line ending, or `None` at the end of the stream.
     fn line(&mut self) -> std::io::Result<Option<String>> {
         let mut line = Vec::new();
         let read = (&mut self.lines).take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
         if line.pop_if(|end| *end == b'\n').is_none() {
-            // A line that was cut off is no line.
+            // A truncated line is discarded.
             return if u64::try_from(read).unwrap_or(u64::MAX) < LINE_BYTES_MAX {
                 Ok(None)
             } else {
@@ -62,7 +62,7 @@ impl Events {
         Ok(Some(String::from_utf8_lossy(&line).into_owned()))
     }
 
-    /// Returns the next event, also of an unknown kind, with its unknown enum values.
+    /// Returns the next event, even of an unknown kind, with its unknown enum values.
     pub(crate) fn next_of_any_kind(
         &mut self,
     ) -> Option<std::io::Result<(ServerEvent, Vec<UnknownValue>)>> {
@@ -83,8 +83,8 @@ impl Events {
                     }
                     data.push_str(value);
                 }
-                // The end of a message. One that is not an event is skipped, as a later
-                // node may send it.
+                // A blank line ends a message. Messages other than events are skipped, because a
+                // later version may send them.
                 "" if line.is_empty() && !data.is_empty() => {
                     if let Ok((event, unknown)) = decode::<Event>(&data) {
                         self.last = Some(event.number);
@@ -112,13 +112,13 @@ impl Iterator for Events {
 }
 
 impl Client {
-    /// `GET /api/v1/events/latest`: what happened last.
+    /// `GET /api/v1/events/latest`: returns the most recent events.
     pub fn latest_events(&self, agency: Option<&str>) -> Result<Answer<EventList>, ClientError> {
         let parameters: Vec<_> = agency.map(|id| ("agency", id)).into_iter().collect();
         self.get(&["events", "latest"], &parameters)
     }
 
-    /// `GET /api/v1/events`: what happens from now on, or after a number.
+    /// `GET /api/v1/events`: streams events from now on, or from after an event number.
     pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
         let after = after.map(|after| after.to_string());
         let parameters: Vec<_> =

@@ -9,7 +9,7 @@ use ureq::http::{Request, StatusCode};
 use super::{Answer, Client, ClientError, ResponseReader, Upload};
 
 impl Client {
-    /// `POST /api/v1/datasets/{id}/files`: shares a file of a dataset.
+    /// `POST /api/v1/datasets/{id}/files`: shares a file as part of a dataset.
     pub fn put<'a>(
         &self,
         dataset: &str,
@@ -24,7 +24,7 @@ impl Client {
         self.post(&["datasets", dataset, "files"], query, upload, true)
     }
 
-    /// `GET /dataset/{id}/file/{name}`: the newest edition of a file.
+    /// `GET /dataset/{id}/file/{name}`: downloads the newest edition of a file.
     pub fn file(&self, dataset: &str, name: &str) -> Result<Box<dyn Read>, ClientError> {
         let url = self.node.url(&["dataset", dataset, "file", name], &[]);
         let mut response = self.send(Request::get(url), (), None)?;
@@ -35,12 +35,12 @@ impl Client {
         Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
     }
 
-    /// `DELETE /api/v1/datasets/{id}/files`: takes a file back.
+    /// `DELETE /api/v1/datasets/{id}/files`: removes a file with all its editions.
     pub fn take_back(&self, dataset: &str, name: &str) -> Result<(), ClientError> {
         self.delete_files(dataset, &[("name", name)])
     }
 
-    /// `DELETE /api/v1/datasets/{id}/files?edition=`: takes one edition of a file back.
+    /// `DELETE /api/v1/datasets/{id}/files?edition=`: removes one edition of a file.
     pub fn take_back_edition(
         &self,
         dataset: &str,

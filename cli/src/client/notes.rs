@@ -6,17 +6,17 @@ use ureq::http::Method;
 use super::{Answer, Client, ClientError};
 
 impl Client {
-    /// `GET /api/v1/notes`: notes, by the parameters of the API.
+    /// `GET /api/v1/notes`: lists the notes that match the query parameters.
     pub fn notes(&self, query: &[(&str, &str)]) -> Result<Answer<NoteList>, ClientError> {
         self.get(&["notes"], query)
     }
 
-    /// `GET /api/v1/notes/{id}`: one note, with the answers to it.
+    /// `GET /api/v1/notes/{id}`: returns one note with its answers.
     pub fn note(&self, id: &str) -> Result<Answer<NoteView>, ClientError> {
         self.get(&["notes", id], &[])
     }
 
-    /// `POST /api/v1/notes`: says something, or tells what would be said.
+    /// `POST /api/v1/notes`: publishes a note, or previews it in a dry run.
     pub fn write_note(
         &self,
         note: &NewNote,

@@ -8,17 +8,17 @@ use ureq::http::{Method, Request, header};
 use super::{Answer, Client, ClientError, Upload};
 use crate::format::Profile;
 
-/// How to check.
+/// The options for validating a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CheckOptions {
-    /// By whose rules.
+    /// The profile to validate against.
     pub profile: Profile,
-    /// The language to tell in what is found: `sv` or `en`.
+    /// The language of the findings: `sv` or `en`.
     pub language: &'static str,
 }
 
 impl CheckOptions {
-    /// Returns what to ask for; the node's own defaults need not be said.
+    /// Returns the query parameters, omitting those that have the node's default value.
     pub(super) fn query(self) -> Vec<(&'static str, &'static str)> {
         let language = Some(self.language).filter(|language| *language != "en");
         let language = language.map(|language| ("language", language));
@@ -26,17 +26,16 @@ impl CheckOptions {
     }
 }
 
-/// How to import.
+/// The options for an import.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ImportOptions {
-    /// Only tell what would change.
+    /// Whether to report the changes without applying them.
     pub dry_run: bool,
-    /// Also when much of the catalogue would be withdrawn.
+    /// Whether to import even if much of the catalogue would be withdrawn.
     pub allow_shrink: bool,
-    /// Not when a check finds errors.
+    /// Whether to reject the import if validation finds errors.
     pub strict: bool,
-    /// The language to tell in what is found: `sv` or `en`; the node's own where
-    /// it is `None`.
+    /// The language of the findings: `sv` or `en`, or `None` for the node's default.
     pub language: Option<&'static str>,
 }
 
@@ -52,11 +51,11 @@ impl ImportOptions {
     }
 }
 
-/// What an import withdraws of the entries that its input lacks.
+/// Selects the entries to withdraw among those that are missing from an import's input.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Withdrawing {
-    /// Nothing: the import only adds and changes.
+    /// None of them: the import only adds and updates entries.
     Nothing,
     /// All of them, except datasets that have uploaded files.
     #[default]
@@ -75,13 +74,12 @@ impl Withdrawing {
     }
 }
 
-/// How to publish one dataset.
+/// The options for publishing one dataset.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PublishOptions {
-    /// Not when a check finds errors.
+    /// Whether to reject the dataset if validation finds errors.
     pub strict: bool,
-    /// The language to tell in what is found: `sv` or `en`; the node's own where
-    /// it is `None`.
+    /// The language of the findings: `sv` or `en`, or `None` for the node's default.
     pub language: Option<&'static str>,
 }
 
@@ -94,7 +92,7 @@ impl PublishOptions {
 }
 
 impl Client {
-    /// `POST /api/v1/imports`: makes the agency's catalogue equal to a file.
+    /// `POST /api/v1/imports`: updates the agency's catalogue to match a file.
     pub fn import(
         &self,
         upload: Upload<'_>,
@@ -115,7 +113,7 @@ impl Client {
         self.post(&["imports"], query, upload, true)
     }
 
-    /// `POST /api/v1/check`: tells what should be mended in a file.
+    /// `POST /api/v1/check`: validates a file and returns the findings.
     pub fn check(
         &self,
         upload: Upload<'_>,
@@ -166,7 +164,7 @@ impl Client {
         self.read(response, Some(&token))
     }
 
-    /// `POST /api/v1/withdrawals`: withdraws everything, but what a source keeps.
+    /// `POST /api/v1/withdrawals`: withdraws all entries except those that a source manages.
     pub fn withdraw_all(&self, dry_run: bool) -> Result<Answer<ImportReport>, ClientError> {
         let dry_run = dry_run.then_some(("dry_run", "true"));
         self.with_the_token(Method::POST, &["withdrawals"], dry_run.as_slice(), None::<&()>)

@@ -9,12 +9,12 @@ use ureq::http::{HeaderMap, Request, StatusCode, header};
 
 use super::{Answer, Client, ClientError, ResponseReader};
 
-/// The form in which rows are copied on.
+/// The output format of streamed rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RowFormat {
     /// Comma-separated values.
     Csv,
-    /// An object of JSON on each line.
+    /// One JSON object per line.
     JsonLines,
 }
 
@@ -30,30 +30,30 @@ impl RowFormat {
 /// A page of rows.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RowPage {
-    /// How many rows answer the question in all.
+    /// The total number of rows that match the query.
     pub total: u64,
-    /// The columns, in their order.
+    /// The columns, in order.
     pub columns: Vec<RowColumn>,
-    /// The rows: each value by the name of its column, as it was written.
+    /// The rows. Each maps column names to values, as they were written.
     pub rows: Vec<BTreeMap<String, Box<RawValue>>>,
 }
 
-/// A column of rows.
+/// A column of a table.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct RowColumn {
-    /// Its name.
+    /// The column's name.
     pub name: String,
-    /// What its values are: `text`, `number` and so on.
+    /// The type of its values, such as `text` or `number`.
     pub kind: String,
 }
 
-/// Rows on their way from a node.
+/// A streaming download of rows.
 pub struct RowStream {
-    /// The bytes, as they come.
+    /// The response body.
     pub body: Box<dyn Read>,
-    /// How many rows answer the question in all.
+    /// The total number of rows that match the query.
     pub total: Option<u64>,
-    /// How many are passed over where the next begin, if there are more.
+    /// The offset of the next page, if there is one.
     pub next: Option<u64>,
 }
 
@@ -64,7 +64,7 @@ impl core::fmt::Debug for RowStream {
 }
 
 impl Client {
-    /// `GET /api/v1/datasets/{id}/rows`: a page of rows.
+    /// `GET /api/v1/datasets/{id}/rows`: returns a page of rows.
     pub fn rows(
         &self,
         dataset: &str,
@@ -73,7 +73,7 @@ impl Client {
         self.get(&["datasets", dataset, "rows"], question)
     }
 
-    /// The same, to be copied on.
+    /// `GET /api/v1/datasets/{id}/rows`: streams rows without decoding them.
     pub fn row_stream(
         &self,
         dataset: &str,
@@ -102,7 +102,7 @@ fn text<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     headers.get(name)?.to_str().ok()
 }
 
-/// Returns what the address of the next rows passes over.
+/// Returns the offset in the URL of the next page.
 fn after(link: &str) -> Option<u64> {
     let (_, after) = link.rsplit_once("_after=")?;
     after.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()

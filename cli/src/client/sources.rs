@@ -11,12 +11,12 @@ use ureq::http::{Method, Request, header};
 use super::{Answer, CheckOptions, Client, ClientError, EMPTY_BODY, ImportOptions, Withdrawing};
 
 impl Client {
-    /// `GET /api/v1/sources`: all sources.
+    /// `GET /api/v1/sources`: lists the sources.
     pub fn sources(&self) -> Result<Answer<SourceList>, ClientError> {
         self.with_the_token(Method::GET, &["sources"], &[], None::<&()>)
     }
 
-    /// `GET /api/v1/sources/{id}`: one source.
+    /// `GET /api/v1/sources/{id}`: returns one source.
     pub fn source(&self, id: &str) -> Result<Answer<Source>, ClientError> {
         self.with_the_token(Method::GET, &["sources", id], &[], None::<&()>)
     }
@@ -26,7 +26,7 @@ impl Client {
         self.with_the_token(Method::POST, &["sources"], &[], Some(new))
     }
 
-    /// `PATCH /api/v1/sources/{id}`: changes how a source is asked.
+    /// `PATCH /api/v1/sources/{id}`: changes a source's settings.
     pub fn change_source(
         &self,
         id: &str,
@@ -51,7 +51,7 @@ impl Client {
         self.with_the_token(Method::DELETE, &["sources", id], &[], None::<&()>)
     }
 
-    /// `POST /api/v1/sources/{id}/run`: asks a source now.
+    /// `POST /api/v1/sources/{id}/run`: harvests a source now.
     pub fn run_source(&self, id: &str, dry_run: bool) -> Result<Answer<SourceReport>, ClientError> {
         let dry_run: &[_] = if dry_run { &[("dry_run", "true")] } else { &[] };
         self.with_the_token(Method::POST, &["sources", id, "run"], dry_run, None::<&()>)
@@ -68,12 +68,13 @@ impl Client {
         self.with_the_token(Method::POST, &["sources", id, "run"], &query, None::<&()>)
     }
 
-    /// `DELETE /api/v1/sources/{id}/run`: ends a run.
+    /// `DELETE /api/v1/sources/{id}/run`: cancels a running harvest.
     pub fn cancel_source(&self, id: &str) -> Result<Answer<Source>, ClientError> {
         self.with_the_token(Method::DELETE, &["sources", id, "run"], &[], None::<&()>)
     }
 
-    /// `POST /api/v1/sources/{id}/accept`: agrees that what vanished is gone.
+    /// `POST /api/v1/sources/{id}/accept`: confirms the withdrawal of the datasets that have
+    /// vanished from a source.
     pub fn accept_source(&self, id: &str) -> Result<Answer<SourceReport>, ClientError> {
         self.with_the_token(Method::POST, &["sources", id, "accept"], &[], None::<&()>)
     }
@@ -87,7 +88,7 @@ impl Client {
         self.with_the_token(Method::POST, &["sources", id, "accept"], &query, None::<&()>)
     }
 
-    /// `POST /api/v1/imports?address=`: imports what the node finds there.
+    /// `POST /api/v1/imports?address=`: imports a catalogue that the node fetches from a URL.
     pub fn import_from(
         &self,
         address: &str,
@@ -109,7 +110,7 @@ impl Client {
         self.with_the_token(Method::POST, &["imports"], &query, None::<&()>)
     }
 
-    /// `POST /api/v1/check?address=`: checks what the node finds there.
+    /// `POST /api/v1/check?address=`: validates a catalogue that the node fetches from a URL.
     pub fn check_at(
         &self,
         address: &str,

@@ -7,7 +7,7 @@ use dela_protocol::api::{
 use super::{Answer, Client, ClientError};
 
 impl Client {
-    /// `GET /api/v1/quality`: what one agency's descriptions score, or all.
+    /// `GET /api/v1/quality`: returns the quality score of one agency, or of all.
     pub fn quality(
         &self,
         agency: Option<&str>,
@@ -18,7 +18,7 @@ impl Client {
         self.get(&["quality"], &parameters)
     }
 
-    /// `GET /api/v1/insight`: what one agency offers, counted, or all.
+    /// `GET /api/v1/insight`: returns the statistics of one agency, or of all.
     pub fn insight(
         &self,
         agency: Option<&str>,
@@ -29,7 +29,7 @@ impl Client {
         self.get(&["insight"], &parameters)
     }
 
-    /// `GET /api/v1/insight/agencies`: the same of each agency, side by side.
+    /// `GET /api/v1/insight/agencies`: returns the statistics of each agency, for comparison.
     pub fn insight_of_agencies(
         &self,
         after: Option<&str>,
@@ -39,12 +39,12 @@ impl Client {
         self.get(&["insight", "agencies"], &parameters)
     }
 
-    /// `GET /api/v1/federation`: how the federation is.
+    /// `GET /api/v1/federation`: returns the state of the federation.
     pub fn federation(&self) -> Result<Answer<FederationReport>, ClientError> {
         self.get(&["federation"], &[])
     }
 
-    /// `GET /api/v1/datasets/{id}/quality`: what one dataset scores.
+    /// `GET /api/v1/datasets/{id}/quality`: returns the quality score of one dataset.
     pub fn dataset_quality(
         &self,
         id: &str,

@@ -12,25 +12,25 @@ use std::path::{Path, PathBuf};
 
 use super::{Client, ClientError};
 
-/// The longest token file read: a token is some 64 characters, and whatever is
-/// far longer is another file.
+/// The maximum size of a token file. A token has about 64 characters, so a much longer file is
+/// something else.
 const TOKEN_BYTES_MAX: usize = 512;
 
-/// The name of the file in a data folder that holds the token.
+/// The name of the token file in a data folder.
 const FILE_NAME: &str = "token";
 
-/// Where to take the token from; empty means to look for it.
+/// The source of the token. If no field is set, the token is found automatically.
 #[derive(Clone, Default)]
 pub struct TokenSource {
     /// The token itself.
     pub token: Option<String>,
-    /// A file that holds it.
+    /// A file that contains the token.
     pub file: Option<PathBuf>,
-    /// The data folder of the node, whose file `token` holds it.
+    /// The node's data folder, whose file `token` contains the token.
     pub data: Option<PathBuf>,
 }
 
-/// Tells where from, but never the token.
+/// Prints the source, but never the token.
 impl fmt::Debug for TokenSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("TokenSource")
@@ -41,49 +41,49 @@ impl fmt::Debug for TokenSource {
     }
 }
 
-/// Why there is no token to write with.
+/// The reason why no token is available.
 #[derive(Debug, thiserror::Error)]
 pub enum TokenError {
-    /// The file that should hold it cannot be read.
+    /// The token file cannot be read.
     #[error("cannot read the token file {path}: {reason}")]
     Unreadable {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// Why not.
+        /// The cause of the failure.
         #[source]
         reason: io::Error,
     },
-    /// What should be a token is none.
+    /// The value is not a valid token.
     #[error("{origin} does not contain a valid token: {reason}")]
     NotAToken {
-        /// Where it was taken from.
+        /// The origin of the value.
         origin: String,
-        /// What it is instead.
+        /// The reason why it is invalid.
         reason: &'static str,
     },
     /// The node is on another machine and no token was given.
     #[error("this request to {node} needs a token, but none was given")]
     NotGiven {
-        /// The node.
+        /// The node's URL.
         node: String,
     },
-    /// The node is on this machine, but its token is nowhere to be found.
+    /// The node is on this machine, but its token was not found.
     #[error("this request to {node} needs a token, but none was found")]
     NotFound {
-        /// The node.
+        /// The node's URL.
         node: String,
     },
 }
 
-/// A token and where it was taken from, for the error when it is refused.
+/// A token and its origin, which the error names if the node rejects the token.
 pub(super) struct Token {
     pub(super) value: String,
     pub(super) origin: String,
 }
 
 impl TokenSource {
-    /// Returns what the environment names: `DELA_TOKEN`, else
-    /// `DELA_TOKEN_FILE`, else `DELA_DATA`.
+    /// Reads the source from the environment. `DELA_TOKEN` takes precedence over `DELA_TOKEN_FILE`,
+    /// and that over `DELA_DATA`.
     pub fn of_environment() -> Self {
         let path = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
         Self {
@@ -93,14 +93,13 @@ impl TokenSource {
         }
     }
 
-    /// Returns whether nothing is named.
+    /// Returns whether no source is set.
     pub const fn is_empty(&self) -> bool {
         self.token.is_none() && self.file.is_none() && self.data.is_none()
     }
 
-    /// Returns the token for `client`'s node: the one that is named, else the
-    /// one the node says it keeps on this machine, else the one in the data
-    /// folder of this platform.
+    /// Returns the token for `client`'s node. It tries the explicit source, then the token file
+    /// that a local node reports, then the platform's default data folder.
     pub(super) fn find(&self, client: &Client) -> Result<Token, ClientError> {
         if let Some(token) = &self.token {
             let origin = "--token or DELA_TOKEN".to_owned();
@@ -118,7 +117,7 @@ impl TokenSource {
         }
         match client.token_file() {
             Ok(answer) => Ok(read_as_told(&answer.value.path, node)?),
-            // An older node, or one behind a proxy, does not tell.
+            // An older node, or one behind a reverse proxy, does not report the path.
             Err(ClientError::Refused { .. } | ClientError::NotANode { .. }) => {
                 match data_folder().map(|folder| folder.join(FILE_NAME)) {
                     Some(file) if file.exists() => Ok(read(&file)?),
@@ -130,8 +129,8 @@ impl TokenSource {
     }
 }
 
-/// Reads the file a node named. What listens on this machine is not thereby to
-/// be trusted: it must not make us send it a file that is no token.
+/// Reads the token file that a node reported. A local server is not necessarily trustworthy, so it
+/// must not be able to make the client send it any other file.
 fn read_as_told(path: &str, node: &super::NodeAddress) -> Result<Token, TokenError> {
     let file = Path::new(path);
     if !file.is_absolute() || file.file_name() != Some(FILE_NAME.as_ref()) {
@@ -161,7 +160,7 @@ fn read(path: &Path) -> Result<Token, TokenError> {
     }
 }
 
-/// Returns the token if it is one that a header can carry (RFC 6750).
+/// Returns the token if it is valid in an `Authorization` header (RFC 6750).
 fn checked(text: &str, origin: &str) -> Result<String, TokenError> {
     let token = text.trim();
     let refuse = |reason| Err(TokenError::NotAToken { origin: origin.to_owned(), reason });
@@ -177,8 +176,7 @@ fn checked(text: &str, origin: &str) -> Result<String, TokenError> {
     Ok(token.to_owned())
 }
 
-/// Returns the folder where a node of this user keeps its data unless told
-/// otherwise.
+/// Returns the current user's default data folder.
 fn data_folder() -> Option<PathBuf> {
     let home = || env::home_dir().filter(|home| home.is_absolute());
     if cfg!(target_os = "macos") {

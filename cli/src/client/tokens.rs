@@ -6,12 +6,12 @@ use ureq::http::Method;
 use super::{Answer, Client, ClientError};
 
 impl Client {
-    /// `GET /api/v1/tokens`: the tokens with a name.
+    /// `GET /api/v1/tokens`: lists the named tokens.
     pub fn tokens(&self) -> Result<Answer<TokenList>, ClientError> {
         self.with_the_token(Method::GET, &["tokens"], &[], None::<&()>)
     }
 
-    /// `POST /api/v1/tokens`: makes a token.
+    /// `POST /api/v1/tokens`: creates a token.
     pub fn add_token(&self, new: &NewToken) -> Result<Answer<MadeToken>, ClientError> {
         self.with_the_token(Method::POST, &["tokens"], &[], Some(new))
     }
@@ -21,7 +21,7 @@ impl Client {
         self.with_the_token(Method::DELETE, &["tokens", name], &[], None::<&()>)
     }
 
-    /// `GET /api/v1/trace`: who did what, the last first, or what was before `after`.
+    /// `GET /api/v1/trace`: returns the audit log, newest first. `after` is the pagination cursor.
     pub fn trace(&self, after: Option<u64>) -> Result<Answer<Trace>, ClientError> {
         let after = after.map(|after| after.to_string());
         let query: Vec<_> = after.as_deref().map(|after| ("after", after)).into_iter().collect();

@@ -7,7 +7,7 @@ use ureq::http::{Method, Request, StatusCode};
 
 use super::{Answer, Client, ClientError, ResponseReader};
 
-/// Where and how a file is restored from the trash.
+/// The options for restoring a file from the trash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RestoreOptions {
@@ -27,12 +27,12 @@ impl Client {
         self.with_the_token(Method::GET, &["trash"], &[], None::<&()>)
     }
 
-    /// `DELETE /api/v1/trash/{id}`: deletes a file in the trash for good.
+    /// `DELETE /api/v1/trash/{id}`: permanently deletes a file in the trash.
     pub fn delete_trashed(&self, id: &str) -> Result<Answer<TrashList>, ClientError> {
         self.with_the_token(Method::DELETE, &["trash", id], &[], None::<&()>)
     }
 
-    /// `DELETE /api/v1/trash`: deletes all files in the trash for good.
+    /// `DELETE /api/v1/trash`: permanently deletes all files in the trash.
     pub fn empty_trash(&self) -> Result<Answer<TrashList>, ClientError> {
         self.with_the_token(Method::DELETE, &["trash"], &[], None::<&()>)
     }

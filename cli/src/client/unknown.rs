@@ -1,5 +1,5 @@
-//! Remembers which objects of a command's responses had an unknown enum value, so that the
-//! output shows the node's value and not the placeholder.
+//! Records which objects in a command's responses had an unknown enum value, so that the output
+//! shows the node's value and not the placeholder.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -9,24 +9,23 @@ use ureq::http::{Method, Request, StatusCode, header};
 
 use super::{Answer, Client, ClientError, EMPTY_BODY, PublishOptions, Upload};
 
-/// A file on its way to a node.
+/// An upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Begun {
-    /// The name by which it is shared when it has come.
+    /// The upload's id, which is used to share the file once it is complete.
     pub id: String,
-    /// How many of its bytes have come.
+    /// The number of bytes that the node has received.
     pub offset: u64,
 }
 
-/// How a file is shared.
+/// The options for sharing a file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PutOptions {
-    /// Also with what is often shared by mistake.
+    /// Whether to share the file despite privacy findings.
     pub anyway: bool,
-    /// Only tell what everybody would see.
+    /// Whether to return a preview without sharing the file.
     pub dry_run: bool,
-    /// The language to tell in what is found: `sv` or `en`; the node's own where
-    /// it is `None`.
+    /// The language of the findings: `sv` or `en`, or `None` for the node's default.
     pub language: Option<&'static str>,
 }
 
@@ -39,7 +38,7 @@ impl PutOptions {
 }
 
 impl Client {
-    /// `POST /api/v1/uploads`: begins to send a file, or finds how far it has come.
+    /// `POST /api/v1/uploads`: starts an upload, or returns the offset of an interrupted one.
     pub fn begin_upload(&self, file: &FileId, bytes: u64) -> Result<Begun, ClientError> {
         let url = self.node.url(&["api", "v1", "uploads"], &[("blake3", &file.to_string())]);
         let token = self.token.find(self)?;
@@ -56,7 +55,7 @@ impl Client {
         }
     }
 
-    /// `PATCH /api/v1/uploads/{upload}`: sends the rest of a file, of so many bytes.
+    /// `PATCH /api/v1/uploads/{upload}`: sends the remaining `bytes` bytes of a file.
     pub fn go_on(&self, begun: &Begun, rest: &mut dyn Read, bytes: u64) -> Result<(), ClientError> {
         let token = self.token.find(self)?;
         let request = Request::builder()
@@ -72,7 +71,7 @@ impl Client {
         Err(self.refusal(&mut response, Some(&token)))
     }
 
-    /// `POST /api/v1/datasets/{id}/files?upload=`: shares a file that has come.
+    /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
     pub fn put_upload(
         &self,
         dataset: &str,
@@ -88,7 +87,7 @@ impl Client {
         self.post(&["datasets", dataset, "files"], query, body, true)
     }
 
-    /// `POST /api/v1/datasets?upload=`: publishes a dataset with a file that has come.
+    /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
     pub fn publish_with(
         &self,
         dataset: &NewDataset,

@@ -85,9 +85,9 @@ pub struct Config {
     pub count_uses: bool,
     /// How many bytes of the store are kept in memory.
     pub cache_bytes: u64,
-    /// What is logged: `info`, or `info,dela_p2p=debug`.
+    /// The log level or filter, such as `info` or `info,dela_p2p=debug`.
     pub log: String,
-    /// How log lines are written: `text` or `json`.
+    /// The log format: `text` or `json`.
     pub log_format: LogFormat,
     /// What the agency's site is called, its logo and colour, whom to ask.
     pub site: SiteSettings,
@@ -95,14 +95,14 @@ pub struct Config {
     pub webhook: WebhookSettings,
 }
 
-/// How log lines are written.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// For machines: one JSON object per line.
+    /// One JSON object per line.
     Json,
 }
 
@@ -130,7 +130,7 @@ impl Default for Config {
             link_bytes: crate::links::BYTES_MAX,
             count_uses: true,
             cache_bytes: dela_store::Options::default().cache_bytes,
-            // libp2p tells its own name once at the start; so do we.
+            // At `info`, libp2p only adds noise, such as its peer id at startup.
             log: "info,libp2p_swarm=warn".to_owned(),
             log_format: LogFormat::Text,
             site: SiteSettings::default(),

@@ -20,7 +20,7 @@ use crate::error::{ApiError, HINT_TOKEN, Kind};
 #[derive(Debug, Clone, Copy)]
 pub struct ClientAddress(pub SocketAddr);
 
-/// What decides who may ask what.
+/// The rules for authenticating and authorising requests.
 #[derive(Debug, Clone)]
 pub struct Access {
     inner: Arc<Inner>,
@@ -38,8 +38,8 @@ struct Inner {
 }
 
 impl Access {
-    /// Makes the rule: `token` opens everything and lies in `token_file`; `hosts`
-    /// are the names, without port, by which the node may be called beside its
+    /// Creates the rules. `token` is the operator's token, which has every permission and is stored
+    /// in `token_file`. `hosts` are the accepted host names, without ports, in addition to IP
     /// addresses and `localhost`.
     pub fn new(token: &str, token_file: PathBuf, hosts: Vec<String>) -> Self {
         let inner = Inner {
@@ -54,7 +54,7 @@ impl Access {
         Self { inner: Arc::new(inner) }
     }
 
-    /// Lets in who holds one of these tokens, too, and keeps what is done with any.
+    /// Also accepts these named tokens, and records the use of any token in the audit log.
     #[must_use]
     pub fn shared_by(mut self, tokens: Tokens, trace: AuditLog) -> Self {
         let inner = Arc::make_mut(&mut self.inner);
@@ -62,9 +62,8 @@ impl Access {
         self
     }
 
-    /// Sets the address by which clients outside reach the node, where that is
-    /// not what they call it by: `https://data.example.org`. Its host becomes a
-    /// name of the node.
+    /// Sets the node's public URL, such as `https://data.example.org`, and adds its host to the
+    /// accepted host names.
     #[must_use]
     pub fn at_public_url(mut self, url: Option<String>) -> Self {
         let uri: Option<axum::http::Uri> = url.as_ref().and_then(|url| url.parse().ok());
@@ -75,41 +74,40 @@ impl Access {
         self
     }
 
-    /// Believes proxies at these addresses who it is that asks.
+    /// Trusts the reverse proxies at these addresses to report the client's IP address.
     #[must_use]
     pub fn behind(mut self, proxies: Networks) -> Self {
         Arc::make_mut(&mut self.inner).proxies = proxies;
         self
     }
 
-    /// Returns whose word it is that counts for who asks.
+    /// Returns the addresses of the trusted reverse proxies.
     pub(crate) fn proxies(&self) -> &Networks {
         &self.inner.proxies
     }
 
-    /// Returns the address by which clients outside reach the node, if it was
-    /// configured.
+    /// Returns the node's public URL, if it is configured.
     pub(crate) fn public_url(&self) -> Option<&str> {
         self.inner.public_url.as_deref()
     }
 
-    /// Returns where the token lies.
+    /// Returns the path of the operator's token file.
     pub(crate) fn token_file(&self) -> String {
         self.inner.token_file.display().to_string()
     }
 
-    /// Returns the tokens with a name.
+    /// Returns the named tokens.
     pub(crate) fn tokens(&self) -> &Tokens {
         &self.inner.tokens
     }
 
-    /// Returns what was done with tokens.
+    /// Returns the audit log.
     pub(crate) fn trace(&self) -> &AuditLog {
         &self.inner.trace
     }
 
-    /// Returns who holds the token with that hash. Hashes are compared, in constant time,
-    /// so the answer's time tells nothing about a token.
+    /// Returns the holder of the token with this hash. Hashes are compared in constant time, to
+    /// prevent timing attacks.
     pub(crate) fn holder(&self, hash: &blake3::Hash) -> Option<TokenHolder> {
         if *hash == self.inner.token {
             return Some(TokenHolder { name: OPERATOR.to_owned(), role: Role::Govern });
@@ -117,7 +115,7 @@ impl Access {
         self.inner.tokens.holder(hash, now())
     }
 
-    /// Notes that somebody has signed in on the page.
+    /// Records a sign-in to the web UI in the audit log.
     pub(crate) fn note_sign_in(&self, holder: TokenHolder) {
         self.trace().note(Deed {
             number: 0,
@@ -131,7 +129,7 @@ impl Access {
         });
     }
 
-    /// Finds who asks by the token that the request carries.
+    /// Authenticates a request by its bearer token.
     pub(crate) fn who(&self, headers: &HeaderMap) -> Result<TokenHolder, ApiError> {
         let sent = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let Some(sent) = sent else {
@@ -156,15 +154,14 @@ impl Access {
         })
     }
 
-    /// Finds who asks, and whether they may.
+    /// Authenticates a request, and checks that its token has at least this role.
     pub(crate) fn demand(&self, headers: &HeaderMap, role: Role) -> Result<TokenHolder, ApiError> {
         let holder = self.who(headers)?;
         if holder.role >= role { Ok(holder) } else { Err(lacks(&holder, role)) }
     }
 
-    /// Returns whether `host`, with or without a port, is a name of this node.
-    /// An address is one: what a browser reaches by address, no name can have
-    /// been rebound to.
+    /// Returns whether `host`, with or without a port, is an accepted host name. Every IP address
+    /// is accepted, because DNS rebinding needs a name.
     pub(crate) fn is_known(&self, host: &str) -> bool {
         let name = without_port(host);
         let bare = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
@@ -187,12 +184,12 @@ pub(crate) fn without_port(host: &str) -> &str {
     }
 }
 
-/// Returns the hash by which a token is known.
+/// Returns the hash that identifies a token.
 pub(crate) fn hash(token: &str) -> blake3::Hash {
     blake3::hash(token.trim().as_bytes())
 }
 
-/// Says what somebody's token does not let do, and who can change that.
+/// Returns the error for a token that lacks the required role.
 pub(crate) fn lacks(holder: &TokenHolder, role: Role) -> ApiError {
     ApiError::new(
         Kind::Forbidden,

@@ -5,15 +5,15 @@ use dela_protocol::federation::card::Card;
 
 use super::MembershipError;
 
-/// What a card begins with, as text.
+/// The prefix of an encoded card.
 const PREFIX: &str = "dela-card:";
 
-/// Returns a card as people pass it on.
+/// Encodes a card as text.
 pub fn card_to_text(card: &Card) -> String {
     format!("{PREFIX}{}", BASE64.encode(card.bytes()))
 }
 
-/// Reads a card as people pass it on; white space does not matter.
+/// Decodes a card from text, ignoring whitespace.
 pub fn card_from_text(text: &str) -> Result<Card, MembershipError> {
     let text: String = text.split_whitespace().collect();
     let bytes = text.strip_prefix(PREFIX).and_then(|it| BASE64.decode(it.as_bytes()).ok());
@@ -26,20 +26,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_card_is_told_so() {
+    fn invalid_cards_are_rejected() {
         for text in ["", "dela-card:", "dela-card:!!!", "något annat"] {
             assert!(card_from_text(text).is_err(), "{text}");
         }
     }
 }
 
-/// What an agency says on its card.
+/// The details that an agency states on its card.
 #[derive(Debug, Clone, Default)]
 pub struct CardTexts {
-    /// Its name.
+    /// The agency's name.
     pub name: Option<String>,
-    /// Its organisation number.
+    /// The agency's organisation number.
     pub organisation_number: Option<String>,
-    /// Its domain.
+    /// The agency's domain.
     pub domain: Option<String>,
 }
