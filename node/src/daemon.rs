@@ -53,11 +53,15 @@ struct Arguments {
     /// `/etc/dela/delad.toml` exists, that file is used instead.
     #[arg(long, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Stop waiting for peers to return your agency's lost records, and publish without them
+    /// Allow publishing again after a restore or data loss, without waiting for other nodes
     ///
-    /// Use this once, when the node has lost data and no peer can return it. The catalogue
-    /// continues from the records of a restored backup, if there is one, and replaces the version
-    /// that peers still hold. Uploaded files that lose their records move to the trash.
+    /// A node that may be missing some of your agency's records refuses to publish until other
+    /// nodes have returned them or confirmed that none is missing (`dela status` shows `recovering`
+    /// or `confirming`). If those nodes are permanently gone, start the node once with this flag.
+    ///
+    /// Your catalogue then consists of the records that this node has, including those of a
+    /// restored backup. It replaces the version on other nodes, so any other records are lost, and
+    /// their uploaded files move to the trash. The flag has no effect if the node is not waiting.
     #[arg(long = "reset-catalogue", alias = "begin-anew")]
     begin_anew: bool,
     /// Refuse to start if the data folder contains no agency
@@ -149,7 +153,7 @@ struct FoundArgs {
     #[arg(long, value_name = "NAME")]
     name: String,
     /// Describe the federation's purpose, as text or as the URL of a page
-    #[arg(long, value_name = "TEXT", default_value = "")]
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     purpose: String,
     /// Files with the other founders' agency cards, from `delad card`; omit to found it alone
     #[arg(value_name = "FILE")]
@@ -200,8 +204,9 @@ pub fn main_until(
         Some(Command::Config { .. } | Command::Man { .. } | Command::Completions { .. })
     );
     if !only_prints && is_of_another_user(&config.data) {
-        let error = format!("{} belongs to another user than root", config.data.display());
-        return fail(EXIT_USAGE, &error, &["run this as that user: `sudo -u dela delad …`"]);
+        let data = config.data.display();
+        let error = format!("cannot run as root: the data folder {data} belongs to another user");
+        return fail(EXIT_USAGE, &error, &["run delad as its owner: `sudo -u dela delad …`"]);
     }
     // A running node logs it instead.
     if let Some(warning) = config::unknown_variables().filter(|_| arguments.command.is_some()) {
@@ -235,7 +240,7 @@ pub fn main_until(
         Some(Command::Recovery { what }) => print(recovery::run(&config, &arguments.flags, &what)),
         None if arguments.expect_agency && !Identity::exists(&config.data) => {
             let error = format!("there is no agency in {}", config.data.display());
-            let hints = ["is its disk mounted? `delad init` makes a new agency there"];
+            let hints = ["check that its disk is mounted, or create an agency with `delad init`"];
             fail(EXIT_USAGE, &error, &hints)
         }
         None => {
@@ -264,7 +269,7 @@ impl Settings {
             }
             Ok(new) => Some(new),
             Err(error) => {
-                tracing::error!(%error, "the settings are not read anew, and stay as they were");
+                tracing::error!(%error, "cannot reload the settings; keeping the previous ones");
                 None
             }
         }

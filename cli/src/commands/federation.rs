@@ -103,8 +103,9 @@ struct VoteArgs {
     /// Vote against the motion instead of for it
     #[arg(long)]
     against: bool,
-    /// Vote for an amendment even if it would cancel decisions that are in force, or your agency
-    /// has voted for another amendment that can still pass
+    /// Vote for a change to the charter (the federation's rules) even if it would undo earlier
+    /// council decisions, such as admitting a member, or you have already voted for a competing
+    /// change that can still pass
     #[arg(long, alias = "anyway", conflicts_with = "against")]
     force: bool,
     #[command(flatten)]
@@ -244,15 +245,15 @@ struct AmendArgs {
     why: MotionOptions,
 }
 
-/// Rotate your agency's signing key
+/// Replace your agency's signing key, and optionally set its recovery keys
 ///
-/// Switches to the next key, which the agency committed to in advance and which someone who has
-/// stolen only the current key does not have. No vote is needed. The agency keeps its identity and
-/// its published records stay valid, but new signatures by the old key are rejected. Back up the
-/// data folder afterwards.
+/// Use this if the signing key may have leaked. The node switches to the spare key in its data
+/// folder (`agency-next.key`) and creates a new spare. Other nodes then reject new signatures by
+/// the old key. The agency keeps its id, its published records stay valid, and no vote is needed.
+/// Back up the data folder afterwards.
 ///
-/// This command also sets the recovery keys, whose holders can give the agency new keys if its own
-/// are lost or stolen.
+/// Recovery keys are held by people you trust, who can together give the agency new keys if its own
+/// are lost or stolen. They stay the same unless you pass --recovery-key or --no-recovery-keys.
 #[derive(Debug, Args)]
 struct RotateArgs {
     /// Set a public recovery key, as printed by `delad recovery key` (repeat for each key; replaces
@@ -274,7 +275,7 @@ struct RotateArgs {
 #[derive(Debug, Args)]
 struct MotionOptions {
     /// Give a reason, which the other council members see
-    #[arg(long, value_name = "TEXT", default_value = "")]
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     reason: String,
     #[command(flatten)]
     confirm: ConfirmArgs,

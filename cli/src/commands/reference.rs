@@ -127,6 +127,7 @@ fn row(argument: &Arg) -> String {
     let defaults: Vec<String> = argument
         .get_default_values()
         .iter()
+        .filter(|value| !value.is_empty())
         .map(|value| format!("`{}`", value.to_string_lossy()))
         .collect();
     if argument.get_action().takes_values() && !defaults.is_empty() {

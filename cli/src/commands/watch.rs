@@ -21,7 +21,8 @@ const PAUSES_S: [u64; 5] = [1, 2, 4, 8, 16];
 /// it left off.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
-    /// First print the changes after this event number; 0 prints all that the node still has
+    /// Start with the past changes after the one with this number, which each line shows after the
+    /// time; 0 starts with the oldest change that the node has kept [default: only new changes]
     #[arg(long, value_name = "NUMBER")]
     since: Option<u64>,
     /// Exit after this many changes

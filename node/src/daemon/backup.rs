@@ -206,10 +206,10 @@ pub(super) fn backup(
 }
 
 fn summary(file: &Path, keys: &Keys) -> String {
-    let mut text = format!("{} is a backup of the agency\n", file.display());
+    let mut text = format!("wrote a backup of the agency to {}\n", file.display());
     if keys.are_plain {
         text.push_str(
-            "its keys are not encrypted, so anyone who can read the file can publish as the \
+            "the keys are not encrypted, so anyone who can read the file can publish as the \
              agency. Restrict access to it, or use --new-passphrase-file\n",
         );
     }

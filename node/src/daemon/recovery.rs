@@ -55,9 +55,12 @@ pub(super) enum RecoveryCommand {
         /// agencies AGENCY --json` on any node.
         #[arg(long, value_name = "FILE")]
         statements: Vec<PathBuf>,
-        /// Discard the key statements from this number on, because a thief signed them
+        /// Undo a thief's key changes: keep only the key statements before this number
         ///
-        /// Statements are numbered from 0, as `delad keys` lists them.
+        /// Each change of the agency's keys is recorded in a signed key statement. They are
+        /// numbered from 0, as `delad keys` lists them. If someone has changed the keys with stolen
+        /// ones, give the number of the first statement that is not yours: `--before 2` keeps
+        /// statements 0 and 1. Without this flag, all statements are kept.
         #[arg(long, value_name = "NUMBER")]
         before: Option<usize>,
     },

@@ -55,7 +55,7 @@ pub(super) struct FoundArgs {
     #[arg(long, value_name = "NAME")]
     name: String,
     /// Describe the federation's purpose, or give the URL of a page that does
-    #[arg(long, value_name = "TEXT", default_value = "")]
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     purpose: String,
     /// Files that contain the other founders' cards (from `dela federation card --founder`)
     #[arg(value_name = "FILE")]

@@ -50,7 +50,7 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     }
     if let Err(error) = filter() {
         use std::io::Write as _;
-        drop(writeln!(io::stderr(), "no filter of system calls: {error}"));
+        drop(writeln!(io::stderr(), "cannot install the seccomp filter: {error}"));
     }
     Ok(())
 }

@@ -97,8 +97,9 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
         if let Err(error) = legacy::convert(&draft.join(CATALOGUE), agency.id(), &path) {
             let _ = writeln!(
                 text,
-                "it has no usable catalogue either ({error})\nnext: start delad, which fetches the \
-                 catalogue from its peers. If it has none, start it once with --reset-catalogue"
+                "the backup has no usable catalogue either ({error})\nto finish, start delad. It \
+                 fetches the catalogue from its peers. If it has no peers, start it once with \
+                 --reset-catalogue"
             );
             return Ok(text);
         }
@@ -113,11 +114,11 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
         let _ = writeln!(text, "warning: the backup has no intact copy of an edition of {name}");
     }
     text.push_str(if records.had_peers() {
-        "next: start delad. It fetches its catalogue from its peers, whose newer records win over \
-         the backup's. If no peer is left, start it once with --reset-catalogue\n"
+        "to finish, start delad. It fetches the catalogue from its peers, whose newer records \
+         replace the backup's. If no peer is left, start it once with --reset-catalogue\n"
     } else {
-        "next: start delad. If it knows other nodes it waits for them, until it is started once \
-         with --reset-catalogue\n"
+        "to finish, start delad. If it knows other nodes, it waits for them before it publishes. \
+         If they are gone, start it once with --reset-catalogue\n"
     });
     Ok(text)
 }
