@@ -99,7 +99,7 @@ impl Row {
         // Some refer to distributions with `rdf:Resource`, which means something else.
         let left = imported.not_carried.subjects.iter();
         let left =
-            left.filter(|subject| subject.contains(": of type Distribution that")).count() as u64;
+            left.filter(|subject| subject.ends_with("refers to this Distribution")).count() as u64;
         assert_eq!(Some(imported.distributions + left), self.distributions, "{}", self.file);
         // Relative IRIs: two pairs are one for the parser the manifest is from, and two
         // addresses are one of which one lacks its https://.

@@ -293,7 +293,7 @@ impl Parts {
         found.len()
     }
 
-    /// Says what is in no entry, and why.
+    /// Lists the subjects that belong to no entry, each with the reason.
     pub(super) fn not_carried(&self, graph: &Graph) -> NotCarried {
         let rdf_type = graph.find(&[term::RDF_TYPE]).get(term::RDF_TYPE).copied();
         let mut classes: BTreeMap<TermId, Option<&str>> = BTreeMap::new();
@@ -312,13 +312,13 @@ impl Parts {
             .map(|(subject, class)| {
                 let name = rdf::shown(graph.iri(subject).unwrap_or("a blank node"));
                 let class = class.map_or_else(
-                    || "without a type".to_owned(),
-                    |class| format!("of type {}", local_name(class)),
+                    || "untyped resource".to_owned(),
+                    |class| local_name(class).to_owned(),
                 );
                 if referred.contains(&subject) {
-                    return format!("{name}: {class}, a vocabulary that is referred to by its IRI");
+                    return format!("{name}: this {class} is a vocabulary; only its IRI is kept");
                 }
-                format!("{name}: {class} that nothing in the catalogue refers to")
+                format!("{name}: no catalogue entry refers to this {class}")
             })
             .collect();
         subjects.sort_unstable();

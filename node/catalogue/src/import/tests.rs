@@ -70,7 +70,7 @@ fn each_entity_becomes_a_record_with_all_that_is_reached_from_it() {
     assert_eq!(imported.not_carried.triples, 2);
     assert_eq!(
         imported.not_carried.subjects,
-        ["https://example.org/x: of type Agent that nothing in the catalogue refers to"]
+        ["https://example.org/x: no catalogue entry refers to this Agent"]
     );
 }
 
@@ -166,7 +166,7 @@ fn a_concept_does_not_drag_its_vocabulary_along() {
     assert_eq!(imported.not_carried.triples, 1);
     assert_eq!(
         imported.not_carried.subjects,
-        ["https://example.org/v: without a type, a vocabulary that is referred to by its IRI"]
+        ["https://example.org/v: this untyped resource is a vocabulary; only its IRI is kept"]
     );
 }
 
@@ -186,7 +186,7 @@ fn what_is_relative_is_named_as_it_stands() {
     let error = import("<x> a <#y> .").unwrap_err().to_string();
     assert_eq!(error, "no datasets found: the file has 1 of type <#y>");
     let rest = import(":d a dcat:Dataset . <x> a <#y> .").unwrap().not_carried.subjects;
-    assert_eq!(rest, ["x: of type y that nothing in the catalogue refers to"]);
+    assert_eq!(rest, ["x: no catalogue entry refers to this y"]);
     let large = import(&format!("<d> a dcat:Dataset ; :p \"{}\" .", "x".repeat(600_000)));
     assert!(large.unwrap_err().to_string().starts_with("d: the description is"));
 }
