@@ -19,6 +19,7 @@ use dela_core::publish::{HINT_CLOCK, HINT_DISK, PublishError, in_language};
 use dela_core::query::IndexError;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
+use dela_protocol::time::Timestamp;
 use utoipa::openapi::RefOr;
 
 /// The media type of a [`Problem`].
@@ -167,10 +168,29 @@ pub(crate) const HINT_ANSWER_FORMATS: &str =
 pub(crate) const HINT_FORMATS: &str = "set the format with Content-Type or ?format=: turtle, \
     rdf-xml, json-ld, n-triples, n-quads or trig";
 
+/// The way in which an entry was removed.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum RemovalKind {
+    /// Its agency withdrew it.
+    Withdrawn,
+    /// This node's operator hid it.
+    Hidden,
+}
+
+/// The details of a removed entry, which the error page shows in the visitor's language.
+#[derive(Debug, Clone)]
+pub(crate) struct Removal {
+    pub(crate) kind: RemovalKind,
+    pub(crate) at: Timestamp,
+    pub(crate) reason: String,
+}
+
 /// An error on its way to the client.
 #[derive(Debug, Clone)]
 pub(crate) struct ApiError {
     pub(crate) problem: Box<Problem>,
+    /// Set if the requested entry was withdrawn or hidden. It is not part of the JSON body.
+    pub(crate) removal: Option<Box<Removal>>,
     headers: HeaderMap,
 }
 
@@ -187,13 +207,30 @@ impl ApiError {
             line: None,
             findings: Vec::new(),
         };
-        let refusal = Self { problem: Box::new(problem), headers: HeaderMap::new() };
+        let refusal = Self { problem: Box::new(problem), removal: None, headers: HeaderMap::new() };
         match kind {
             Kind::Unavailable | Kind::Recovering => {
                 refusal.with(RETRY_AFTER, RETRY_AFTER_SECONDS.clone())
             }
             _ => refusal,
         }
+    }
+
+    /// Returns the error for a withdrawn or hidden entry.
+    fn removed(kind: RemovalKind, detail: String, at: Timestamp, reason: &str) -> Self {
+        let hint = match kind {
+            RemovalKind::Withdrawn => {
+                "this node knows of no replacement, so contact the agency; `dela agencies` (GET \
+                 /api/v1/agencies) lists all agencies"
+            }
+            RemovalKind::Hidden => {
+                "the operator has hidden it on this node only; contact the operator, or try \
+                 another node in the federation"
+            }
+        };
+        let mut error = Self::new(Kind::Gone, detail, hint);
+        error.removal = Some(Box::new(Removal { kind, at, reason: reason.to_owned() }));
+        error
     }
 
     /// Adds a header to the answer.
@@ -289,18 +326,12 @@ impl From<IndexError> for ApiError {
             IndexError::NoAgency(_) => {
                 Self::new(Kind::NotFound, detail, "GET /api/v1/agencies lists the known agencies")
             }
-            IndexError::Withdrawn { .. } => Self::new(
-                Kind::Gone,
-                detail,
-                "this node knows of no replacement, so contact the agency; `dela agencies` (GET \
-                 /api/v1/agencies) lists all agencies",
-            ),
-            IndexError::Hidden { .. } => Self::new(
-                Kind::Gone,
-                detail,
-                "the operator has hidden it on this node only; contact the operator, or try \
-                 another node in the federation",
-            ),
+            IndexError::Withdrawn { at, reason, .. } => {
+                Self::removed(RemovalKind::Withdrawn, detail, *at, reason)
+            }
+            IndexError::Hidden { at, reason, .. } => {
+                Self::removed(RemovalKind::Hidden, detail, *at, reason)
+            }
             IndexError::Ambiguous { .. } => {
                 Self::new(Kind::Ambiguous, detail, "give more digits of the id")
             }

@@ -605,7 +605,7 @@ fn respond(shown: Result<Markup, ApiError>, masthead: impl Into<Masthead>) -> Re
     let mut response = match shown {
         Ok(page) => visible(page.into_string()).into_response(),
         Err(refusal) => {
-            let page = layout::failure(&masthead.into(), &refusal.problem);
+            let page = layout::failure(&masthead.into(), &refusal);
             let page = visible(page.into_string());
             (refusal.status(), refusal.into_headers(), page).into_response()
         }

@@ -5,11 +5,13 @@
 
 use std::sync::Arc;
 
+use dela_catalogue::calendar::Day;
 use dela_core::query::{Index, IndexError, Overview};
 use dela_core::site::Site;
-use dela_protocol::api::{Problem, SourcesStatus};
+use dela_protocol::api::SourcesStatus;
 use maud::{DOCTYPE, Markup, html};
 
+use crate::error::{ApiError, Removal, RemovalKind};
 use crate::public_url::PublicAddress;
 use crate::ui::PageRequest;
 use crate::ui::i18n::language::{Language, Localised as _, Words};
@@ -306,11 +308,12 @@ impl Masthead {
 
 /// Shows a problem; made without looking at the index, which may be what
 /// failed.
-pub(crate) fn failure(masthead: &Masthead, problem: &Problem) -> Markup {
+pub(crate) fn failure(masthead: &Masthead, error: &ApiError) -> Markup {
+    let problem = &error.problem;
     let language = masthead.language;
     let words = language.words();
     let is_missing = matches!(problem.status, 404 | 410);
-    let removed = removal(words, &problem.detail).filter(|_| problem.status == 410);
+    let removed = removal(words, error);
     let main = html! {
         div.wide.narrow {
             h1 { (language.problem(problem.status)) }
@@ -335,21 +338,15 @@ pub(crate) fn failure(masthead: &Masthead, problem: &Problem) -> Markup {
     bare(masthead.clone(), language.problem(problem.status), &main)
 }
 
-/// Splits the error for a withdrawn or hidden entry into a translated label, the date and the
-/// reason. Returns `None` for any other error.
-fn removal<'a>(words: &Words, detail: &'a str) -> Option<(&'static str, &'a str, &'a str)> {
-    // Neither the IRI nor the timestamp contains a space, so the first ": " starts the reason.
-    let (event, reason) = detail.split_once(": ").unwrap_or((detail, ""));
-    let what = if event.contains(" withdrawn ") {
-        words.withdrawn_on
-    } else if event.contains(" hidden ") {
-        words.hidden_on
-    } else {
-        return None;
+/// Returns a translated label, the date and the reason for a withdrawn or hidden entry, and `None`
+/// for any other error.
+fn removal<'a>(words: &Words, error: &'a ApiError) -> Option<(&'static str, String, &'a str)> {
+    let Removal { kind, at, reason } = error.removal.as_deref()?;
+    let label = match kind {
+        RemovalKind::Withdrawn => words.withdrawn_on,
+        RemovalKind::Hidden => words.hidden_on,
     };
-    let (_, at) = event.rsplit_once(' ')?;
-    dela_protocol::time::Timestamp::parse_rfc3339(at)?;
-    Some((what, at.get(..10)?, reason))
+    Some((label, Day::of(*at).to_string(), reason.as_str()))
 }
 
 /// Puts around a page what needs no look at the index.
@@ -385,13 +382,14 @@ mod tests {
         let words = Language::Swedish.words();
         let at = dela_protocol::time::Timestamp::from_millis(1_714_557_600_000);
         let iri = "urn:dela:bad".to_owned();
+        let day = || "2024-05-01".to_owned();
         for reason in ["", "Ersatt: se den nya"] {
             let error = IndexError::Withdrawn { iri: iri.clone(), at, reason: reason.to_owned() };
-            let detail = error.to_string();
-            assert_eq!(removal(words, &detail), Some((words.withdrawn_on, "2024-05-01", reason)));
+            let error = ApiError::from(error);
+            assert_eq!(removal(words, &error), Some((words.withdrawn_on, day(), reason)));
         }
-        let detail = IndexError::Hidden { iri, at, reason: "Fel".to_owned() }.to_string();
-        assert_eq!(removal(words, &detail), Some((words.hidden_on, "2024-05-01", "Fel")));
-        assert_eq!(removal(words, "the edition was withdrawn today"), None);
+        let error = ApiError::from(IndexError::Hidden { iri, at, reason: "Fel".to_owned() });
+        assert_eq!(removal(words, &error), Some((words.hidden_on, day(), "Fel")));
+        assert_eq!(removal(words, &ApiError::from(IndexError::NotHidden)), None);
     }
 }
