@@ -29,13 +29,13 @@ fn find(reader: Reader) {
     assert!(browser.text("#found").contains("1 träff "), "{}", browser.text("#found"));
     browser.follow(".hit h3 a");
     assert_eq!(browser.text("h1"), "Badplatser i Vikby");
-    assert!(browser.text("main").contains("Verifierad avsändare"));
+    assert!(browser.text("main").contains("Kontrollerad signatur"));
     // What search engines read says the same.
     let read = "return JSON.parse(document.querySelector('script[type=\"application/ld+json\"]').text).name";
     assert_eq!(browser.run(read, &[]), "Badplatser i Vikby");
     browser.follow_text("In English");
     assert_eq!(browser.attribute("html", "lang"), "en");
-    assert!(browser.text("main").contains("Verified sender"));
+    assert!(browser.text("main").contains("Signature checked"));
     assert_eq!(browser.attribute(".distribution a.button", "rel"), "external noopener");
     assert_eq!(browser.console(), [] as [&str; 0]);
     browser.follow(".distribution a.button");
@@ -93,7 +93,7 @@ fn share(reader: Reader) {
     browser.go(&format!("{}/search?lang=sv&q=isläget", site.second()));
     assert_eq!(browser.text(".hit h3"), "Isläget på Storsjöns vikar");
     browser.follow(".hit h3 a");
-    assert!(browser.text("main").contains("Verifierad avsändare"));
+    assert!(browser.text("main").contains("Kontrollerad signatur"));
     assert!(browser.text("main").contains("CC0"));
 
     let id = site.id_of("isläget");

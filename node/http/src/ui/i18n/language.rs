@@ -263,7 +263,7 @@ pairs! {
     place: "Område", "Area";
     identifier: "Identifierare", "Identifier";
     trust: "Vem står bakom?", "Who is behind this?";
-    verified: "Verifierad avsändare", "Verified sender";
+    verified: "Kontrollerad signatur", "Signature checked";
     verified_long:
         "Organisationen har signerat beskrivningen, och den är oförändrad. Den här webbplatsen har \
          kontrollerat signaturen.",
