@@ -6,7 +6,8 @@ Needs the packages tree-sitter and tree-sitter-rust. The commit is parsed, not b
 checks one item: a path, an enum variant, the type of a field or constant, or a call with a
 function's parameter and return types. testnet/tests/compatibility/rust_api.rs includes the lines.
 Trait implementations are not listed, and a type that a test cannot name is left to inference.
-Lines that the snapshot of the commit OTHER also has are left out.
+Lines that the snapshot of the commit OTHER also has are left out. An item of an internal crate is
+listed only at the paths where a released crate re-exports it, mostly in node/src/facade.rs.
 """
 
 from __future__ import annotations
@@ -20,13 +21,17 @@ from dataclasses import dataclass, field
 import tree_sitter_rust
 from tree_sitter import Language, Node, Parser
 
-CRATES = {
+RELEASED_CRATES = {
     "dela_protocol": "protocol",
     "dela_catalogue": "node/catalogue",
     "dela_tables": "node/tables",
     "dela_node": "node",
     "dela_cli": "cli",
     "dela_testnet": "testnet",
+}
+INTERNAL_CRATES = {
+    f"dela_{name}": f"node/{name}"
+    for name in ("os", "files", "store", "search", "p2p", "core", "http")
 }
 # Other crates whose types the tests of dela-testnet can name.
 NAMEABLE = {"std", "core", "anyhow", "clap", "serde", "serde_json", "tokio", "tokio_util"}
@@ -92,6 +97,16 @@ def is_non_exhaustive(node: Node) -> bool:
     return text(before) == "#[non_exhaustive]" or is_non_exhaustive(before)
 
 
+def is_type_parameter(name: Node) -> bool:
+    """Returns whether an item around `name` declares it as a type parameter."""
+    outer = name.parent
+    while outer:
+        if any(child_text(one, "name") == text(name) for one in members(outer, "type_parameters")):
+            return True
+        outer = outer.parent
+    return False
+
+
 def imported(node: Node, prefix: list[str]) -> Iterator[tuple[str, list[str]]]:
     """Flattens a `use` tree into names and their paths."""
     path = child_text(node, "path").split("::")
@@ -134,7 +149,7 @@ class Workspace:
         self.crates: dict[str, Item] = {}
         self.impls: list[tuple[Item, Node]] = []
         self.files = self.git("ls-tree", "-r", "--name-only", commit).decode().splitlines()
-        for name, folder in CRATES.items():
+        for name, folder in (RELEASED_CRATES | INTERNAL_CRATES).items():
             if f"{folder}/src/lib.rs" in self.files:
                 self.crates[name] = Item(name, None, None, is_public=True, is_module=True)
                 self.load(self.crates[name], self.parse(f"{folder}/src/lib.rs"), f"{folder}/src")
@@ -142,7 +157,8 @@ class Workspace:
             for item in self.resolve(module, child_text(node, "type").split("<")[0].split("::")):
                 if isinstance(item, Item) and not item.is_module:
                     item.impls.append((module, node))
-        self.paths = [p for name, root in self.crates.items() for p in self.exports(root, name)]
+        released = [root for name, root in self.crates.items() if name in RELEASED_CRATES]
+        self.paths = [path for root in released for path in self.exports(root, root.name)]
         for path, item in self.paths:
             item.public_path = item.public_path or path
 
@@ -209,14 +225,26 @@ class Workspace:
             found = inner
         return found
 
-    def exports(self, module: Item, prefix: str) -> Iterator[tuple[str, Item]]:
+    def public_names(self, module: Item, prefix: str) -> list[tuple[str, Item]]:
+        """Returns the public items that `module` defines or re-exports, with their names there."""
         named = [(item.name, item) for item in module.children if item.is_public]
+        globbed: list[tuple[str, Item]] = []
         for alias, path, is_exported in module.imports:
             targets = self.resolve(module, path) if is_exported else []
             if is_exported and not any(isinstance(target, Item) for target in targets):
                 sys.exit(f"error: cannot resolve the re-export {prefix}::{alias}")
-            named += [(alias, t) for t in targets if isinstance(t, Item) and t.is_public]
-        for name, item in sorted(dict.fromkeys(named), key=lambda pair: pair[0]):
+            items = [target for target in targets if isinstance(target, Item)]
+            if alias == "*":
+                globbed += [pair for item in items for pair in self.public_names(item, prefix)]
+            else:
+                named += [(alias, item) for item in items if item.is_public]
+        # An explicit name shadows the same name from a glob.
+        explicit = {name for name, _ in named}
+        named += [(name, item) for name, item in globbed if name not in explicit]
+        return list(dict.fromkeys(named))
+
+    def exports(self, module: Item, prefix: str) -> Iterator[tuple[str, Item]]:
+        for name, item in sorted(self.public_names(module, prefix), key=lambda pair: pair[0]):
             yield f"{prefix}::{name}", item
             if item.is_module:
                 yield from self.exports(item, f"{prefix}::{name}")
@@ -253,6 +281,8 @@ class Scope:
             return ""
         if infer and node.type in ("abstract_type", "bounded_type"):
             return "_"
+        if node.type == "type_identifier" and is_type_parameter(node):
+            return text(node)
         try:
             if node.type in ("type_identifier", "scoped_type_identifier", "scoped_identifier"):
                 return self.name(text(node))
