@@ -42,9 +42,9 @@ pub struct AnnualReport {
     pub uses: CountReport,
     /// Its most recently updated datasets.
     pub newest: SearchPage,
-    /// The uses of its data that were reported in the last year.
+    /// The newest reported uses of its data: at most three, all from the last year.
     pub known: Vec<NoteSummary>,
-    /// The requests and questions that it received in the last year.
+    /// The newest requests and questions to it: at most three, all from the last year.
     pub asked: Vec<NoteSummary>,
     /// The date of the report.
     pub today: Day,
@@ -102,7 +102,7 @@ impl AnnualReport {
         })
     }
 
-    /// Returns whether the datasets are so few that each can be described.
+    /// Returns whether no use was counted and the datasets are so few that each can be described.
     pub fn has_few(&self) -> bool {
         !self.is_used() && self.insight.datasets <= FEW_DATASETS
     }

@@ -87,8 +87,10 @@ impl HealthReporter<'_> {
         Ok(self.examine(&self.status()?, language, Depth::Thorough))
     }
 
-    /// Returns the time of each question that awaits the agency's answer, oldest first. While the
-    /// index is unavailable, only the submissions in this node's inbox are included.
+    /// Returns the times of the questions that await the agency's answer, oldest first.
+    ///
+    /// They are the submissions that the role may see and the newest `ASKED_MAX` unanswered notes.
+    /// While the index is unavailable, only the submissions are included.
     pub fn unanswered_since(&self, role: Role) -> Vec<Timestamp> {
         let letters = self.submissions_for(role);
         let notes = self.index.asked_of_own(ASKED_MAX).map(|list| list.notes).unwrap_or_default();

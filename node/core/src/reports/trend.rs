@@ -1,7 +1,7 @@
 //! Groups the statistics history by day, week or month for charts and tables.
 //!
 //! The history file has a line only for days with changes, and can be of any length. This module
-//! produces one row per period with no gaps, and few enough rows to keep the page small.
+//! produces one row per period with no gaps, and only the newest 60 rows, to keep the page small.
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Language;
