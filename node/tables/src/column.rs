@@ -6,10 +6,9 @@
 use core::cmp::Ordering;
 use core::ops::Range;
 
-use serde::{Deserialize, Serialize};
-
 use crate::kind::{Kind, Tally, Writing, rank};
 use crate::order;
+use crate::schema::Meaning;
 use crate::sentence::is_blank;
 
 /// Texts, one after the other.
@@ -70,20 +69,10 @@ pub(crate) struct Heading {
     pub(crate) name: String,
     pub(crate) unit: Option<String>,
     pub(crate) description: Option<String>,
-    /// How rows that differ in it only become one, where the file says so.
-    pub(crate) together: Option<Together>,
-}
-
-/// How rows that differ in one column only become one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Together {
-    /// Their numbers are added up.
-    Sum,
-    /// One of them has this value, and stands for all.
-    Value(String),
-    /// They do not: each value says what is measured.
-    Never,
+    /// What the column means, where the file or a schema says so.
+    pub(crate) meaning: Meaning,
+    /// The type that the file declares, if it does.
+    pub(crate) declared: Option<Kind>,
 }
 
 impl Column {
@@ -105,6 +94,11 @@ impl Column {
     /// Returns in what its numbers are measured, where the file says so.
     pub fn unit(&self) -> Option<&str> {
         self.heading.unit.as_deref()
+    }
+
+    /// Returns what it means, as far as the file or a schema says so.
+    pub const fn meaning(&self) -> &Meaning {
+        &self.heading.meaning
     }
 
     /// Returns what the file says of it.

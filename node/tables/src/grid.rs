@@ -21,6 +21,21 @@ pub(crate) struct Draft {
     known: HashTable<(u32, u32)>,
     /// For each row up to the last with a value the number of its value.
     pub(crate) codes: Vec<u32>,
+    /// In a format with typed cells: whether a cell of type text begins like a number.
+    pub(crate) has_numbers_as_text: bool,
+}
+
+/// What the format of a file says about the decimal marks in it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Marks {
+    /// Text with another delimiter than a comma, where a decimal comma is usual.
+    CommaLikely,
+    /// Text with commas between its cells, where a decimal point is usual.
+    PointLikely,
+    /// Cells are typed, and the reader writes numbers with a decimal point. Nothing is known
+    /// about a column that [has numbers as text](Draft::has_numbers_as_text).
+    #[default]
+    Typed,
 }
 
 /// The number of the empty value in every draft.
@@ -94,6 +109,8 @@ pub(crate) struct Grid {
     /// The rows that stand below an empty one, in order.
     pub(crate) below_gaps: Vec<usize>,
     is_below_gap: bool,
+    /// How many rows were added, including blank ones.
+    rows_seen: usize,
     pub(crate) left: Left,
     /// Whether rows were left out, for want of room.
     pub(crate) is_cut: bool,
@@ -110,6 +127,7 @@ impl Grid {
             width: 0,
             below_gaps: Vec::new(),
             is_below_gap: false,
+            rows_seen: 0,
             left,
             is_cut: false,
             is_narrowed: false,
@@ -121,6 +139,7 @@ impl Grid {
         if self.is_cut {
             return false;
         }
+        self.rows_seen += 1;
         let mut has_value = false;
         // Where spaces were put, which are no values in a row that has nothing else.
         let mut blanks = Vec::new();
@@ -159,6 +178,25 @@ impl Grid {
             }
         }
         !self.is_cut
+    }
+
+    /// Counts blank rows up to the one with this index, from 0, which is added next.
+    pub(crate) fn skip_to(&mut self, index: usize) {
+        if index > self.rows_seen {
+            self.is_below_gap = true;
+            self.rows_seen = index;
+        }
+    }
+
+    /// Records that a cell of type text was added to a column, in a format with typed cells.
+    pub(crate) fn mark_text(&mut self, column: usize, text: &str) {
+        let digits = text.trim_start().trim_start_matches(['-', '+', '\u{2212}']);
+        if digits.starts_with(|first: char| first.is_ascii_digit()) && column < COLUMNS_MAX {
+            if self.drafts.len() <= column {
+                self.drafts.resize_with(column + 1, Draft::new);
+            }
+            self.drafts.get_mut(column).into_iter().for_each(|it| it.has_numbers_as_text = true);
+        }
     }
 
     /// Puts a value into a column of the next row, if there is room.

@@ -75,10 +75,12 @@ pub mod pxweb;
 mod query;
 mod read;
 mod role;
+pub mod schema;
 mod sentence;
 mod step;
 mod summary;
 mod table;
+mod warning;
 mod write;
 
 pub use about::{About, about};
@@ -90,12 +92,13 @@ pub use packed::Damaged;
 pub use place::{Places, Position};
 pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
 pub use query::{BETWEEN, Comparison, Filter, Page, Query, Unanswerable};
-pub use read::{Hint, Unreadable, read};
+pub use read::{Hint, Unreadable, read, read_with};
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};
 pub use step::Step;
 pub use summary::{How, Series, Summary, Wish};
-pub use table::{Hidden, Table};
+pub use table::{HeadRow, Hidden, Table};
+pub use warning::Warning;
 pub use write::{
     Csv, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,
     write_spreadsheet_csv,

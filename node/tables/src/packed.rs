@@ -5,15 +5,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::column::{Column, Heading, Together, Values};
+use crate::column::{Column, Heading, Values};
 use crate::kind::{Kind, Writing};
 use crate::limits::{CELLS_MAX, COLUMNS_MAX};
 use crate::read::zip::place;
+use crate::schema::{ChartChoice, Dialect, Meaning, Status};
 use crate::sentence::Sentence;
-use crate::table::{Hidden, Table};
+use crate::table::{HeadRow, Hidden, Table};
+use crate::warning::Warning;
 
 /// What such bytes begin with. Another form gets another number.
-const BEGINNING: &[u8] = b"dela table 1\n";
+const BEGINNING: &[u8] = b"dela table 2\n";
 
 /// Why bytes are no table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -28,13 +30,37 @@ pub enum Damaged {
 
 /// All but the values.
 #[derive(Serialize, Deserialize)]
-struct Head {
-    title: Option<String>,
-    rows: usize,
-    notes: Vec<Sentence>,
-    hidden: Vec<Hidden>,
+struct Head<T> {
+    /// The table without its columns.
+    table: T,
     columns: Vec<ColumnHead>,
 }
+
+/// The fields of a table, apart from its columns.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Table")]
+struct TableFields {
+    title: Option<String>,
+    source: String,
+    status: Status,
+    dialect: Dialect,
+    #[serde(skip)]
+    columns: Vec<Column>,
+    rows: usize,
+    is_cut: bool,
+    primary_key: Vec<String>,
+    chart: ChartChoice,
+    notes: Vec<Sentence>,
+    warnings: Vec<Warning>,
+    hidden: Vec<Hidden>,
+    head: Vec<HeadRow>,
+}
+
+#[derive(Serialize)]
+struct FieldsOf<'a>(#[serde(with = "TableFields")] &'a Table);
+
+#[derive(Deserialize)]
+struct Fields(#[serde(with = "TableFields")] Table);
 
 #[derive(Serialize, Deserialize)]
 struct ColumnHead {
@@ -42,8 +68,8 @@ struct ColumnHead {
     key: String,
     unit: Option<String>,
     description: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    together: Option<Together>,
+    meaning: Meaning,
+    declared: Option<Kind>,
     kind: Kind,
     writing: Writing,
     /// How many different values it has, how many of them have a place in its order, and
@@ -73,7 +99,8 @@ impl Table {
             key: column.key.clone(),
             unit: column.heading.unit.clone(),
             description: column.heading.description.clone(),
-            together: column.heading.together.clone(),
+            meaning: column.heading.meaning.clone(),
+            declared: column.heading.declared,
             kind: column.kind,
             writing: column.writing,
             values: column.values.ends.len(),
@@ -82,13 +109,7 @@ impl Table {
             codes: column.codes.len(),
             rest: column.rest,
         });
-        let head = Head {
-            title: self.title.clone(),
-            rows: self.rows,
-            notes: self.notes.clone(),
-            hidden: self.hidden.clone(),
-            columns: columns.collect(),
-        };
+        let head = Head { table: FieldsOf(self), columns: columns.collect() };
         let head = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
         let mut bytes = BEGINNING.to_vec();
         bytes.extend(u64::try_from(head.len()).unwrap_or(u64::MAX).to_le_bytes());
@@ -109,17 +130,17 @@ impl Table {
         let mut rest = Rest(bytes.strip_prefix(BEGINNING).ok_or(Damaged::Form)?);
         let length = rest.take(8).and_then(|length| place::<8>(length, 0));
         let head = length.and_then(|length| rest.take(length)).ok_or(Damaged::Content)?;
-        let head: Head = serde_json::from_slice(head).map_err(|_| Damaged::Content)?;
-        if head.columns.len() > COLUMNS_MAX || head.rows > CELLS_MAX {
+        let head: Head<Fields> = serde_json::from_slice(head).map_err(|_| Damaged::Content)?;
+        let Head { table: Fields(table), columns } = head;
+        if columns.len() > COLUMNS_MAX || table.rows > CELLS_MAX {
             return Err(Damaged::Content);
         }
-        let columns = head.columns.into_iter().map(|column| rest.column(column, head.rows));
+        let columns = columns.into_iter().map(|column| rest.column(column, table.rows));
         let columns = columns.collect::<Option<Vec<Column>>>().ok_or(Damaged::Content)?;
         if !rest.0.is_empty() {
             return Err(Damaged::Content);
         }
-        let Head { title, rows, notes, hidden, .. } = Head { columns: Vec::new(), ..head };
-        Ok(Self { title, columns, rows, notes, hidden })
+        Ok(Self { columns, ..table })
     }
 }
 
@@ -149,7 +170,8 @@ impl<'a> Rest<'a> {
             name: head.name,
             unit: head.unit,
             description: head.description,
-            together: head.together,
+            meaning: head.meaning,
+            declared: head.declared,
         };
         is_whole.then_some(Column {
             heading,

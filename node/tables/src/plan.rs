@@ -6,7 +6,7 @@
 
 use core::cmp::Reverse;
 
-use crate::column::{Column, Together};
+use crate::column::Column;
 use crate::kind::Kind;
 use crate::role::{Adds, Role};
 use crate::step::Steps;
@@ -238,14 +238,11 @@ impl<'t> Choice<'t, '_> {
             return None;
         }
         let text = |code: u32| column.values.text(code);
-        match &column.heading.together {
-            Some(Together::Sum) => return None,
-            Some(Together::Value(value)) => {
-                return (0..column.ranked).find(|code| text(*code) == value).filter(is_used);
-            }
-            Some(Together::Never) => return self.first(one),
-            None if has_measures(column) => return self.first(one),
-            None => {}
+        if let Some(value) = column.meaning().totals.first() {
+            return (0..column.ranked).find(|code| text(*code) == value).filter(is_used);
+        }
+        if column.meaning().never_added || has_measures(column) {
+            return self.first(one);
         }
         // A total stands beside every part, and is no less than any.
         let is_everywhere = |code: &u32| {

@@ -3,21 +3,22 @@
 //! Invariant: the format is detected from the content. The file name and media type only resolve
 //! ambiguous cases, because half of all names are wrong.
 
+mod archive;
 pub(crate) mod delimited;
 pub(crate) mod json;
 pub(crate) mod layout;
 pub(crate) mod px;
+mod separated;
 pub(crate) mod text;
 pub(crate) mod workbook;
 pub(crate) mod zip;
 
-use crate::grid::{Grid, Left};
-use crate::kind::Kind;
 use crate::limits::{FILE_BYTES_MAX, TABLES_MAX};
-use crate::sentence::{Refusal, beginning, is_blank, say};
+use crate::schema::{Dialects, TableSchema, apply};
+use crate::sentence::{Refusal, beginning, say};
 use crate::table::Table;
 
-use layout::Surroundings;
+pub(crate) use archive::may_be_table;
 use zip::Room;
 
 /// What a file was said to be.
@@ -43,12 +44,23 @@ impl From<Refusal> for Unreadable {
 /// Reads the tables of a file: one for each visible sheet of a workbook, one for other
 /// files.
 pub fn read(bytes: &[u8], hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
+    read_with(bytes, hint, &[])
+}
+
+/// Reads the tables of a file by their schemas, in the order of the schemas. Other tables of the
+/// file follow, as [`read`] reads them. A table that does not fit its schema gets a warning with
+/// the code `schema-misfit`.
+pub fn read_with(
+    bytes: &[u8],
+    hint: Hint<'_>,
+    schemas: &[TableSchema],
+) -> Result<Vec<Table>, Unreadable> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
-    let mut tables = file(bytes, hint, false, &Room::of(bytes.len()))?;
+    let mut tables = file(bytes, hint, false, &Room::of(bytes.len()), &Dialects::new(schemas))?;
     tables.truncate(TABLES_MAX);
-    Ok(tables)
+    Ok(apply::all(tables, schemas))
 }
 
 /// Reads a file of any form. What was packed has no packed files but workbooks.
@@ -57,17 +69,18 @@ fn file(
     hint: Hint<'_>,
     was_packed: bool,
     room: &Room,
+    dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
     if bytes.iter().all(u8::is_ascii_whitespace) {
         Err(Refusal::new(say("Filen är tom.", "the file is empty")))
     } else if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
-        packed(bytes, was_packed, room)
+        archive::read(bytes, was_packed, room, dialects)
     } else if bytes.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
-        workbook::xls::read(bytes)
+        workbook::xls::read(bytes, dialects)
     } else if bytes.starts_with(b"\x1f\x8b") && !was_packed {
-        file(&room.unpack(bytes)?, hint, true, room)
+        file(&room.unpack(bytes)?, hint, true, room, dialects)
     } else {
-        plain(bytes, hint)
+        plain(bytes, hint, dialects)
     }
 }
 
@@ -82,76 +95,6 @@ fn too_large() -> Refusal {
     )
 }
 
-/// Reads a file that has others in it: a workbook, or tables packed together.
-fn packed(bytes: &[u8], was_packed: bool, room: &Room) -> Result<Vec<Table>, Refusal> {
-    let zip = zip::Zip::open(bytes, room).ok_or_else(|| {
-        Refusal::with_hint(
-            say("Filen är packad, men skadad.", "the compressed file is damaged"),
-            say("Skapa eller ladda upp den på nytt.", "create or upload the file again"),
-        )
-    })?;
-    if zip.has("xl/workbook.xml") {
-        return workbook::xlsx::read(&zip);
-    }
-    if zip.has("content.xml") {
-        return workbook::ods::read(&zip);
-    }
-    if was_packed {
-        return Err(no_tables_inside(&zip));
-    }
-    let (mut tables, mut refusal) = (Vec::new(), None);
-    for name in zip.names().filter(|name| may_be_table(name)) {
-        let short = name.rsplit('/').next().unwrap_or(name);
-        let hint = Hint { name: Some(short), media_type: None };
-        match zip.read(name).and_then(|bytes| file(&bytes, hint, true, room)) {
-            Ok(found) => tables.extend(found.into_iter().map(|table| table.within(short))),
-            Err(why) => refusal = refusal.or(Some(why)),
-        }
-        if tables.len() >= TABLES_MAX {
-            break;
-        }
-    }
-    match refusal {
-        _ if !tables.is_empty() => Ok(tables),
-        Some(refusal) => Err(refusal),
-        None => Err(no_tables_inside(&zip)),
-    }
-}
-
-/// Returns whether a file in a packed one is read.
-pub(crate) fn may_be_table(name: &str) -> bool {
-    const ENDS: [&str; 12] =
-        ["csv", "tsv", "tab", "txt", "px", "json", "geojson", "xlsx", "xlsm", "xls", "ods", "skv"];
-    let name = name.to_ascii_lowercase();
-    let extension = name.rsplit('.').next().unwrap_or_default();
-    ENDS.contains(&extension) && !name.contains("__macosx") && !name.contains("readme")
-}
-
-fn no_tables_inside(zip: &zip::Zip<'_>) -> Refusal {
-    let has = |end: &str| zip.names().any(|name| name.to_ascii_lowercase().ends_with(end));
-    let message = if has(".shp") {
-        say(
-            "Filen är kartdata i formatet Shapefile, som inte kan visas som tabell.",
-            "the file is a Shapefile, which cannot be shown as a table",
-        )
-    } else if has("workbook.bin") {
-        say(
-            "Filen är en arbetsbok i det binära formatet xlsb, som inte kan läsas här.",
-            "the file is a binary workbook (xlsb), which is not supported",
-        )
-    } else if has("word/document.xml") || has("ppt/presentation.xml") {
-        say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table")
-    } else if zip.has_locked {
-        say(
-            "Den packade filen är skyddad med lösenord, eller packad på ett ovanligt sätt.",
-            "the archive is protected by a password or uses an unsupported compression method",
-        )
-    } else {
-        say("Den packade filen innehåller ingen tabell.", "the archive contains no table")
-    };
-    Refusal::with_hint(message, as_other())
-}
-
 fn as_other() -> crate::Sentence {
     say(
         "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), PC-Axis eller GeoJSON.",
@@ -161,11 +104,11 @@ fn as_other() -> crate::Sentence {
 }
 
 /// Reads a file that is text.
-fn plain(bytes: &[u8], hint: Hint<'_>) -> Result<Vec<Table>, Refusal> {
+fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     if let Some(message) = known_form(bytes) {
         return Err(Refusal::with_hint(message, as_other()));
     }
-    let Some(decoded) = text::decode(bytes) else {
+    let Some(decoded) = text::decode_as(bytes, dialects.of("").encoding.as_deref()) else {
         let message = say(
             "Filen är varken text eller en arbetsbok.",
             "the file is neither text nor a workbook",
@@ -180,18 +123,16 @@ fn plain(bytes: &[u8], hint: Hint<'_>) -> Result<Vec<Table>, Refusal> {
     } else if begin.starts_with(['{', '[']) {
         match json::read(begin) {
             // The first cell may begin so.
-            Err(_) if is_named_csv(hint) => vec![separated(file)?],
+            Err(_) if is_named_csv(hint) => vec![separated::read(file, dialects.of(""))?],
             read => vec![read?],
         }
     } else if is_markup(begin) {
-        marked_up(begin)?
+        marked_up(begin, dialects)?
     } else {
-        vec![separated(file)?]
+        vec![separated::read(file, dialects.of(""))?]
     };
-    for note in decoded.notes {
-        for table in &mut tables {
-            table.note(note.clone());
-        }
+    for table in &mut tables {
+        decoded.record_in(table);
     }
     Ok(tables)
 }
@@ -260,10 +201,10 @@ pub(crate) fn is_markup(text: &str) -> bool {
 }
 
 /// Reads what is handed out under the name of a workbook, and says of other markup what it is.
-fn marked_up(text: &str) -> Result<Vec<Table>, Refusal> {
+fn marked_up(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let begin = beginning(text, 1_000).to_ascii_lowercase();
     if begin.contains("urn:schemas-microsoft-com:office:spreadsheet") {
-        return workbook::xml::read(text);
+        return workbook::xml::read(text, dialects);
     }
     let tags = ["<html", "<!doctype html", "<table", "<body", "<div", "<meta", "<style"];
     if !tags.iter().any(|tag| begin.contains(tag)) {
@@ -273,7 +214,7 @@ fn marked_up(text: &str) -> Result<Vec<Table>, Refusal> {
         );
         return Err(Refusal::with_hint(message, as_other()));
     }
-    workbook::page::read(text).unwrap_or_else(|| {
+    workbook::page::read(text, dialects).unwrap_or_else(|| {
         let message = say(
             "Filen är en webbsida, inte en tabell: adressen leder troligen till en sida om filen \
              eller till en inloggning.",
@@ -282,92 +223,4 @@ fn marked_up(text: &str) -> Result<Vec<Table>, Refusal> {
         );
         Err(Refusal::with_hint(message, as_other()))
     })
-}
-
-/// Reads rows of cells with marks between them.
-fn separated(file: &str) -> Result<Table, Refusal> {
-    let (comments, named, body) = preamble(file);
-    let delimiter = named.or_else(|| delimited::delimiter(body));
-    if delimiter.is_none()
-        && body.starts_with('"')
-        && let Some(lines) = delimited::unwrapped(body)
-    {
-        return separated(&lines);
-    }
-    let mut grid = Grid::new(Left::of(body.len()));
-    let mut rows = delimited::Rows::new(body, delimiter.unwrap_or(b'\0'));
-    let mut cells = Vec::new();
-    while rows.read(&mut cells) {
-        if !grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-            break;
-        }
-    }
-    let is_prose = delimiter.is_none() && body.len() > 300 * grid.rows.max(1);
-    if grid.rows == 0 || is_prose {
-        let message = say("Filen är text utan kolumner.", "the file is text without columns");
-        return Err(Refusal::with_hint(message, as_other()));
-    }
-    let comma = delimiter != Some(b',');
-    let around = Surroundings { name: None, comma, above: comments };
-    let mut table = layout::table(grid, around)
-        .ok_or_else(|| Refusal::new(say("Filen är tom.", "the file is empty")))?;
-    if delimiter == Some(b',') && has_divided_numbers(&table) {
-        table.note(say(
-            "Raderna har fler värden än det finns namn på kolumner: tal med decimalkomma har nog \
-             delats. Sätt semikolon mellan kolumnerna, eller citattecken runt talen.",
-            "The rows have more values than there are column names: numbers with a decimal comma \
-             were probably split. Separate the columns with semicolons, or put the numbers in \
-             quotation marks.",
-        ));
-    }
-    if rows.has_open_quote {
-        table.note(say(
-            "Ett citattecken öppnas men stängs aldrig; det lästes som ett vanligt tecken.",
-            "A quotation mark is opened and never closed; it was read as an ordinary character.",
-        ));
-    }
-    Ok(table)
-}
-
-/// Returns whether commas may have divided numbers, not columns: the last ones have numbers and
-/// no names, though others have, or something stands above them.
-fn has_divided_numbers(table: &Table) -> bool {
-    let columns = table.columns();
-    let nameless = columns.iter().rev().take_while(|column| is_blank(column.name())).count();
-    let has_names = nameless < columns.len() || table.title().is_some();
-    let mut last = columns.iter().rev().take(nameless);
-    nameless > 0 && has_names && last.all(|column| column.kind() == Kind::Number)
-}
-
-/// Divides a file into comments above its table, the delimiter if it names one, and the rest.
-fn preamble(file: &str) -> (Vec<String>, Option<u8>, &str) {
-    let mut rest = file;
-    let (mut comments, mut named) = (Vec::new(), None);
-    loop {
-        let end = rest.find(['\n', '\r']).unwrap_or(rest.len());
-        let line = rest.get(..end).unwrap_or_default();
-        let next = rest.get(end..).unwrap_or_default().trim_start_matches(['\n', '\r']);
-        let says = line.trim_matches('"').strip_prefix("sep=").filter(|_| comments.is_empty());
-        if let Some(mark) = says {
-            named = mark.bytes().next().filter(u8::is_ascii);
-        } else if line.starts_with("//") || is_comment(line, next) {
-            comments.push(line.trim_start_matches(['/', '#', ' ']).to_owned());
-        } else {
-            return (comments, named, rest);
-        }
-        if next.is_empty() {
-            return (Vec::new(), named, file); // All of it are comments: show them.
-        }
-        rest = next;
-    }
-}
-
-/// Returns whether a line that begins with `#` is a comment, not the names of columns: those
-/// have the marks that the next line has.
-fn is_comment(line: &str, next: &str) -> bool {
-    let next = next.lines().next().unwrap_or_default();
-    let count = |text: &str| {
-        [b'\t', b';', b'|', b','].map(|mark| text.bytes().filter(|byte| *byte == mark).count())
-    };
-    line.starts_with('#') && (next.starts_with('#') || count(line) != count(next))
 }

@@ -6,19 +6,42 @@
 use serde::{Deserialize, Serialize};
 
 use crate::column::{Column, Heading};
-use crate::grid::Grid;
+use crate::grid::{Grid, Marks};
 use crate::kind::Kind;
 use crate::limits::{COLUMNS_MAX, NOTES_MAX};
+use crate::schema::{ChartChoice, Dialect, Status};
 use crate::sentence::{Sentence, excerpt, is_blank, say};
+use crate::warning::Warning;
 
 /// Rows and columns that were read from a file.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Table {
     pub(crate) title: Option<String>,
+    /// See [`TableSchema::source`](crate::schema::TableSchema::source).
+    pub(crate) source: String,
+    pub(crate) status: Status,
+    /// The dialect that it was read by, with everything that was inferred filled in.
+    pub(crate) dialect: Dialect,
     pub(crate) columns: Vec<Column>,
     pub(crate) rows: usize,
+    pub(crate) is_cut: bool,
+    pub(crate) primary_key: Vec<String>,
+    pub(crate) chart: ChartChoice,
+    /// Remarks, and the messages of the warnings.
     pub(crate) notes: Vec<Sentence>,
+    pub(crate) warnings: Vec<Warning>,
     pub(crate) hidden: Vec<Hidden>,
+    pub(crate) head: Vec<HeadRow>,
+}
+
+/// One of the first rows of a file or sheet, before it was taken as title, header or data.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HeadRow {
+    /// Its number, as in a [`Dialect`].
+    pub number: usize,
+    /// The beginnings of its first cells.
+    pub cells: Vec<String>,
 }
 
 /// What a workbook holds and does not show.
@@ -77,9 +100,39 @@ impl Table {
         &self.notes
     }
 
+    /// Returns the reasons to doubt the table. [`Table::notes`] has their messages too.
+    pub fn warnings(&self) -> &[Warning] {
+        &self.warnings
+    }
+
+    /// Returns the notes that are not warnings, such as footnotes and the source.
+    pub fn remarks(&self) -> impl Iterator<Item = &Sentence> {
+        self.notes.iter().filter(|note| self.warnings.iter().all(|one| one.message != **note))
+    }
+
+    /// Replaces the warnings, for example with those that the publisher signed.
+    pub fn set_warnings(&mut self, warnings: Vec<Warning>) {
+        self.notes = self.remarks().cloned().collect();
+        self.warnings.clear();
+        for warning in warnings {
+            self.warn(warning);
+        }
+    }
+
+    /// Returns who answers for the way that it was read.
+    pub const fn status(&self) -> Status {
+        self.status
+    }
+
+    /// Returns the first non-blank rows of its file or sheet, from which a header can be chosen.
+    /// Empty for formats that name their columns.
+    pub fn head(&self) -> &[HeadRow] {
+        &self.head
+    }
+
     /// Returns whether it has all rows of its file, so that they can be counted.
-    pub fn is_whole(&self) -> bool {
-        !self.notes.contains(&cut())
+    pub const fn is_whole(&self) -> bool {
+        !self.is_cut
     }
 
     /// Returns what the workbook holds and does not show.
@@ -87,8 +140,13 @@ impl Table {
         &self.hidden
     }
 
-    /// Gives a table from a packed file the name that its own file has there.
-    pub(crate) fn within(mut self, name: &str) -> Self {
+    /// Names a table after the member of an archive that it was read from.
+    pub(crate) fn within(mut self, member: &str) -> Self {
+        self.source = match self.source.as_str() {
+            "" => member.to_owned(),
+            inner => format!("{member}/{inner}"),
+        };
+        let name = member.rsplit('/').next().unwrap_or(member);
         self.title = Some(match self.title {
             Some(title) => format!("{name}: {title}"),
             None => name.to_owned(),
@@ -103,19 +161,34 @@ impl Table {
         }
     }
 
+    /// Adds a warning, unless there are enough.
+    pub(crate) fn warn(&mut self, warning: Warning) {
+        if self.warnings.len() < NOTES_MAX && !self.warnings.contains(&warning) {
+            self.notes.push(warning.message.clone());
+            self.warnings.push(warning);
+        }
+    }
+
     /// Makes a table of certain rows of a grid.
-    ///
-    /// `comma` says whether a comma is a decimal mark where a column leaves it open.
-    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], comma: bool) -> Self {
+    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
+        let comma = marks == Marks::CommaLikely;
         let mut table = Self {
             title: None,
+            source: String::new(),
+            status: Status::Inferred,
+            dialect: Dialect::default(),
             columns: Vec::new(),
             rows: rows.len(),
+            is_cut: grid.is_cut,
+            primary_key: Vec::new(),
+            chart: ChartChoice::Automatic,
             notes: Vec::new(),
+            warnings: Vec::new(),
             hidden: Vec::new(),
+            head: Vec::new(),
         };
         if grid.is_cut {
-            table.note(cut());
+            table.warn(Warning::new("rows-left-out", cut()));
         }
         if grid.is_narrowed {
             table.note(say(

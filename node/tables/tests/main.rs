@@ -2,12 +2,22 @@
 
 #![cfg(test)]
 
+mod archives;
+mod calamine_cells;
+mod charts;
+mod dialects;
+mod differences;
+mod exchange;
 mod files;
+mod formats;
+mod layouts;
 mod old_workbooks;
 mod privacy;
 mod questions;
+mod schemas;
 mod summaries;
 mod traps;
+mod types;
 mod workbooks;
 
 use dela_tables::{Column, Hint, Table, read};

@@ -11,7 +11,7 @@ use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::column::{Column, Heading};
-use crate::grid::{Grid, Left};
+use crate::grid::{Grid, Left, Marks};
 use crate::kind::Kind;
 use crate::read::layout::{self, Surroundings};
 use crate::sentence::{Refusal, excerpt, is_blank, say};
@@ -132,7 +132,7 @@ pub(crate) fn read(file: &str) -> Result<Table, Refusal> {
 fn named(grid: Grid, names: Vec<String>) -> Table {
     let rows: Vec<usize> = (0..grid.rows).collect();
     let headings = names.into_iter().map(|name| Heading { name, ..Heading::default() }).collect();
-    Table::new(grid, headings, &rows, false)
+    Table::new(grid, headings, &rows, Marks::Typed)
 }
 
 /// Reads a list of lists. Where nothing beside it names its columns, the first may do.

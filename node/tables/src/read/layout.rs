@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 
 use crate::column::Heading;
-use crate::grid::Grid;
+use crate::grid::{Grid, Marks};
 use crate::limits::{COLUMNS_MAX, FOOT_ROWS, HEAD_ROWS};
+use crate::schema::Dialect;
 use crate::sentence::{excerpt, say};
 use crate::table::Table;
 use crate::{date, kind, number};
@@ -20,8 +21,10 @@ const SAMPLE_ROWS: usize = 200;
 pub(crate) struct Surroundings {
     /// The name of the sheet, or of the file in a packed one.
     pub(crate) name: Option<String>,
-    /// Whether a comma is a decimal mark where a column leaves it open.
-    pub(crate) comma: bool,
+    /// What the format says about decimal marks.
+    pub(crate) marks: Marks,
+    /// What a schema says about the layout.
+    pub(crate) dialect: Dialect,
     /// Comments that stood above the table.
     pub(crate) above: Vec<String>,
 }
@@ -50,7 +53,8 @@ pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
     let (rows, repeated) = rows_without_repetitions(&grid, begin..end, is_named.then_some(first));
     let total = total(&grid, rows.last().copied());
     let is_single = grid.width == 1;
-    let mut table = Table::new(grid, headings, &rows, around.comma);
+    let mut table = Table::new(grid, headings, &rows, around.marks);
+    table.dialect = around.dialect;
     let mut above = above.iter();
     table.title = around.name.or_else(|| above.next().map(|title| excerpt(title)));
     let above: Vec<&String> = around.above.iter().chain(above).collect();

@@ -7,9 +7,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use crate::column::{Heading, Together};
-use crate::grid::{Grid, Left};
+use crate::column::Heading;
+use crate::grid::{Grid, Left, Marks};
 use crate::limits::COLUMNS_MAX;
+use crate::schema::Meaning;
 use crate::sentence::{Refusal, excerpt, say};
 use crate::table::Table;
 
@@ -71,9 +72,9 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
         .iter()
         .map(|name| Heading {
             name: (*name).to_owned(),
-            unit: None,
             description: describe(name),
-            together: together(&keywords, name),
+            meaning: meaning(&keywords, name),
+            ..Heading::default()
         })
         .collect();
     let contents = first("CONTENTS", "").map_or_else(String::new, owned);
@@ -84,7 +85,7 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
     });
 
     let rows: Vec<usize> = (0..grid.rows).collect();
-    let mut table = Table::new(grid, headings, &rows, false);
+    let mut table = Table::new(grid, headings, &rows, Marks::Typed);
     table.title = first("TITLE", "").or_else(|| first("DESCRIPTION", "")).map(owned);
     if !is_whole {
         table.note(say(
@@ -106,16 +107,14 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
 }
 
 /// Finds how the rows of a variable's values become one.
-fn together(keywords: &Keywords<'_>, name: &str) -> Option<Together> {
+fn meaning(keywords: &Keywords<'_>, name: &str) -> Meaning {
     let values = |keyword, of: &str| keywords.get(&(keyword, of.to_owned()));
-    if values("CONTVARIABLE", "").is_some_and(|names| names.iter().any(|one| one == name)) {
-        return Some(Together::Never);
-    }
-    match &**values("ELIMINATION", name)?.first()? {
-        "YES" => Some(Together::Sum),
-        "NO" => None,
-        value => Some(Together::Value(value.to_owned())),
-    }
+    let never_added =
+        values("CONTVARIABLE", "").is_some_and(|names| names.iter().any(|one| one == name));
+    let total = values("ELIMINATION", name).and_then(|values| values.first());
+    let total = total.filter(|total| !["YES", "NO"].contains(&&***total));
+    let totals = total.map(ToString::to_string).into_iter().collect();
+    Meaning { totals, never_added, ..Meaning::default() }
 }
 
 fn incomplete() -> Refusal {

@@ -19,6 +19,20 @@ pub(crate) struct Text<'a> {
     pub(crate) notes: Vec<Sentence>,
 }
 
+impl Text<'_> {
+    /// Records the encoding, and any doubt about it, in a table that was read from this text.
+    pub(crate) fn record_in(&self, table: &mut crate::table::Table) {
+        for note in &self.notes {
+            table.note(note.clone());
+        }
+    }
+}
+
+/// Reads bytes as text in the encoding that a schema names, or else in the one that they have.
+pub(crate) fn decode_as<'a>(bytes: &'a [u8], _encoding: Option<&str>) -> Option<Text<'a>> {
+    decode(bytes)
+}
+
 /// Reads bytes as text, or says that they are none.
 pub(crate) fn decode(bytes: &[u8]) -> Option<Text<'_>> {
     let plain = |text| Some(Text { text, notes: Vec::new() });

@@ -23,6 +23,7 @@ use crate::grid::{Grid, Left};
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
 use crate::read::layout::{self, Surroundings};
 use crate::read::zip::{Inflated, Zip, too_large};
+use crate::schema::Dialects;
 use crate::sentence::{Refusal, say};
 use crate::table::{Hidden, Table};
 
@@ -72,9 +73,7 @@ impl Sheet {
         is_hidden: bool,
         cells: impl Iterator<Item = (usize, &'a str)>,
     ) -> bool {
-        if self.places.last().map_or(row > 0, |last| row > last + 1) {
-            self.grid.add(core::iter::empty());
-        }
+        self.grid.skip_to(row);
         let before = self.grid.rows;
         let has_room = self.grid.add(cells);
         if self.grid.rows > before {
@@ -104,14 +103,17 @@ impl Sheet {
         }
     }
 
-    fn table(self) -> Option<Table> {
+    fn table(self, dialects: &Dialects) -> Option<Table> {
         let is_shown =
             |column: &usize| !self.hidden_columns.iter().any(|hidden| hidden.contains(column));
         let drafts = self.grid.drafts.iter().enumerate();
         let used = drafts.filter(|(_, draft)| !draft.codes.is_empty()).map(|(column, _)| column);
         let hidden_columns = used.filter(|column| !is_shown(column)).count();
-        let name = Some(self.name).filter(|name| !name.is_empty());
-        let mut table = layout::table(self.grid, Surroundings { name, ..Surroundings::default() })?;
+        let dialect = dialects.of(&self.name);
+        let name = Some(self.name.clone()).filter(|name| !name.is_empty());
+        let around = Surroundings { name, dialect, ..Surroundings::default() };
+        let mut table = layout::table(self.grid, around)?;
+        table.source = self.name;
         for (count, hidden) in [
             (self.hidden_rows, Hidden::Rows(self.hidden_rows)),
             (hidden_columns, Hidden::Columns(hidden_columns)),
@@ -154,12 +156,13 @@ struct Sheets {
     /// How many were left out: there are too many, or they are too large.
     left_out: usize,
     left: Left,
+    dialects: Dialects,
 }
 
 impl Sheets {
     /// Begins with a workbook whose text has so many bytes.
-    fn new(bytes: usize) -> Self {
-        Self { left: Left::of(bytes), ..Self::default() }
+    fn new(bytes: usize, dialects: &Dialects) -> Self {
+        Self { left: Left::of(bytes), dialects: dialects.clone(), ..Self::default() }
     }
 
     /// Begins a visible sheet.
@@ -174,7 +177,7 @@ impl Sheets {
         if self.tables.len() == TABLES_MAX || (sheet.grid.is_cut && sheet.grid.rows == 0) {
             self.left_out += 1;
         } else {
-            self.tables.extend(sheet.table());
+            self.tables.extend(sheet.table(&self.dialects));
         }
     }
 

@@ -10,17 +10,18 @@ use quick_xml::events::{BytesStart, Event};
 use super::{Merged, Sheet, Sheets, attribute, count, open_xml, protected};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::Zip;
+use crate::schema::Dialects;
 use crate::sentence::Refusal;
 use crate::table::Table;
 
 /// Reads all visible sheets.
-pub(crate) fn read(zip: &Zip<'_>) -> Result<Vec<Table>, Refusal> {
+pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let manifest = zip.read("META-INF/manifest.xml").unwrap_or_default();
     if manifest.windows(15).any(|part| part == b"encryption-data") {
         return Err(protected());
     }
     let mut xml = open_xml(zip, "content.xml")?;
-    let mut reader = Reader { sheets: Sheets::new(zip.length()), ..Reader::default() };
+    let mut reader = Reader { sheets: Sheets::new(zip.length(), dialects), ..Reader::default() };
     let mut buffer = Vec::new();
     loop {
         buffer.clear();

@@ -7,6 +7,7 @@ use html_escape::NAMED_ENTITIES;
 
 use super::{Merged, Sheet, Sheets};
 use crate::limits::COLUMNS_MAX;
+use crate::schema::Dialects;
 use crate::sentence::Refusal;
 use crate::table::Table;
 
@@ -21,8 +22,8 @@ const OF_PAGES: [&str; 8] =
 const UNSEEN: [&str; 4] = ["style", "title", "xml", "head"];
 
 /// Reads all tables of a page; `None` for one that is more than its tables.
-pub(crate) fn read(text: &str) -> Option<Result<Vec<Table>, Refusal>> {
-    let mut reader = Reader { sheets: Sheets::new(text.len()), ..Reader::default() };
+pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>, Refusal>> {
+    let mut reader = Reader { sheets: Sheets::new(text.len(), dialects), ..Reader::default() };
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('<') {
         reader.text(before);

@@ -11,13 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::format::{Format, plain};
 use super::{Merged, Sheet, Sheets, protected};
 use crate::read::zip::{broken, number, place};
+use crate::schema::Dialects;
 use crate::sentence::{Refusal, say};
 use crate::table::Table;
 
 pub(crate) use content::{Content, visit};
 
 /// Reads all visible sheets.
-pub(crate) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
+pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let disk = Disk::open(bytes).ok_or_else(broken)?;
     if disk.find("EncryptedPackage").is_some() {
         return Err(protected());
@@ -40,7 +41,7 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
     };
     let stream = disk.read(stream);
     let book = Book::read(&stream)?;
-    let mut sheets = Sheets::new(bytes.len());
+    let mut sheets = Sheets::new(bytes.len(), dialects);
     // Each sheet ends where the next begins, so that none is read for two.
     let begins: BTreeSet<usize> = book.sheets.iter().map(|(_, at, _)| *at).collect();
     let mut read = BTreeSet::new();

@@ -12,14 +12,15 @@ use super::format::Format;
 use super::{Merged, Sheet, Sheets, attribute, count, is_set, open_xml};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::{Zip, broken};
+use crate::schema::Dialects;
 use crate::sentence::Refusal;
 use crate::table::Table;
 
 /// Reads all visible sheets.
-pub(crate) fn read(zip: &Zip<'_>) -> Result<Vec<Table>, Refusal> {
+pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let targets = relations(zip, "xl/_rels/workbook.xml.rels", "xl")?;
     let book = Book::open(zip, &targets)?;
-    let mut sheets = Sheets::new(zip.length());
+    let mut sheets = Sheets::new(zip.length(), dialects);
     for (name, id, is_hidden) in &book.sheets {
         let (form, path) = targets.get(id).ok_or_else(broken)?;
         if *is_hidden {

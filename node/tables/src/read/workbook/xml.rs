@@ -9,16 +9,17 @@ use super::format::Format;
 use super::{Merged, Sheet, Sheets, attribute, count, is_set};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::broken;
+use crate::schema::Dialects;
 use crate::sentence::Refusal;
 use crate::table::Table;
 
 /// Reads all visible sheets.
-pub(crate) fn read(text: &str) -> Result<Vec<Table>, Refusal> {
+pub(crate) fn read(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let mut xml = quick_xml::Reader::from_str(text);
     let config = xml.config_mut();
     config.expand_empty_elements = true;
     config.check_end_names = false;
-    let mut reader = Reader { sheets: Sheets::new(text.len()), ..Reader::default() };
+    let mut reader = Reader { sheets: Sheets::new(text.len(), dialects), ..Reader::default() };
     loop {
         match xml.read_event().map_err(|_| broken())? {
             Event::Start(element) => reader.begin(&element),

@@ -1,0 +1,268 @@
+//! Table schemas: how a table is read from its file, and what its columns mean.
+//!
+//! The reader proposes a schema ([`Table::schema`](crate::Table::schema)), the publisher confirms
+//! or corrects it, and every node reads the file by it ([`read_with`](crate::read_with)).
+//!
+//! Invariant: the JSON form of these types is signed and exchanged between versions. Fields are
+//! only added, unknown fields are ignored, and an unknown word is read as the cautious choice.
+
+pub(crate) mod apply;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::kind::Kind;
+use crate::warning::Warning;
+
+/// Who answers for a schema.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Status {
+    /// The file states it, as PC-Axis, JSON-stat and Parquet files do.
+    Declared,
+    /// The publisher has confirmed or supplied it.
+    Confirmed,
+    /// The reader proposed it, and nobody has confirmed it.
+    #[default]
+    #[serde(other)]
+    Inferred,
+}
+
+/// How one table is read from a file, and what its columns mean.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct TableSchema {
+    /// Which table of the file this is: the name of its zip member, sheet or JSON list, with `/`
+    /// between nested names. Empty for a file that is a single table.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub source: String,
+    /// Who answers for the schema.
+    pub status: Status,
+    /// Where the table is in its file or sheet, and how it is written.
+    pub dialect: Dialect,
+    /// The columns. A column of the file that is not listed keeps its inferred type.
+    pub columns: Vec<ColumnSchema>,
+    /// The names of the columns that together identify a row.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub primary_key: Vec<String>,
+    /// The default chart.
+    pub chart: ChartChoice,
+    /// The reader's warnings about the table, when it is read by this schema.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
+}
+
+/// Where a table is in its file or sheet, and how it is written. `None` leaves it to inference.
+///
+/// Rows are numbered as a spreadsheet program shows them: from 1, counting blank rows and comments.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Dialect {
+    /// The character encoding of a text file, such as `windows-1252`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encoding: Option<String>,
+    /// The character between cells. `'\0'` means that each line is one cell.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub delimiter: Option<char>,
+    /// Whether a quotation mark inside a cell is written `\"` instead of `""`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backslash_escapes: Option<bool>,
+    /// The rows that name the columns. Empty if there is no header.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header_rows: Option<Vec<usize>>,
+    /// The row that has the units of the columns. If `header_rows` is set, `None` means no units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit_row: Option<usize>,
+    /// The first row of data. If `header_rows` is set, `None` means the row after header and units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_row: Option<usize>,
+    /// How many non-blank rows at the end are notes, not data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub footer_rows: Option<usize>,
+}
+
+/// One column of a table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ColumnSchema {
+    /// The name in queries and downloads.
+    pub name: String,
+    /// The name that the reader finds in the file, if that is not `name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// A name for people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// What the column contains.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    /// The type of its values. `None` leaves it to inference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<Kind>,
+    /// The unit of its numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit: Option<String>,
+    /// Whether the decimal mark is a comma. The other mark, or a space, may separate thousands.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decimal_comma: Option<bool>,
+    /// Whether `3/4/2024` is a day in March.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub month_first: Option<bool>,
+    /// Texts that stand for a missing value, such as `-999`, beside the usual ones.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_values: Vec<String>,
+    /// What the column means, which decides how it may be drawn and summed.
+    #[serde(flatten)]
+    pub meaning: Meaning,
+}
+
+/// What a column means. The default claims nothing, and so allows no arithmetic.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Meaning {
+    /// Its role. `None` leaves it to inference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<ColumnRole>,
+    /// For a measure: over which rows it may be summed.
+    #[serde(skip_serializing_if = "Summing::is_never")]
+    pub summing: Summing,
+    /// For a category: the values that are totals of other values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub totals: Vec<String>,
+    /// For a category: whether rows with different values must never be added, because they
+    /// overlap or measure different things.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub never_added: bool,
+    /// For a category that says what is measured: the unit that goes with each value.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub units: BTreeMap<String, String>,
+}
+
+/// The role of a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ColumnRole {
+    /// Names one row.
+    Identifier,
+    /// Names something by a number or an abbreviation.
+    Code,
+    /// Groups rows.
+    Category,
+    /// Days, periods or years.
+    Time,
+    /// Quantities.
+    Measure,
+    /// A position on a map.
+    Coordinate,
+    /// Anything else, such as prose.
+    #[serde(other)]
+    Other,
+}
+
+/// Over which rows a measure may be summed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Summing {
+    /// Over the rows of one period, as with inhabitants.
+    WithinPeriods,
+    /// Over any rows, as with payments.
+    Always,
+    /// Over none, as with shares and temperatures.
+    #[default]
+    #[serde(other)]
+    Never,
+}
+
+impl Summing {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    fn is_never(&self) -> bool {
+        *self == Self::Never
+    }
+}
+
+/// The default chart of a table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "show", rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ChartChoice {
+    /// Whatever the schema allows.
+    #[default]
+    Automatic,
+    /// This chart.
+    Chosen(ChartSpec),
+    /// No chart.
+    #[serde(other)]
+    None,
+}
+
+/// A chart, by the names of its columns.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ChartSpec {
+    /// The column along the axis.
+    pub along: String,
+    /// The measure. `None` counts rows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measure: Option<String>,
+    /// How the rows of one mark become its value.
+    pub operation: Operation,
+    /// The column that has one line for each value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// Columns that are fixed at one value.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub only: BTreeMap<String, String>,
+}
+
+/// How the rows of one mark in a chart become its value.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Operation {
+    /// The number of rows.
+    Count,
+    /// The sum.
+    Sum,
+    /// The mean.
+    Mean,
+    /// The median.
+    Median,
+    /// No arithmetic: each mark is one cell.
+    #[default]
+    #[serde(other)]
+    Each,
+}
+
+/// The dialects of the tables in a file, or in one member of an archive, by source.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Dialects(BTreeMap<String, Dialect>);
+
+impl Dialects {
+    pub(crate) fn new(schemas: &[TableSchema]) -> Self {
+        Self(schemas.iter().map(|one| (one.source.clone(), one.dialect.clone())).collect())
+    }
+
+    /// Returns the dialect of a sheet or list, or with `""` that of a file that is one table.
+    pub(crate) fn of(&self, source: &str) -> Dialect {
+        self.0.get(source).cloned().unwrap_or_default()
+    }
+
+    /// Returns the dialects of the tables in one member of an archive.
+    pub(crate) fn within(&self, member: &str) -> Self {
+        let inner = self.0.iter().filter_map(|(source, dialect)| {
+            let rest = source.strip_prefix(member)?;
+            let rest = if rest.is_empty() { rest } else { rest.strip_prefix('/')? };
+            Some((rest.to_owned(), dialect.clone()))
+        });
+        Self(inner.collect())
+    }
+}
