@@ -21,6 +21,7 @@ mod downloads;
 mod face;
 mod feed;
 mod feeds;
+mod file_distributions;
 mod files;
 mod filters;
 mod fixture;

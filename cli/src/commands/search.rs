@@ -51,6 +51,9 @@ pub(crate) struct SearchArgs {
     /// Show only datasets that are available through an API
     #[arg(long)]
     api: bool,
+    /// Show only datasets that have a table, which `dela rows` can query
+    #[arg(long)]
+    has_table: bool,
     /// Filter by EU access rights code, such as PUBLIC (can be repeated)
     #[arg(long, value_name = "CODE")]
     access_rights: Vec<String>,
@@ -199,6 +202,7 @@ impl SearchArgs {
         }
         filters.extend(self.match_all.then(|| ("match", "all".to_owned())));
         filters.extend(self.api.then(|| ("api", "true".to_owned())));
+        filters.extend(self.has_table.then(|| ("has_table", "true".to_owned())));
         filters.extend(self.quality.iter().map(|rating| ("quality", rating.name().to_owned())));
         filters.extend(self.kind.iter().map(|kind| ("kind", kind.name().to_owned())));
         Ok(SearchQuery {
@@ -231,7 +235,8 @@ impl SearchArgs {
             || !self.agency.is_empty()
             || !self.quality.is_empty()
             || !self.kind.is_empty()
-            || self.api;
+            || self.api
+            || self.has_table;
         let error = match (words.is_empty(), is_narrowed) {
             (false, false) => Error::refused(format!("no results for \"{words}\"")),
             (false, true) => {
@@ -359,7 +364,7 @@ fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
     }
     output.table(&table)?;
     let first = facets.iter().find(|facet| {
-        !["agency", "api"].contains(&facet.name.as_str()) && !facet.values.is_empty()
+        !["agency", "api", "has_table"].contains(&facet.name.as_str()) && !facet.values.is_empty()
     });
     if let Some((facet, value)) = first.and_then(|f| f.values.first().map(|value| (f, value))) {
         let (flag, value) = (flag(&facet.name), &value.value);

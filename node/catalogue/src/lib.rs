@@ -49,4 +49,5 @@ pub mod prose;
 pub mod quality;
 pub mod rdf;
 pub mod reading;
+pub mod shared_files;
 pub mod vocabulary;

@@ -14,15 +14,15 @@
 
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::description::{Description, Node};
+use dela_protocol::edition::DataFile;
 
 use crate::vocabulary::Permission;
-use crate::{check, vocabulary};
+use crate::{check, shared_files, vocabulary};
 
-mod files;
 mod indicators;
 mod score;
 
-pub use files::with_files;
+pub use crate::shared_files::with_files;
 pub use indicators::{Dimension, INDICATORS, Indicator, Of};
 pub use score::{Outcome, POINTS_MAX, Rating, Score, points_of};
 
@@ -54,8 +54,20 @@ impl Marks {
 
     /// Judges the description of a dataset, of which `resource` is the view.
     pub fn of(description: &Description, resource: &Resource) -> Self {
-        let distributions: Vec<u64> =
+        Self::with_files(description, resource, &[])
+    }
+
+    /// Judges a dataset together with its shared files.
+    pub fn with_files(description: &Description, stated: &Resource, files: &[DataFile]) -> Self {
+        let resource = &*shared_files::with_files(stated, files);
+        let mut distributions: Vec<u64> =
             resource.distribution.iter().map(indicators::met_by_distribution).collect();
+        let added = distributions.iter_mut().skip(stated.distribution.len());
+        for (met, (file, _)) in added.zip(shared_files::uploaded(stated, files)) {
+            if file.has_table() {
+                *met |= indicators::met_by_table();
+            }
+        }
         let best = distributions.iter().copied().max_by_key(|met| points_of(*met));
         let met = indicators::met_by_dataset(description, resource);
         let more = more(description, resource);

@@ -104,6 +104,7 @@ pub struct Index {
     profiles: Arc<agencies::Profiles>,
     added: Arc<Mutex<usage::CachedTotals>>,
     sought: Arc<Mutex<usage::CachedSearches>>,
+    unanswered: Arc<Mutex<notes::CachedUnanswered>>,
 }
 
 /// What was seen of the search's progress.
@@ -243,6 +244,7 @@ impl Index {
             profiles: Arc::default(),
             added: Arc::default(),
             sought: Arc::default(),
+            unanswered: Arc::default(),
         }
     }
 

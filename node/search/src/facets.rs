@@ -18,7 +18,8 @@ use tantivy::query::{EnableScoring, Query};
 use tantivy::{DocId, Score, Searcher, SegmentOrdinal, SegmentReader};
 
 use crate::combinations::Combinations;
-use crate::{Filters, Term};
+use crate::term::{TABLE, YES};
+use crate::{Filter, Filters, Term};
 
 /// How many values of a facet are returned: more than fit beside a list of
 /// hits, and what clients of CKAN get.
@@ -202,7 +203,7 @@ pub(crate) struct BrowseCountCache(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
 type BySegment = BTreeMap<(SegmentId, u32), Counts>;
 
 impl BrowseCountCache {
-    /// Counts [`Term::FACETS`] in what `query` finds, which follows from `filters` alone.
+    /// Counts the facets of the hits of `query`, which must depend only on `filters`.
     pub(crate) fn count(
         &self,
         filters: &Filters,
@@ -423,15 +424,26 @@ impl SegmentCollector for FacetsOfSegment {
     }
 }
 
-/// Returns the facets as the API has them, of what was counted of [`Term::FACETS`].
-pub(crate) fn facets(counted: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
-    let values = |term: Term, counts: Vec<(String, u64)>| {
-        let values = counts.into_iter().map(|(value, count)| FacetValue {
-            label: term.label(&value, Language::English),
-            value,
-            count,
+/// Returns the term to count for each facet, with the facet's filter. The table facet comes last.
+pub(crate) fn counted(filters: &Filters) -> Vec<(Term, &[String])> {
+    let terms = Term::FACETS.into_iter().map(|term| (term, filters.of(term)));
+    terms.chain([(Term::Api, filters.table())]).collect()
+}
+
+/// Converts the counts of the terms that [`counted`] returned to API facets.
+pub(crate) fn facets(counts: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
+    let facet = |(filter, counts): (Filter, Vec<(String, u64)>)| {
+        let values = counts.into_iter().filter_map(|(value, count)| {
+            // Two facets share one field, and each takes its own value.
+            let value = match filter {
+                Filter::HasTable => (value == TABLE).then(|| YES.to_owned())?,
+                Filter::Term(Term::Api) if value == TABLE => return None,
+                Filter::Term(_) => value,
+            };
+            Some(FacetValue { label: filter.label(&value, Language::English), value, count })
         });
-        Facet { name: term.name().to_owned(), values: values.collect() }
+        Facet { name: filter.name().to_owned(), values: values.collect() }
     };
-    Term::FACETS.into_iter().zip(counted).map(|(term, counts)| values(term, counts)).collect()
+    let filters = Term::FACETS.into_iter().map(Filter::Term).chain([Filter::HasTable]);
+    filters.zip(counts).map(facet).collect()
 }

@@ -57,7 +57,7 @@ use query_expansion::{ENOUGH, ExpandedQuery};
 use schema::Fields;
 pub use schema::{kind_name, publishers_of};
 pub use selection::{Key, Order, Selected, Selection};
-pub use term::{Filters, Term, kind_words, note_words};
+pub use term::{Filter, Filters, Term, kind_words, note_words};
 pub use writer::Writer;
 
 /// The most hits on one page: what clients of CKAN ask for.
@@ -151,7 +151,7 @@ pub struct Document {
     pub agency: AgencyId,
     /// What it is.
     pub kind: DatasetKind,
-    /// What DCAT says about it.
+    /// Its DCAT properties, with its uploaded files as distributions.
     pub resource: Resource,
     /// The agency's name.
     pub agency_name: String,
@@ -159,7 +159,7 @@ pub struct Document {
     pub modified: String,
     /// What it meets of what is asked of a good description.
     pub marks: Marks,
-    /// When its record was signed: another moment whenever anything changed.
+    /// When its record was signed or, if that is later, when its files last changed.
     pub signed_at: Timestamp,
     /// The tables in its files, which are found by their titles and columns.
     pub tables: Vec<TableOutline>,
@@ -354,14 +354,14 @@ impl Search {
         // Facets know only keys, so the query applies the filters that name a published spelling.
         let spelled = inner.check_damage(spelled(&query.filters, &searcher, &inner.fields))?;
         let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
-        let terms = Term::FACETS.map(|term| (term, by_key.of(term)));
+        let terms = facets::counted(&by_key);
         let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
         let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
         let both = (page, facets);
         let (hits, counts) = if is_narrowed || !has_words {
             // The facets apply their own filters, each but one.
             let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
-            let others = others.fold(query.filters.clone(), Filters::without);
+            let others = others.fold(query.filters.clone(), Filters::without).with_table(false);
             let counted = filtered(&*found, &others, &inner.fields);
             let hits = inner.check_damage(searcher.search(&hits, &both.0))?;
             let counts = if has_words || !spelled.is_empty() {

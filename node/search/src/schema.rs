@@ -15,13 +15,13 @@ use tantivy::schema::{
     BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
 };
 
-use crate::term::YES;
+use crate::term::{TABLE, YES};
 use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// Grows with every change of what is indexed or how: an index of another
 /// version is built anew.
-pub(crate) const VERSION: u32 = 9;
+pub(crate) const VERSION: u32 = 10;
 
 /// How many words of addresses are kept of one entry: those of a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
@@ -382,6 +382,9 @@ impl DocumentBuilder {
         if document.kind == DatasetKind::DataService || vocabulary::has_api(resource) {
             add(Term::Api, YES);
         }
+        if !document.tables.is_empty() {
+            add(Term::Api, TABLE);
+        }
         if document.kind == DatasetKind::Dataset {
             add(Term::Quality, document.marks.score().rating().name());
         }
@@ -480,6 +483,8 @@ pub fn publishers_of(resource: &Resource) -> Vec<&str> {
 fn address_words(resource: &Resource) -> Vec<&str> {
     let forms = resource.distribution.iter();
     let forms = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
+    // Uploaded files have placeholder URLs, which are relative.
+    let forms = forms.filter(|address| !address.starts_with('/'));
     let all = forms.chain(&resource.endpoint_url).chain(&resource.landing_page);
     let words = all.flat_map(|address| address.split(|c: char| !c.is_alphanumeric()));
     let words = words.filter(|word| word.len() >= 2 && word.len() <= FILTER_BYTES_MAX);

@@ -13,6 +13,10 @@ use crate::schema;
 /// What `api` is where there is one.
 pub(crate) const YES: &str = "true";
 
+/// The value of [`Term::Api`] that marks a dataset with a shared table. [`Term`] is a released enum
+/// and cannot gain a variant, so [`Filter::HasTable`] is indexed in that term's field.
+pub(crate) const TABLE: &str = "table";
+
 /// Something that entries have values of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Term {
@@ -164,15 +168,51 @@ fn note_named(name: &str) -> Option<NoteKind> {
     NoteKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
 
-/// What searches are narrowed to. Values of one term are alternatives; what is
-/// said of different terms must all hold.
+/// A search filter as users see it: a query parameter and a facet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Filter {
+    /// A filter on the values of a term.
+    Term(Term),
+    /// Datasets that have a table in a shared file. Its only value is `true`.
+    HasTable,
+}
+
+impl Filter {
+    /// Returns the filter that has a facet with this name.
+    pub fn of_facet(name: &str) -> Option<Self> {
+        let mut all = Term::FACETS.into_iter().map(Self::Term).chain([Self::HasTable]);
+        all.find(|filter| filter.name() == name)
+    }
+
+    /// Returns the name of its query parameter and facet.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Term(term) => term.name(),
+            Self::HasTable => "has_table",
+        }
+    }
+
+    /// Returns the display label of one of its values.
+    pub fn label(self, value: &str, language: Language) -> String {
+        match self {
+            Self::Term(term) => term.label(value, language),
+            Self::HasTable => words("Har tabell", "Has a table").text(language).to_owned(),
+        }
+    }
+}
+
+/// The filters of a search. Values of one filter are combined with OR, and filters with AND.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Filters(BTreeMap<Term, Vec<String>>);
+pub struct Filters {
+    terms: BTreeMap<Term, Vec<String>>,
+    /// [`TABLE`], if only datasets with a table match.
+    table: Option<String>,
+}
 
 impl Filters {
     /// Returns the values of a term; none where any will do.
     pub fn of(&self, term: Term) -> &[String] {
-        self.0.get(&term).map_or(&[], Vec::as_slice)
+        self.terms.get(&term).map_or(&[], Vec::as_slice)
     }
 
     /// Replaces the values of a term.
@@ -184,9 +224,9 @@ impl Filters {
     ) -> Self {
         let values: Vec<String> = values.into_iter().map(Into::into).collect();
         if values.is_empty() {
-            self.0.remove(&term);
+            self.terms.remove(&term);
         } else {
-            self.0.insert(term, values);
+            self.terms.insert(term, values);
         }
         self
     }
@@ -194,13 +234,34 @@ impl Filters {
     /// Lets any value of a term do.
     #[must_use]
     pub fn without(mut self, term: Term) -> Self {
-        self.0.remove(&term);
+        self.terms.remove(&term);
         self
     }
 
-    /// Returns each term that is narrowed with its values.
+    /// Sets whether only datasets with a table match.
+    #[must_use]
+    pub fn with_table(mut self, is_required: bool) -> Self {
+        self.table = is_required.then(|| TABLE.to_owned());
+        self
+    }
+
+    /// Returns the indexed value that the table filter requires, if that filter is set.
+    pub(crate) fn table(&self) -> &[String] {
+        self.table.as_slice()
+    }
+
+    /// Returns the conditions on the index: each is a term that must have one of the values.
     pub fn terms(&self) -> impl Iterator<Item = (Term, &[String])> {
-        self.0.iter().map(|(term, values)| (*term, values.as_slice()))
+        let table = self.table.is_some().then(|| (Term::Api, self.table()));
+        self.terms.iter().map(|(term, values)| (*term, values.as_slice())).chain(table)
+    }
+
+    /// Returns each filter with each of its values, as they appear in a URL.
+    pub fn selected(&self) -> impl Iterator<Item = (Filter, &str)> {
+        let terms = self.terms.iter().flat_map(|(term, values)| {
+            values.iter().map(move |value| (Filter::Term(*term), value.as_str()))
+        });
+        terms.chain(self.table.is_some().then_some((Filter::HasTable, YES)))
     }
 
     /// Returns each term with each of its values.
@@ -210,6 +271,6 @@ impl Filters {
 
     /// Returns whether nothing is narrowed.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.terms.is_empty() && self.table.is_none()
     }
 }

@@ -70,8 +70,9 @@ async fn a_shared_file_counts_as_a_distribution_in_the_score() {
     let outcome = |name| with.indicators.iter().find(|one| one.name == name).unwrap().outcome;
     assert_eq!(outcome("download_url"), IndicatorOutcome::Met);
     assert_eq!(outcome("download_url_status"), IndicatorOutcome::Unchecked);
-    // Download address 20, media type 10, open and machine-readable 40, licence 30, size 5.
-    assert_eq!(with.points, without.points + 105);
+    // Download URL 20, format and media type 40, open and machine-readable 40, licence 30, size 5,
+    // modification date 5.
+    assert_eq!(with.points, without.points + 140);
     assert!(is_sufficient().await, "the search index agrees");
 }
 

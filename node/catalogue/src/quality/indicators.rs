@@ -407,6 +407,12 @@ pub(super) fn met_by_distribution(form: &Distribution) -> u64 {
     ])
 }
 
+/// Returns the indicators that a shared table meets in any format, because nodes also serve it as
+/// CSV and JSON.
+pub(super) fn met_by_table() -> u64 {
+    bits([("non_proprietary", true), ("machine_readable", true)])
+}
+
 fn is_file_type(raw: &str) -> bool {
     let code = raw.split_once("/resource/authority/file-type/").map(|(_, code)| code);
     code.is_some_and(|code| !code.is_empty() && !code.contains('/'))

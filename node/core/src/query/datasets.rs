@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_catalogue::prose;
+use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary::{self, ckan};
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -16,7 +17,7 @@ use dela_protocol::api::{
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::description::Description;
-use dela_protocol::edition::Editions;
+use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_search::{Filters, Matching, Query, SearchError, Term, kind_name, publishers_of};
@@ -235,6 +236,15 @@ impl Index {
             return Ok(None);
         }
         public_editions(self.reader(), agency, dataset)
+    }
+
+    /// Returns the files in [`Self::editions`], or none.
+    pub fn public_files(
+        &self,
+        agency: &AgencyId,
+        dataset: &EntityId,
+    ) -> Result<Vec<DataFile>, IndexError> {
+        Ok(self.editions(agency, dataset)?.map(|editions| editions.files).unwrap_or_default())
     }
 
     /// Returns the signed editions of a dataset, public or not.
@@ -498,6 +508,8 @@ fn summary(
     context: &Context,
     editions: Option<&Editions>,
 ) -> Option<DatasetSummary> {
+    let files = editions.map_or(&[][..], |editions| &editions.files);
+    let resource = &*with_files(resource, files);
     let head = context.catalogue.claimed.as_ref().or(context.catalogue.head.as_ref());
     Some(DatasetSummary {
         id: record.entity(),

@@ -6,6 +6,9 @@
 //! - The cost of a listing depends only on its page size, whatever an agency signs. Replies to a
 //!   note are looked up, up to a limit, when the note is shown.
 
+use std::collections::BTreeMap;
+use std::sync::PoisonError;
+
 use dela_catalogue::vocabulary;
 use dela_protocol::agency::{agency_of_profile, profile_iri};
 use dela_protocol::api::{
@@ -15,11 +18,12 @@ use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::note::{Note, NoteKind, RequestState};
 use dela_protocol::record::Record;
-use dela_search::{Filters, Matching, Query, Term, kind_name};
+use dela_protocol::time::Timestamp;
+use dela_search::{Filters, LIMIT_MAX, Matching, Query, Term, kind_name};
 
 use super::agencies::description;
 use super::datasets::{refused, shorten};
-use super::{DatasetName, Index, IndexError, SearchRequest, dataset_kind};
+use super::{DatasetName, Index, IndexError, SearchRequest, State, dataset_kind};
 
 /// How much of what a note names is looked up: more is a list, and not what it is about.
 const SUBJECTS_MAX: usize = 10;
@@ -30,6 +34,10 @@ const REPLIES_MAX: usize = 100;
 /// How many notes are looked at for one page that is narrowed by what became of them. Each
 /// takes some lookups, together a tenth of a second.
 const LOOKED_AT_MAX: usize = 500;
+
+/// The number of requests and questions to one agency that are examined, newest first, to count
+/// the unanswered ones. Any agency can sign them, and this many take about two seconds.
+const COUNTED_MAX: usize = 10_000;
 
 /// How many notes and datasets are named to who is about to write: what is read.
 const RESEMBLING_MAX: usize = 3;
@@ -106,6 +114,13 @@ impl NotesRequest {
     }
 }
 
+/// The results of [`Index::unanswered_since`] for one state of the index.
+#[derive(Debug, Default)]
+pub(super) struct CachedUnanswered {
+    state: Option<State>,
+    by_agency: BTreeMap<AgencyId, Vec<Timestamp>>,
+}
+
 /// Whether somebody waits for a first word.
 fn is_unanswered(summary: &NoteSummary) -> bool {
     match summary.note.kind {
@@ -163,6 +178,44 @@ impl Index {
     pub fn asked_of_own(&self, limit: usize) -> Result<NoteList, IndexError> {
         let own = profile_iri(&self.parts.own);
         self.notes(&NotesRequest::newest(&[], limit).about([own]).unanswered())
+    }
+
+    /// Returns the signing time of every unanswered request and question to an agency, newest
+    /// first.
+    pub fn unanswered_since(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {
+        self.demand_ready()?;
+        let state = Some(self.now()?);
+        // The lock is held during the count, so that concurrent requests share its result.
+        let mut cache = self.unanswered.lock().unwrap_or_else(PoisonError::into_inner);
+        if cache.state != state {
+            *cache = CachedUnanswered { state, by_agency: BTreeMap::new() };
+        }
+        if let Some(times) = cache.by_agency.get(agency) {
+            return Ok(times.clone());
+        }
+        let times = self.find_unanswered(agency)?;
+        cache.by_agency.insert(*agency, times.clone());
+        Ok(times)
+    }
+
+    fn find_unanswered(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {
+        let mut query = about(&profile_iri(agency), NoteKind::Request, LIMIT_MAX);
+        let kinds = [NoteKind::Request, NoteKind::Question].map(NoteKind::name);
+        query.filters = query.filters.with(Term::Note, kinds);
+        let mut times = Vec::new();
+        for _ in 0..COUNTED_MAX / LIMIT_MAX {
+            let hits = self.parts.search.query(&query).map_err(refused)?;
+            for id in &hits.ids {
+                let Some(record) = self.parts.reader.newest(id)? else { continue };
+                let waiting = self.summary(&record)?.filter(is_unanswered);
+                times.extend(waiting.map(|note| note.signed_at));
+            }
+            query.after = hits.next;
+            if query.after.is_none() {
+                break;
+            }
+        }
+        Ok(times)
     }
 
     /// Returns one note, with what was said to it.

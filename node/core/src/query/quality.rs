@@ -2,8 +2,9 @@
 
 use dela_catalogue::language::Language;
 use dela_catalogue::quality::{
-    self, Dimension, INDICATORS, Indicator, Marks, Of, POINTS_MAX, Rating, with_files,
+    self, Dimension, INDICATORS, Indicator, Marks, Of, POINTS_MAX, Rating,
 };
+use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
 use dela_protocol::api::{
     DatasetIndicator, DatasetQuality, DatasetView, DimensionScore, HighValueCategory,
@@ -11,6 +12,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::{Record, RecordKind};
 use dela_search::Tally;
@@ -66,10 +68,9 @@ impl Index {
         if record.kind() != RecordKind::Dataset {
             return Err(IndexError::NotScored(record.entity()));
         }
-        let editions = self.editions(&record.agency(), &record.entity())?;
-        let files = editions.map(|editions| editions.files).unwrap_or_default();
+        let files = self.public_files(&record.agency(), &record.entity())?;
         let resource = Resource::of(&description);
-        Ok(self.score(&record, &description, &with_files(&resource, &files), language))
+        Ok(self.score(&record, &description, &resource, &files, language))
     }
 
     /// Returns an entry for clients, and what it scores if it is a dataset.
@@ -82,9 +83,8 @@ impl Index {
         let view = self.view(name, &described)?;
         let Described { record, description } = &described;
         let scored = record.kind() == RecordKind::Dataset;
-        let quality = scored.then(|| {
-            self.score(record, description, &with_files(&view.resource, &view.files), language)
-        });
+        let quality =
+            scored.then(|| self.score(record, description, &view.resource, &view.files, language));
         Ok((view, quality))
     }
 
@@ -94,12 +94,13 @@ impl Index {
         record: &Record,
         description: &Description,
         resource: &Resource,
+        files: &[DataFile],
         language: Language,
     ) -> DatasetQuality {
-        let mut quality = score(record, description, resource, language);
+        let mut quality = score(record, &Marks::with_files(description, resource, files), language);
         if record.agency() == self.own() {
             let answers = |address: &str| self.parts.links.answers(&record.entity(), address);
-            test_links(&mut quality, resource, &answers);
+            test_links(&mut quality, &with_files(resource, files), &answers);
         }
         quality
     }
@@ -111,13 +112,8 @@ impl Index {
 }
 
 /// Returns what a dataset scores, as clients are told.
-fn score(
-    record: &Record,
-    description: &Description,
-    resource: &Resource,
-    language: Language,
-) -> DatasetQuality {
-    let score = Marks::of(description, resource).score();
+fn score(record: &Record, marks: &Marks, language: Language) -> DatasetQuality {
+    let score = marks.score();
     let indicators = score.outcomes().map(|(indicator, outcome)| DatasetIndicator {
         name: indicator.name.to_owned(),
         dimension: indicator.dimension.name().to_owned(),

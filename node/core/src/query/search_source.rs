@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use dela_catalogue::quality::{Marks, with_files};
+use dela_catalogue::quality::Marks;
+use dela_catalogue::shared_files::{changed_at, with_files};
 use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::Resource;
 use dela_protocol::edition::Editions;
@@ -83,7 +84,11 @@ impl SearchSource {
         let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
         // Only datasets are scored.
         let scored = (kind == DatasetKind::Dataset)
-            .then(|| Marks::of(&description, &with_files(&resource, files)));
+            .then(|| Marks::with_files(&description, &resource, files));
+        let signed_at = changed_at(record.issued_at(), &resource, files);
+        if !files.is_empty() {
+            resource = with_files(&resource, files).into_owned();
+        }
         Ok(Some(Document {
             id: record.entity(),
             agency: record.agency(),
@@ -94,7 +99,7 @@ impl SearchSource {
                 Some(_) => record.issued_at().to_string(),
                 None => modified(&resource),
             },
-            signed_at: record.issued_at(),
+            signed_at,
             resource,
             marks: scored.unwrap_or_default(),
             tables: editions.iter().flat_map(Editions::tables).cloned().collect(),

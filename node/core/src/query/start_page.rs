@@ -1,14 +1,15 @@
 //! The data for the start page: totals, a breakdown by subject, and new datasets.
 //!
 //! Invariant: a dataset is new on the date that its agency gives (`dcterms:modified`, or else
-//! `dcterms:issued`). The time when a node received it is ignored, so importing ten thousand old
-//! descriptions does not make them new.
+//! `dcterms:issued`), or on the date of its newest edition if that is later. The time when a node
+//! received it is ignored, so importing ten thousand old descriptions does not make them new.
 
 use core::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
 use dela_protocol::api::{DatasetKind, FacetValue, Sort};
 use dela_protocol::dcat::{Resource, Text};
@@ -136,7 +137,8 @@ impl Index {
             for latest in hits.ids {
                 let Some(record) = self.parts.reader.newest(&latest)? else { continue };
                 let Some(description) = description(&record)? else { continue };
-                let resource = Resource::of(&description);
+                let files = self.public_files(&record.agency(), &latest)?;
+                let resource = with_files(&Resource::of(&description), &files).into_owned();
                 let Some(on) = changed_on(&resource).filter(|on| *on <= today) else { continue };
                 // Hits are in the order of `dcterms:modified`: once one is too old, so are
                 // all that follow.

@@ -46,6 +46,8 @@ pub struct AnnualReport {
     pub known: Vec<NoteSummary>,
     /// The newest requests and questions to it: at most three, all from the last year.
     pub asked: Vec<NoteSummary>,
+    /// The number of unanswered requests and questions to it, of any age.
+    pub unanswered: u64,
     /// The date of the report.
     pub today: Day,
 }
@@ -98,6 +100,7 @@ impl AnnualReport {
             newest: index.search(&newest)?,
             known: notes(&[NoteKind::Use])?,
             asked: notes(&[NoteKind::Request, NoteKind::Question])?,
+            unanswered: u64::try_from(index.unanswered_since(agency)?.len()).unwrap_or(u64::MAX),
             today,
         })
     }
@@ -119,10 +122,9 @@ impl AnnualReport {
             let found = self.quality.indicators.iter().find(|one| one.name == name && one.checked);
             found.map_or(0, IndicatorShare::missed)
         };
-        let waiting = self.asked.iter().filter(|one| is_unanswered(one)).count();
         let if_any = |count: u64, step: fn(u64) -> Recommendation| (count > 0).then(|| step(count));
         let steps = [
-            if_any(u64::try_from(waiting).unwrap_or(0), Recommendation::AnswerRequests),
+            if_any(self.unanswered, Recommendation::AnswerRequests),
             if_any(missed("access_url_status"), Recommendation::FixLinks),
             if_any(report.datasets - report.open_licence, Recommendation::AddLicence),
             if_any(report.datasets - report.machine_readable, Recommendation::AddFormat),

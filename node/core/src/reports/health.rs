@@ -18,9 +18,6 @@ use crate::query::{Index, IndexError};
 /// The health report with all its checks.
 pub type FullHealth = Extended<HealthReport, HealthChecks>;
 
-/// The maximum number of unanswered requests that are counted.
-const ASKED_MAX: usize = 50;
-
 const NONE_OVERDUE: Words = words(
     "Ingen fråga har väntat en vecka på svar.",
     "No question has waited a week for an answer.",
@@ -89,13 +86,12 @@ impl HealthReporter<'_> {
 
     /// Returns the times of the questions that await the agency's answer, oldest first.
     ///
-    /// They are the submissions that the role may see and the newest `ASKED_MAX` unanswered notes.
-    /// While the index is unavailable, only the submissions are included.
+    /// They are the submissions that the role may see and the unanswered notes. While the index is
+    /// unavailable, only the submissions are included.
     pub fn unanswered_since(&self, role: Role) -> Vec<Timestamp> {
         let letters = self.submissions_for(role);
-        let notes = self.index.asked_of_own(ASKED_MAX).map(|list| list.notes).unwrap_or_default();
-        let mut since: Vec<_> = letters.iter().map(|one| one.at).collect();
-        since.extend(notes.iter().map(|one| one.signed_at));
+        let mut since = self.index.unanswered_since(&self.index.own()).unwrap_or_default();
+        since.extend(letters.iter().map(|one| one.at));
         since.sort_unstable();
         since
     }

@@ -94,8 +94,7 @@ fn claims(
         return Err(ResolveError::SeveralDatasets(ids));
     }
     for entry in claimed.entries {
-        let editions = index.editions(&entry.agency.id, &entry.id)?;
-        let mut files = editions.map(|editions| editions.files).unwrap_or_default();
+        let mut files = index.public_files(&entry.agency.id, &entry.id)?;
         files.retain(DataFile::has_table);
         let is_there = entry.resource.distribution.iter().any(|form| is_at(form, id));
         if is_there && !files.is_empty() {

@@ -9,6 +9,7 @@ use axum::extract::State;
 use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_DISPOSITION, LINK};
 use axum::response::Response;
+use dela_catalogue::shared_files::with_files_at;
 use dela_catalogue::vocabulary::ckan::LANGUAGES;
 use dela_catalogue::vocabulary::{self};
 use dela_core::query::{ListRequest, Listed, SearchRequest};
@@ -17,6 +18,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_search::kind_name;
 
 use super::datasets::filters;
+use super::files::address;
 use super::openapi::Filters;
 use crate::app::App;
 use crate::error::{ApiError, Problems};
@@ -162,7 +164,9 @@ impl<'a> Rows<'a> {
     }
 
     fn write(&mut self, entry: &Listed) -> Result<(), ApiError> {
-        let resource = Resource::of(&entry.description);
+        let stated = Resource::of(&entry.description);
+        let shared = self.app.index.public_files(&entry.agency, &entry.id)?;
+        let resource = with_files_at(&stated, &shared, |file| address(self.here, &entry.id, file));
         if !self.names.contains_key(&entry.agency) {
             self.names.insert(entry.agency, self.app.index.profile(&entry.agency)?.name);
         }

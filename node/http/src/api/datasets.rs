@@ -8,7 +8,7 @@ use dela_catalogue::quality::Rating;
 use dela_core::query::{DatasetName, SearchRequest};
 use dela_protocol::api::{DatasetKind, DatasetView, Problem, Proof, SearchPage, Sort};
 use dela_protocol::note::NoteKind;
-use dela_search::{Filters, Matching, Term};
+use dela_search::{Filter, Filters, Matching, Term};
 
 use crate::app::App;
 use crate::error::{ApiError, Problems};
@@ -63,6 +63,8 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
             description = "Filter by kind of entry (repeatable)"),
         ("api" = Option<bool>, Query,
             description = "If true, only entries that are available through an API"),
+        ("has_table" = Option<bool>, Query,
+            description = "If true, only datasets that have a table in a shared file"),
         ("access_rights" = Option<Vec<String>>, Query,
             description = "Filter by EU access rights code, such as PUBLIC (repeatable)"),
         ("frequency" = Option<Vec<String>>, Query,
@@ -148,6 +150,8 @@ pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiE
         }
         filters = filters.with(term, values);
     }
+    let has_table = parameters.word(Filter::HasTable.name(), &[("true", ())])?;
+    let filters = filters.with_table(has_table.is_some());
     let words = parameters.one("q")?.unwrap_or_default();
     Ok(SearchRequest { words, filters, ..SearchRequest::default() })
 }

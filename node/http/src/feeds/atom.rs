@@ -8,21 +8,24 @@
 //!   dataset. Neither depends on the request URL.
 //! - A feed that the client already has is not sent again.
 
+use core::time::Duration;
 use std::borrow::Cow;
 
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
+use dela_catalogue::calendar::Day;
 use dela_catalogue::language::{Language, Words, words};
 use dela_catalogue::prose::plain;
+use dela_catalogue::shared_files::{FileChange, last_change};
 use dela_catalogue::vocabulary::{self, ckan};
 use dela_core::ops::webhook::Notice;
-use dela_core::query::{Entries, Entry, Index, SearchRequest};
+use dela_core::query::{Entry, Index, SearchRequest};
 use dela_os::clock::now;
 use dela_protocol::dcat::Text;
 use dela_protocol::time::Timestamp;
-use dela_search::{Condition, Key, Order, Selection, Term};
+use dela_search::{Condition, Filter, Key, Order, Selection, Term};
 
 use crate::api::datasets::search_request;
 use crate::app::App;
@@ -40,6 +43,13 @@ use document::{ATOM, Feed, Item, Link};
 
 /// How many entries a page has: a day's changes of most agencies.
 const ENTRIES: usize = 50;
+
+/// An edition that is this much older than the description still belongs to the same change,
+/// because a file is parsed before it is signed together with the description.
+const SAME_CHANGE_WITHIN: Duration = Duration::from_secs(5 * 60);
+
+const NEW_EDITION: Words = words("Ny utgåva av", "New edition of");
+const NEW_FILE: Words = words("Ny fil:", "New file:");
 
 /// Returns the routes.
 pub(crate) fn routes() -> Router<App> {
@@ -176,9 +186,7 @@ async fn group(
 /// What waits for the council: votes and applications.
 async fn council(State(app): State<App>, address: PublicAddress, asked: Preconditions) -> Answer {
     blocking(move || {
-        let is_english = form_urlencoded::parse(asked.query.as_bytes())
-            .any(|(name, to)| name == "lang" && to == "en");
-        let language = if is_english { Language::English } else { Language::Swedish };
+        let language = language(&asked.query);
         let notices = app.reporter().waiting_for_council(language);
         let own = app.index.profile(&app.index.own())?.name;
         // What is decided leaves, so the time of the last change is not known.
@@ -225,6 +233,46 @@ const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the 
 
 type Answer = Result<Response, ApiError>;
 
+/// Returns the language of the `lang` parameter, which is Swedish by default.
+fn language(query: &str) -> Language {
+    let is_english =
+        form_urlencoded::parse(query.as_bytes()).any(|(name, to)| name == "lang" && to == "en");
+    if is_english { Language::English } else { Language::Swedish }
+}
+
+/// The latest change to a dataset.
+struct Update {
+    entry: Entry,
+    /// The file that was added or replaced, unless only the description changed.
+    file: Option<FileChange>,
+}
+
+impl Update {
+    fn new(index: &Index, entry: Entry) -> Result<Self, ApiError> {
+        let files = index.public_files(&entry.agency.id, &entry.id)?;
+        let file = last_change(&entry.resource, &files).filter(|change| {
+            let margin = if change.is_new_edition { SAME_CHANGE_WITHIN } else { Duration::ZERO };
+            change.at.after(margin) > entry.signed_at
+        });
+        Ok(Self { entry, file })
+    }
+
+    fn at(&self) -> Timestamp {
+        let signed_at = self.entry.signed_at;
+        self.file.as_ref().map_or(signed_at, |change| change.at.max(signed_at))
+    }
+
+    /// Returns the dataset's description, after a sentence that names the changed file.
+    fn summary(&self, language: Language) -> String {
+        let notice = self.file.as_ref().map(|change| {
+            let lead = if change.is_new_edition { NEW_EDITION } else { NEW_FILE };
+            format!("{} {} ({}).", lead.text(language), change.name, Day::of(change.at))
+        });
+        let description = Text::in_languages(&self.entry.resource.description, ckan::LANGUAGES);
+        notice.into_iter().chain(description.map(plain)).collect::<Vec<_>>().join(" ")
+    }
+}
+
 /// Answers with a page of the feed about what `topic` finds out of the query.
 async fn feed(
     app: App,
@@ -243,19 +291,24 @@ async fn feed(
             counted: Vec::new(),
         };
         let found = app.index.entries(&selection)?;
-        let updated = found.entries.iter().map(|entry| entry.signed_at).max();
+        let updates = found.entries.into_iter().map(|entry| Update::new(&app.index, entry));
+        let updates = updates.collect::<Result<Vec<_>, _>>()?;
         let mut version = Version::of("atom")
             .with(address.of(&asked.path))
             .with(&asked.query)
             .with(found.total.to_be_bytes())
-            .modified_at(updated);
-        for entry in &found.entries {
+            .modified_at(updates.iter().map(Update::at).max());
+        for Update { entry, file } in &updates {
             version = version.with(entry.record.as_bytes()).with(&entry.agency.profile.name);
+            if let Some(FileChange { name, at, is_new_edition, .. }) = file {
+                version = version.with(name).with(at.as_millis().to_be_bytes());
+                version = version.with([u8::from(*is_new_edition)]);
+            }
         }
         let own = app.index.profile(&app.index.own())?.name;
         version = version.with(&own);
         let reader = Reader { app: &app, address: &address, asked: &asked, page };
-        version.answer(&asked, ATOM, || reader.written(&topic, &own, &found, updated))
+        version.answer(&asked, ATOM, || reader.written(&topic, &own, found.total, &updates))
     })
     .await
 }
@@ -273,14 +326,14 @@ impl Reader<'_> {
         &self,
         topic: &Topic,
         own: &str,
-        found: &Entries,
-        updated: Option<Timestamp>,
+        total: u64,
+        updates: &[Update],
     ) -> Result<Vec<u8>, ApiError> {
         let mut links = vec![
             Link::new("self", "application/atom+xml", self.address_of(self.page)),
             Link::new("alternate", "text/html", self.address.of(&topic.page)),
         ];
-        links.extend(self.paging(found.total));
+        links.extend(self.paging(total));
         let title = if topic.title.is_empty() {
             format!("Dela – {own}")
         } else {
@@ -291,9 +344,9 @@ impl Reader<'_> {
             title,
             author: own.to_owned(),
             // An empty feed has never changed.
-            updated: updated.unwrap_or_default(),
+            updated: updates.iter().map(Update::at).max().unwrap_or_default(),
             links,
-            entries: found.entries.iter().map(|entry| self.item(entry)).collect(),
+            entries: updates.iter().map(|update| self.item(update)).collect(),
         };
         feed.write().map_err(|error| ApiError::internal(&error))
     }
@@ -321,10 +374,11 @@ impl Reader<'_> {
         pages.into_iter().map(link).collect()
     }
 
-    fn item(&self, entry: &Entry) -> Item {
+    fn item(&self, update: &Update) -> Item {
+        let entry = &update.entry;
         let resource = &entry.resource;
         let title = resource.title_in(ckan::LANGUAGES).unwrap_or(&resource.iri);
-        let language = resource.title.iter().find(|text| text.text == title);
+        let written = resource.title.iter().find(|text| text.text == title);
         let page = self.address.of(&entry_page(entry.kind, &entry.id));
         let turtle = self.address.of(&format!("/dataset/{}.ttl", entry.id));
         let json = self.address.of(&format!("/api/v1/datasets/{}", entry.id));
@@ -340,14 +394,12 @@ impl Reader<'_> {
         Item {
             id: format!("urn:uuid:{}", ckan::uuid(entry.id.as_bytes())),
             title: title.to_owned(),
-            language: language.and_then(|text| text.language.clone()),
+            language: written.and_then(|text| text.language.clone()),
             author: entry.agency.profile.name.clone(),
             author_uri: homepage.and_then(followable).map(Cow::into_owned),
             published: issued.filter(|issued| *issued <= entry.signed_at),
-            updated: entry.signed_at,
-            summary: Text::in_languages(&resource.description, ckan::LANGUAGES)
-                .map(plain)
-                .unwrap_or_default(),
+            updated: update.at(),
+            summary: update.summary(language(&self.asked.query)),
             categories: ckan::tags_of(resource).into_iter().collect(),
             links,
         }
@@ -368,7 +420,9 @@ fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
     if !request.words.is_empty() {
         pairs.push(("q", request.words.clone()));
     }
-    pairs.extend(request.filters.pairs().map(|(term, value)| (term.name(), value.to_owned())));
+    pairs.extend(
+        request.filters.selected().map(|(filter, value)| (filter.name(), value.to_owned())),
+    );
     pairs
 }
 
@@ -379,9 +433,9 @@ fn title(index: &Index, request: &SearchRequest) -> Result<String, ApiError> {
     if !request.words.is_empty() {
         parts.push(request.words.clone());
     }
-    for (term, value) in request.filters.pairs() {
-        parts.push(match term {
-            Term::Agency => index.profile(&index.agency_named(value)?)?.name,
+    for (filter, value) in request.filters.selected() {
+        parts.push(match filter {
+            Filter::Term(Term::Agency) => index.profile(&index.agency_named(value)?)?.name,
             other => other.label(value, Language::Swedish),
         });
     }

@@ -1,7 +1,9 @@
 //! CKAN action dispatch, and the handlers for every action except searches.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
+use dela_catalogue::links::links;
+use dela_catalogue::shared_files::{changed_at, with_files_at};
 use dela_catalogue::vocabulary::THEMES;
 use dela_core::query::{Agency, Entry, Index, IndexError};
 use dela_protocol::edition::DataFile;
@@ -16,7 +18,7 @@ use super::failure::Failure;
 use super::fields::packages;
 use super::list::PackageList;
 use super::organization::{Group, GroupInFull, Organization, licences, theme_of};
-use super::package::{Package, PackageResource, Tag, package_of};
+use super::package::{Package, PackageResource, Tag, file_resource_id, moment, package_of};
 use crate::api::files;
 use crate::public_url::PublicAddress;
 use crate::request::shown;
@@ -249,22 +251,35 @@ impl Context<'_> {
         if files.is_empty() {
             return Package::new(entry, self.address);
         }
-        let shared = files::distributions(self.address, &entry.id, &files, &entry.resource);
-        let mut entry = entry.clone();
-        entry.resource.distribution.extend(shared);
-        let mut package = Package::new(&entry, self.address);
-        let tables = files.iter().filter(|file| file.has_table());
-        let tables: BTreeSet<String> =
-            tables.map(|file| files::address(self.address, &entry.id, file)).collect();
+        let url_of = |file: &DataFile| files::address(self.address, &entry.id, file);
+        let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
+        let mut package = Package::new(&Entry { resource, ..entry.clone() }, self.address);
+        package.metadata_modified = moment(changed_at(entry.signed_at, &entry.resource, &files));
+        let by_url = self.files_by_url(entry, &files);
         for resource in &mut package.resources {
-            resource.datastore_active = tables.contains(&resource.url);
+            resource.datastore_active =
+                by_url.get(&resource.url).is_some_and(|file| file.has_table());
         }
         package
     }
 
+    /// Maps the URL of a resource to its shared file: an uploaded file, or the copy of a link.
+    pub(super) fn files_by_url<'f>(
+        &self,
+        entry: &Entry,
+        shared: &'f [DataFile],
+    ) -> BTreeMap<String, &'f DataFile> {
+        let here = shared.iter().map(|file| (files::address(self.address, &entry.id, file), file));
+        let linked = links(&entry.resource).into_iter().filter_map(|link| {
+            let file = shared.iter().find(|file| file.name == link.file_name)?;
+            Some((link.address, file))
+        });
+        here.chain(linked).collect()
+    }
+
     /// Returns the files that the agency of an entry shares with it.
     pub(super) fn files(&self, entry: &Entry) -> Result<Vec<DataFile>, IndexError> {
-        Ok(files::shared_with(self.index, &entry.agency.id, &entry.resource.iri)?.1)
+        self.index.public_files(&entry.agency.id, &entry.id)
     }
 
     fn package_show(&self, arguments: &Arguments) -> Answer {
@@ -292,8 +307,14 @@ impl Context<'_> {
     pub(super) fn resource(&self, id: &str) -> Result<(Entry, PackageResource), Failure> {
         let nothing = || Failure::NotFound("Resource was not found.".to_owned());
         let entry = self.entry(&package_of(id).ok_or_else(nothing)?)?;
+        let (id, files) = (id.to_ascii_lowercase(), self.files(&entry)?);
+        let by_url = self.files_by_url(&entry, &files);
+        // Release 0.1.0 listed the copy of a link as a resource of its own. Its id still resolves.
+        let is_of_copy = |url: &str| {
+            by_url.get(url).is_some_and(|file| file_resource_id(&entry.id, &file.name) == id)
+        };
         let mut resources = self.package(&entry).resources.into_iter();
-        let found = resources.find(|resource| resource.id == id.to_ascii_lowercase());
+        let found = resources.find(|resource| resource.id == id || is_of_copy(&resource.url));
         Ok((entry, found.ok_or_else(nothing)?))
     }
 

@@ -1,8 +1,8 @@
 //! A read-only implementation of CKAN's datastore API, over the tables in shared files.
 //!
-//! A resource can be queried if it is such a file (`datastore_active`). For a workbook, the first
-//! sheet is used. `_id` is the row's number in the file, starting at 1, as it is for a file loaded
-//! into CKAN.
+//! A resource can be queried if it is such a file, or a link that one was read from
+//! (`datastore_active`). For a workbook, the first sheet is used. `_id` is the row's number in the
+//! file, starting at 1, as it is for a file loaded into CKAN.
 //!
 //! Invariant: an unsupported query, such as one with a second sort column, is rejected.
 
@@ -10,7 +10,6 @@ use std::io::{self, Write as _};
 use std::sync::Arc;
 
 use dela_core::query::DatasetName;
-use dela_protocol::edition::DataFile;
 use dela_tables::{
     BETWEEN, Comparison, Csv, Filter, Kind, Page, Query, Table, write_csv_rows, write_json_value,
 };
@@ -19,8 +18,8 @@ use serde_json::{Value, json};
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
 use super::failure::Failure;
+use crate::api::rows;
 use crate::api::rows::Question;
-use crate::api::{files, rows};
 use crate::app::App;
 use crate::public_url::PublicAddress;
 use crate::request::{blocking, shown};
@@ -76,8 +75,8 @@ pub(super) async fn table(
         let desk = Context { index: &index, address: &here, table: None };
         let found = desk.resource(&id).and_then(|(entry, resource)| {
             let files = desk.files(&entry)?;
-            let is_it = |file: &&DataFile| files::address(&here, &entry.id, file) == resource.url;
-            let file = files.iter().find(is_it).filter(|file| file.has_table());
+            let file = desk.files_by_url(&entry, &files).remove(&resource.url);
+            let file = file.filter(|file| file.has_table());
             let nothing =
                 || Failure::NotFound(format!("Resource \"{}\" has no table.", shown(&id)));
             Ok((entry.id, file.ok_or_else(nothing)?.name.clone()))

@@ -21,7 +21,7 @@ use serde::Serialize;
 
 use super::organization::{Group, OrganizationBrief};
 use crate::public_url::PublicAddress;
-use crate::url::followable;
+use crate::url::{followable, segment};
 
 /// The most resources of one package: one dataset may have a file for each hour
 /// of a year, and 8,760 of them.
@@ -262,6 +262,11 @@ fn resource_id(entity: &EntityId, name: &str, turn: u64) -> String {
     let own = hash.as_bytes().iter().take(8);
     let bytes: Vec<u8> = package.iter().chain(own).copied().collect();
     ckan::uuid(&bytes)
+}
+
+/// Returns the resource id that is derived from the name of a shared file.
+pub(super) fn file_resource_id(entity: &EntityId, name: &str) -> String {
+    resource_id(entity, &segment(name), 0)
 }
 
 /// Returns the beginning of the id of the package that a resource with this id

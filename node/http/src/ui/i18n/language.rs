@@ -225,6 +225,7 @@ pairs! {
     show_all: "Visa allt", "Show everything";
     nothing_for: "Inga träffar för", "No results for";
     shown_instead: "Du ser träffar för", "Showing results for";
+    has_table: "Tabell", "Table";
     more_filters: "Fler filter", "More filters";
     empty: "Här finns inga datamängder än", "There are no datasets here yet";
     empty_hint:

@@ -5,7 +5,7 @@ use core::ops::Range;
 use dela_catalogue::vocabulary;
 use dela_core::query::SearchRequest;
 use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
-use dela_search::{Highlighter, Term, kind_name};
+use dela_search::{Filter, Highlighter, Term, kind_name};
 use maud::{Markup, html};
 
 use super::dataset::date;
@@ -213,7 +213,7 @@ fn known(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
 
 /// Returns the filters of a search as query parameters.
 fn filters(asked: &SearchRequest) -> Vec<(&'static str, &str)> {
-    asked.filters.pairs().map(|(term, value)| (term.name(), value)).collect()
+    asked.filters.selected().map(|(filter, value)| (filter.name(), value)).collect()
 }
 
 /// Returns the address of a search with other filters or another page.
@@ -245,95 +245,100 @@ fn facets(frame: &Frame, asked: &SearchRequest, facets: &[Facet]) -> Markup {
     };
     // Where every agency publishes for itself, who publishes is the same question again.
     let says_more = count(Term::Publisher) > count(Term::Agency);
-    let open: Vec<(Term, Vec<&FacetValue>)> = facets
+    let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
         .iter()
         .filter(|facet| says_more || facet.name != Term::Publisher.name())
         .filter_map(|facet| {
-            let term = term(&facet.name)?;
+            let filter = Filter::of_facet(&facet.name)?;
             // Notes have a page of their own.
             let is_note = |value: &FacetValue| {
-                term == Term::Kind && value.value == kind_name(DatasetKind::Note)
+                filter == Filter::Term(Term::Kind) && value.value == kind_name(DatasetKind::Note)
             };
             let is_open = |value: &&FacetValue| {
-                !active.contains(&(term.name(), &value.value)) && !is_note(value)
+                !active.contains(&(filter.name(), &value.value)) && !is_note(value)
             };
             let values: Vec<_> = facet.values.iter().filter(is_open).collect();
-            Some((term, values)).filter(|(_, values)| !values.is_empty())
+            Some((filter, values)).filter(|(_, values)| !values.is_empty())
         })
         .collect();
-    let (first, others) = open.split_at(open.len().min(FACETS_SHOWN));
+    // The table filter is a single line, and comes first in addition to the others.
+    open.sort_by_key(|(filter, _)| *filter != Filter::HasTable);
+    let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
+    let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
     html! {
         h2 { (frame.words.filters) }
-        @for (term, values) in first { (choices(frame, asked, *term, values)) }
+        @for (filter, values) in first { (choices(frame, asked, *filter, values)) }
         @if !others.is_empty() {
             details.others {
                 summary { (frame.words.more_filters) }
-                @for (term, values) in others { (choices(frame, asked, *term, values)) }
+                @for (filter, values) in others { (choices(frame, asked, *filter, values)) }
             }
         }
     }
 }
 
-/// Returns the facet with this name.
-fn term(name: &str) -> Option<Term> {
-    Term::FACETS.into_iter().find(|term| term.name() == name)
+fn heading(frame: &Frame, filter: Filter) -> &'static str {
+    match filter {
+        Filter::Term(term) => frame.language.facet(term),
+        Filter::HasTable => frame.words.has_table,
+    }
 }
 
-fn choices(frame: &Frame, asked: &SearchRequest, term: Term, values: &[&FacetValue]) -> Markup {
+fn choices(frame: &Frame, asked: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Markup {
     let (shown, more) = values.split_at(values.len().min(FACET_VALUES_SHOWN));
     html! {
-        h3 { (frame.language.facet(term)) }
-        ul { @for value in shown { (choice(frame, asked, term, value)) } }
+        h3 { (heading(frame, filter)) }
+        ul { @for value in shown { (choice(frame, asked, filter, value)) } }
         @if !more.is_empty() {
             details {
                 summary {
-                    "+ " (more.len()) span.hidden { " " (frame.language.facet(term)) }
+                    "+ " (more.len()) span.hidden { " " (heading(frame, filter)) }
                 }
-                ul { @for value in more { (choice(frame, asked, term, value)) } }
+                ul { @for value in more { (choice(frame, asked, filter, value)) } }
             }
         }
     }
 }
 
-fn choice(frame: &Frame, asked: &SearchRequest, term: Term, value: &FacetValue) -> Markup {
+fn choice(frame: &Frame, asked: &SearchRequest, filter: Filter, value: &FacetValue) -> Markup {
     let mut with = filters(asked);
-    with.push((term.name(), &value.value));
+    with.push((filter.name(), &value.value));
     html! {
         li {
             a href=(address(frame, asked, &with, None)) rel="nofollow" {
-                span { (label(frame, term, value)) }
+                span { (label(frame, filter, value)) }
                 " " span.number { (frame.language.number(value.count)) }
             }
         }
     }
 }
 
-fn label(frame: &Frame, term: Term, value: &FacetValue) -> String {
-    match term {
-        Term::Agency => value.label.clone(),
+fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
+    match filter {
+        Filter::Term(Term::Agency) => value.label.clone(),
         other => other.label(&value.value, frame.language),
     }
 }
 
 /// Shows the filters in force, each with a link that removes it.
 fn chosen(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
-    let active: Vec<(Term, &str)> = asked.filters.pairs().collect();
-    let name_of = |term: Term, value: &str| match term {
-        Term::Agency => agency_name(value, found).unwrap_or(value).to_owned(),
+    let active: Vec<(Filter, &str)> = asked.filters.selected().collect();
+    let name_of = |filter: Filter, value: &str| match filter {
+        Filter::Term(Term::Agency) => agency_name(value, found).unwrap_or(value).to_owned(),
         other => other.label(value, frame.language),
     };
     let without = |index: usize| -> Vec<(&'static str, &str)> {
         let others = active.iter().enumerate().filter(|(place, _)| *place != index);
-        others.map(|(_, (term, value))| (term.name(), *value)).collect()
+        others.map(|(_, (filter, value))| (filter.name(), *value)).collect()
     };
     html! {
         @if !active.is_empty() {
             ul.chosen {
-                @for (index, (term, value)) in active.iter().enumerate() {
+                @for (index, (filter, value)) in active.iter().enumerate() {
                     li {
                         a href=(address(frame, asked, &without(index), None)) {
                             span.hidden { (frame.words.remove_filter) " " }
-                            (frame.language.facet(*term)) ": " strong { (name_of(*term, value)) }
+                            (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
                             span aria-hidden="true" { " ×" }
                         }
                     }
@@ -384,6 +389,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, marking: &mut Highlighter) -> Marku
                 @for column in matching(hit.columns.iter().map(String::as_str), marking) {
                     span.tag.keyword { (frame.text(files::COLUMN)) " " mark { (column) } }
                 }
+                @if !hit.columns.is_empty() { span.tag { strong { (words.has_table) } } }
                 @for format in hit.formats.iter().take(FORMATS_SHOWN) { span.tag { (format) } }
                 @for licence in hit.licences.iter().take(2) { span.tag.licence { (vocabulary::licence(licence).label) } }
                 @if hit.provenance.stale { span.tag.stale { "⚠ " (words.stale) } }
