@@ -18,6 +18,7 @@ use crate::edition::Editions;
 use crate::id::{AgencyId, EntityId, FederationId, RecordId};
 use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
+use crate::table_schema::FileSchemas;
 use crate::time::Timestamp;
 
 /// A record's position in its agency's sequence.
@@ -84,7 +85,7 @@ pub enum RecordKind {
     Note,
     /// How often data were used in a month; the body is a [`Counts`].
     Counts,
-    /// A kind of a later version: kept and forwarded, not shown.
+    /// A kind added after release 0.1.0, such as [`FileSchemas::KIND`]. Always kept and forwarded.
     Later(u8),
 }
 
@@ -351,7 +352,18 @@ impl Record {
             | RecordKind::Catalogue
             | RecordKind::Profile
             | RecordKind::Note => Some(Description::validate(self.body())?.to_owned()),
-            RecordKind::Later(_) => None,
+            RecordKind::Later(_) => {
+                self.file_schemas().map(|it| FileSchemas::iri(&it.dataset, &it.name))
+            }
+        })
+    }
+
+    /// Returns the table schemas that it carries, if its body is that and is about its entity.
+    pub fn file_schemas(&self) -> Option<FileSchemas> {
+        let body = Some(self.body()).filter(|_| self.kind() == FileSchemas::KIND)?;
+        FileSchemas::decode(body).ok().filter(|schemas| {
+            let iri = FileSchemas::iri(&schemas.dataset, &schemas.name);
+            EntityId::of(&self.agency(), &iri) == self.entity()
         })
     }
 }

@@ -1,4 +1,5 @@
-//! Data files in transit: resumable uploads, and the cache of files fetched from peers.
+//! Data files: resumable uploads, the cache of files fetched from peers, and their tables.
 
 pub mod cache;
+pub mod tables;
 pub mod uploads;

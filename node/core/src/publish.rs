@@ -31,6 +31,7 @@ use dela_protocol::record::{RecordKind, Statement};
 use tokio::sync::{Mutex, mpsc};
 
 use crate::control::command::{Command, PublishRefused};
+use crate::files::tables::TableReader;
 use crate::files::uploads::{UploadError, Uploads};
 use crate::publish::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
@@ -48,17 +49,21 @@ pub mod own_files;
 pub mod own_records;
 mod plan;
 pub mod postponed;
+mod reading;
+mod schemas;
 mod shares;
 mod strict;
 mod transaction;
 mod trash;
 mod usage;
 
-pub use editions::{NewEdition, ReadFile, UploadReport, earlier_with_findings, in_language};
+pub use editions::{NewEdition, UploadReport, earlier_with_findings, in_language};
+pub use file_warnings::table_warning;
 pub(crate) use linked::LinkedFile;
 pub use notes::NoteOutcome;
 pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
+pub use reading::{FileOptions, ReadFile};
 pub use shares::Shares;
 pub use strict::refuse_errors;
 pub(crate) use transaction::PublishGuard;
@@ -212,6 +217,7 @@ impl ImportRequest {
 pub struct Publisher {
     index: Index,
     readers: Sandbox,
+    tables: TableReader,
     files: Files,
     own_files: OwnFiles,
     uploads: Uploads,
@@ -232,12 +238,18 @@ impl Publisher {
         let uploads = Uploads::among(files.clone());
         let (turn, shares) = (Arc::default(), Shares::default());
         let own_files = OwnFiles::new(index.clone(), files.clone());
-        Self { index, readers, files, own_files, uploads, commands, turn, shares }
+        let tables = TableReader::new(readers.clone());
+        Self { index, readers, tables, files, own_files, uploads, commands, turn, shares }
     }
 
     /// Returns who reads files and addresses.
     pub fn readers(&self) -> &Sandbox {
         &self.readers
+    }
+
+    /// Returns the reader of stored files whose tables are outdated.
+    pub const fn tables(&self) -> &TableReader {
+        &self.tables
     }
 
     /// Returns what the sources keep, which imports and forms leave alone.
@@ -398,6 +410,7 @@ impl Publisher {
         let entry = change.is_some().then_some(statement);
         let mut about_files =
             file.as_ref().map_or_else(Vec::new, |it| it.warnings(options.language));
+        about_files.extend(file.as_ref().and_then(|it| it.no_table_warning(options.language)));
         if entry.as_ref().is_some_and(transaction::ends_files) {
             about_files.extend(self.trash_warning(id, &description, options.language).await?);
         }

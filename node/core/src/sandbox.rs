@@ -26,12 +26,16 @@ use tokio::sync::oneshot;
 
 mod contents;
 mod frame;
+mod outline;
+mod outlined;
+mod schemas;
 mod statistics;
 mod worker;
 
 pub use contents::serve_contents;
 pub use dela_files::Contents;
 use frame::{FetchRequest, FetchResponse, FrameKind};
+pub use schemas::MISFIT;
 pub use statistics::{StatisticsTask, serve_statistics};
 pub use worker::serve;
 

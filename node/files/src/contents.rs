@@ -6,6 +6,8 @@ use dela_protocol::edition::TableOutline;
 use dela_tables::{About, Finding, Refusal, Sentence};
 use serde::{Deserialize, Serialize};
 
+use crate::EditionSchema;
+
 /// The longest beginning of what a reader writes: what is said of 400 tables.
 const HEAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
 
@@ -24,6 +26,12 @@ pub struct Contents {
     pub about: About,
     /// Why it has no tables, where it has none.
     pub refusal: Option<Refusal>,
+    /// How its tables were read. `None` for an edition that was signed without a schema.
+    #[serde(default)]
+    pub schema: Option<EditionSchema>,
+    /// The [key](crate::Instructions::key) of the instructions that give these tables.
+    #[serde(default)]
+    pub key: String,
     /// How many bytes each table takes after this.
     pub lengths: Vec<u64>,
 }

@@ -12,22 +12,25 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
 
 use dela_os::disk::Disk;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{FileId, Sha256};
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
-use dela_tables::Table;
 use sha2::Digest as _;
 
 mod contents;
 mod integrity;
+mod schema;
+mod tables;
 
 pub use contents::Contents;
 use integrity::Verdicts;
 pub use integrity::{Condition, has_hash};
+pub use schema::{Changes, EditionSchema, Instructions};
+use tables::TableCache;
+pub use tables::{StoredTable, table_in};
 
 /// The end of the name of the hashes of a file's pieces.
 const PIECES: &str = ".pieces";
@@ -44,38 +47,13 @@ const DRAFT: &str = ".draft";
 /// The end of the name of what a reader made of a file.
 const TABLES: &str = ".tables";
 
-/// How many bytes of tables are in memory for the next question: one of 300,000 rows and ten
-/// columns.
-const READY_BYTES_MAX: usize = 24 * 1024 * 1024;
-
-/// The most bytes of a table that is taken into memory, where it takes up to four times as
-/// much: two million rows of ten columns.
-const TABLE_BYTES_MAX: u64 = 32 * 1024 * 1024;
-
-/// The most bytes of a table that is read for a picture on the page of its dataset: some
-/// milliseconds.
-const PICTURED_BYTES_MAX: u64 = 1024 * 1024;
-
-/// How long a table is ready that nobody asks any more.
-const READY_FOR: Duration = Duration::from_secs(60);
-
 /// The files of one node. Cloning shares them.
 #[derive(Debug, Clone)]
 pub struct Files {
     folder: Arc<PathBuf>,
     drafts: Arc<AtomicU64>,
-    ready: Arc<Mutex<Vec<CachedTable>>>,
+    ready: Arc<TableCache>,
     verdicts: Arc<Verdicts>,
-}
-
-/// A table in memory.
-#[derive(Debug)]
-struct CachedTable {
-    file: FileId,
-    index: usize,
-    bytes: usize,
-    asked_at: Instant,
-    table: Arc<Table>,
 }
 
 /// A file that is not whole, or not kept yet: it goes when this is dropped, unless it waits
@@ -90,6 +68,11 @@ impl Draft {
     /// Takes up a file that waits.
     pub const fn waiting(path: PathBuf) -> Self {
         Self { path, waits: true }
+    }
+
+    /// Returns a place for a temporary file that goes with another one.
+    pub fn beside(path: &Path) -> io::Result<Self> {
+        Ok(Self { path: std::path::absolute(with_end(path, DRAFT))?, waits: false })
     }
 
     /// Has it wait no longer.
@@ -206,7 +189,7 @@ impl Files {
         let linked = self.draft();
         link_or_copy(received.draft.path(), linked.path())?;
         fs::rename(linked.path(), &path)?;
-        self.ready().retain(|ready| ready.file != received.file);
+        self.ready.forget(&received.file);
         self.verdicts.forget(&received.file);
         atomic_file::sync_folder(&self.folder)
     }
@@ -288,8 +271,8 @@ impl Files {
 
     /// Removes files. Those that come meanwhile stay.
     pub fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
-        self.ready().retain(|ready| !gone.contains(&ready.file));
         for file in gone {
+            self.ready.forget(file);
             self.verdicts.forget(file);
             let path = self.place(file);
             // The file first: what is beside it is nothing without it.
@@ -351,64 +334,6 @@ impl Files {
         }
     }
 
-    fn ready(&self) -> std::sync::MutexGuard<'_, Vec<CachedTable>> {
-        let mut ready = self.ready.lock().unwrap_or_else(PoisonError::into_inner);
-        ready.retain(|one| one.asked_at.elapsed() < READY_FOR);
-        ready
-    }
-
-    /// Returns a table that was asked a moment ago, and is in memory still.
-    pub fn ready_table(&self, file: &FileId, index: usize) -> Option<Arc<Table>> {
-        let mut ready = self.ready();
-        let one = ready.iter_mut().find(|one| one.file == *file && one.index == index)?;
-        one.asked_at = Instant::now();
-        Some(Arc::clone(&one.table))
-    }
-
-    /// Returns the first table of a file, if it is here and in memory or read at once.
-    pub fn table_at_hand(&self, file: &FileId) -> Option<Arc<Table>> {
-        let is_short = || {
-            let tables = with_end(&self.place(file), TABLES).metadata();
-            tables.is_ok_and(|tables| tables.len() <= PICTURED_BYTES_MAX)
-        };
-        let ready = self.ready_table(file, 0);
-        ready.or_else(|| if is_short() { self.table(file, 0).ok()? } else { None })
-    }
-
-    /// Reads a table of a file that is here, if it has so many. The largest take as much
-    /// memory as a catalogue that is written.
-    pub fn table(&self, file: &FileId, index: usize) -> io::Result<Option<Arc<Table>>> {
-        let mut packed = File::open(with_end(&self.place(file), TABLES))?;
-        let contents = Contents::read(&mut packed)?;
-        let Some(length) = contents.lengths.get(index).copied() else { return Ok(None) };
-        if length > TABLE_BYTES_MAX {
-            return Err(io::ErrorKind::FileTooLarge.into());
-        }
-        let before: u64 = contents.lengths.iter().take(index).sum();
-        packed.seek(SeekFrom::Current(i64::try_from(before).unwrap_or(i64::MAX)))?;
-        let mut bytes = Vec::new();
-        packed.take(length).read_to_end(&mut bytes)?;
-        let table = Table::decode(&bytes).map_err(io::Error::other)?;
-        let table = Arc::new(table);
-        self.have_ready(CachedTable {
-            file: *file,
-            index,
-            // In memory each cell has the number of its value.
-            bytes: bytes.len() + 4 * table.rows() * table.columns().len(),
-            asked_at: Instant::now(),
-            table: Arc::clone(&table),
-        });
-        Ok(Some(table))
-    }
-
-    fn have_ready(&self, new: CachedTable) {
-        let mut ready = self.ready();
-        ready.push(new);
-        ready.sort_by_key(|one| one.asked_at);
-        while ready.iter().map(|one| one.bytes).sum::<usize>() > READY_BYTES_MAX {
-            ready.remove(0);
-        }
-    }
 }
 
 /// Returns the result of reading the file at `path`, which is stored beside it.

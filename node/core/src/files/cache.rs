@@ -321,7 +321,9 @@ impl FileCache {
         let received = blocking(move || Files::received(draft)).await?;
         let tables = self.files.draft();
         let kind = (name, edition.media_type.as_str());
-        let read = self.readers.contents(received.draft.path(), kind, tables.path()).await;
+        let how = super::tables::instructions(&self.index, named, name, edition);
+        let how = how.map_err(std::io::Error::other)?;
+        let read = self.readers.contents_by(received.draft.path(), kind, &how, tables.path()).await;
         read.map_err(|error| std::io::Error::other(error.to_string()))?;
         let copies = self.clone();
         let is_kept = blocking(move || {

@@ -7,18 +7,16 @@ use std::collections::BTreeSet;
 
 use dela_catalogue::language::Language;
 use dela_files::{Condition, Draft, Files, Received};
-use dela_os::clock::now;
-use dela_protocol::api::{EditionReport, Extended, Finding, UploadNotices};
-use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
+use dela_protocol::api::{EditionReport, Extended, UploadNotices};
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Position, RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, FileIntent, hashes, restricts};
-use super::{PublishError, PublishGuard, Publisher, blocking, file_warnings};
+use super::{FileOptions, PublishError, PublishGuard, Publisher, ReadFile, blocking, file_warnings};
 use crate::files::uploads::{UploadId, Uploads};
 use crate::query::DatasetName;
-use crate::sandbox::Contents;
 
 /// The full report of an upload.
 pub type UploadReport = Extended<EditionReport, UploadNotices>;
@@ -38,40 +36,6 @@ pub struct NewEdition {
     pub language: Language,
 }
 
-/// A file that was read, and can be shared.
-#[derive(Debug)]
-pub struct ReadFile {
-    /// The uploaded bytes.
-    pub received: Received,
-    pub(super) tables: Draft,
-    pub(super) name: String,
-    /// What stands in it.
-    pub contents: Contents,
-    /// What is said of it in public.
-    pub edition: Edition,
-    /// How many editions there may be of it.
-    pub(super) editions_max: usize,
-    /// Whether a person uploaded it; otherwise it was read from a link.
-    pub(super) is_uploaded: bool,
-}
-
-impl ReadFile {
-    /// Stops a file with something that a person should see first, until that person has said
-    /// that it is meant.
-    pub fn meant(self, anyway: bool, language: Language) -> Result<Self, PublishError> {
-        if anyway || self.contents.findings.is_empty() {
-            return Ok(self);
-        }
-        Err(PublishError::Sensitive { findings: self.contents.findings, language })
-    }
-
-    /// Returns the warnings that do not stop the file.
-    pub(super) fn warnings(&self, language: Language) -> Vec<Finding> {
-        let warnings = self.contents.warnings.iter();
-        warnings.map(|one| file_warnings::unchecked(&self.name, one, language)).collect()
-    }
-}
-
 impl Publisher {
     /// Returns the files that the agency shares.
     pub fn files(&self) -> &Files {
@@ -81,56 +45,6 @@ impl Publisher {
     /// Returns the files that are on their way, or wait for somebody's word.
     pub fn uploads(&self) -> &Uploads {
         &self.uploads
-    }
-
-    /// Reads what stands in a file that has come.
-    pub async fn read(
-        &self,
-        received: Received,
-        name: &str,
-        media_type: Option<&str>,
-    ) -> Result<ReadFile, PublishError> {
-        if !is_file_name(name) {
-            return Err(PublishError::FileName(name.to_owned()));
-        }
-        if name.contains(is_bidi_control) {
-            return Err(PublishError::FileName(name.escape_debug().to_string()));
-        }
-        self.read_stored(received, name, media_type_of(name, media_type)).await
-    }
-
-    /// Reads a file whose name and media type were accepted before.
-    pub(super) async fn read_stored(
-        &self,
-        received: Received,
-        name: &str,
-        media_type: String,
-    ) -> Result<ReadFile, PublishError> {
-        let tables = self.files.draft();
-        let kind = (name, media_type.as_str());
-        let contents = self.readers.contents(received.draft.path(), kind, tables.path()).await?;
-        let edition = Edition {
-            file: received.file,
-            sha256: received.sha256,
-            bytes: received.bytes,
-            media_type,
-            issued_at: now(),
-            tables: contents.tables.clone(),
-        };
-        let (name, editions_max) = (name.to_owned(), EDITIONS_PER_FILE_MAX);
-        Ok(ReadFile { received, tables, name, contents, edition, editions_max, is_uploaded: true })
-    }
-
-    /// Reads what stands in a file that waits here.
-    pub async fn read_waiting(
-        &self,
-        upload: UploadId,
-        name: &str,
-        media_type: Option<&str>,
-    ) -> Result<ReadFile, PublishError> {
-        let uploads = self.uploads.clone();
-        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
-        self.read(received, name, media_type).await
     }
 
     /// Signs an edition of a file that waits here.
@@ -168,17 +82,42 @@ impl Publisher {
         new: NewEdition,
         dry_run: bool,
     ) -> Result<UploadReport, PublishError> {
+        let language = new.language;
+        let (dataset, file) = self.read_edition(received, new, &FileOptions::default()).await?;
+        self.put_read(dataset, file, language, dry_run).await
+    }
+
+    /// Reads a file for a dataset, and stops it if it has privacy findings that are not meant.
+    pub async fn read_edition(
+        &self,
+        received: Received,
+        new: NewEdition,
+        options: &FileOptions,
+    ) -> Result<(EntityId, ReadFile), PublishError> {
         let NewEdition { dataset, name, media_type, anyway, language } = new;
         let dataset = self.own_dataset(dataset).await?;
         self.refuse_restricted(dataset).await?;
-        let file = self.read(received, &name, media_type.as_deref()).await?;
-        let file = file.meant(anyway, language)?;
+        let kind = (name.as_str(), media_type.as_deref());
+        let file = self.read_for(received, kind, Some(dataset), options).await?;
+        Ok((dataset, file.meant(anyway, language)?))
+    }
+
+    /// Shares a file that was read, with its schema, or with `dry_run` only reports what would
+    /// happen.
+    pub async fn put_read(
+        &self,
+        dataset: EntityId,
+        file: ReadFile,
+        language: Language,
+        dry_run: bool,
+    ) -> Result<UploadReport, PublishError> {
+        let name = file.name.clone();
         let no_table = file.contents.refusal.as_ref();
         let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
         let (edition, mut warnings) = (file.edition.clone(), file.warnings(language));
         let turn = self.turn().await?;
         let mut editions = turn.editions(dataset).await?;
-        let is_new = add(&mut editions, &name, edition.clone())?;
+        let is_new = file.enter(&mut editions)?;
         let (files, hash) = (self.files.clone(), edition.file);
         let signed = editions.files.into_iter().find(|file| file.name == name);
         let (was_intact, editions_with_findings) = blocking(move || {
@@ -272,18 +211,20 @@ impl PublishGuard {
         };
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let mut editions = self.editions(dataset).await?;
-        let before = hashes(&editions.files);
-        let is_new = add(&mut editions, &file.name, file.edition.clone())?;
+        let (before, signed) = (hashes(&editions.files), editions.clone());
+        let is_new = file.enter(&mut editions)?;
         if let Some(one) = editions.files.iter_mut().find(|one| one.name == file.name) {
             one.editions.truncate(file.editions_max);
         }
         let expired: BTreeSet<FileId> = &before - &hashes(&editions.files);
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
         let intent = FileIntent { released: expired, uploaded };
+        let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
         // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         let upload = self.store(file).await?;
-        let statements: Vec<_> =
-            entry.into_iter().chain(is_new.then(|| editions.statement())).collect();
+        let editions = (editions != signed).then(|| editions.statement());
+        // The schemas come first, so that no node reads the new edition without them.
+        let statements: Vec<_> = entry.into_iter().chain(schemas).chain(editions).collect();
         let own_files = self.publisher.own_files.clone();
         let position = if statements.is_empty() {
             let own_files = own_files.clone();
@@ -376,14 +317,6 @@ pub(super) fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<b
     file.editions.insert(0, new);
     file.editions.truncate(EDITIONS_PER_FILE_MAX);
     Ok(true)
-}
-
-/// Returns what a file is: what its sender says, or else what its name does.
-fn media_type_of(name: &str, said: Option<&str>) -> String {
-    const UNTOLD: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
-    let by_name = mime_guess::from_path(name).first_or_octet_stream();
-    let said = said.filter(|said| !UNTOLD.contains(said));
-    said.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
 }
 
 /// Returns a sentence in a language.

@@ -13,6 +13,8 @@ use super::own_files::{DatasetVisibility, Depth, FileCheck, OwnFiles, hashes};
 use super::transaction::withdraw_editions;
 use super::{PublishError, Publisher, ReadFile, blocking};
 use crate::control::status::DriverStatus;
+use crate::files::cache::DatasetRef;
+use crate::files::tables::instructions;
 
 /// How often the upkeep runs. Publications update their own files at once; this finds damage.
 const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
@@ -114,7 +116,9 @@ impl Publisher {
             Ok(copies.find(|copy| copy.file == hash))
         });
         let Some(received) = found.await? else { return Ok(false) };
-        let read = self.read_stored(received, name, edition.media_type.clone()).await?;
+        let named = DatasetRef { agency: self.index.own(), dataset };
+        let how = instructions(&self.index, named, name, edition)?;
+        let read = self.read_stored(received, name, edition.media_type.clone(), &how).await?;
         // The lock, without a turn: this signs nothing, so it may happen during a recovery.
         let lock = Arc::clone(&self.turn).lock_owned().await;
         let (own_files, files) = (self.own_files.clone(), self.files.clone());

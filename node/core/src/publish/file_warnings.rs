@@ -3,7 +3,7 @@
 use dela_catalogue::language::{Language, words};
 use dela_protocol::api::{DatasetFiles, Finding, ImportFiles};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::Sentence;
+use dela_tables::{Refusal, Sentence, Warning};
 
 use super::in_language;
 use super::messages::finding;
@@ -88,6 +88,35 @@ pub(super) fn unchecked(name: &str, warning: &Sentence, language: Language) -> F
         ),
         language,
     )
+}
+
+/// Reports a warning about a table. `source` names the table, if the file has several.
+pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
+    let message = in_language(&warning.message, language);
+    let message = if source.is_empty() { message } else { format!("{source}: {message}") };
+    let remedy = if warning.code == "mandatory-note" {
+        words("ingen: anmärkningen visas med tabellen", "none: the note is shown with the table")
+    } else {
+        words(
+            "granska tabellen, och rätta filen eller dess schema om den har lästs fel",
+            "review the table, and correct the file or its schema if it is misread",
+        )
+    };
+    let finding = finding(&warning.code, name, message, words("", ""), remedy, language);
+    Finding { path: warning.column.clone(), ..finding }
+}
+
+/// Says that a file has no table, and why.
+pub(super) fn no_table(name: &str, refusal: &Refusal, language: Language) -> Finding {
+    let reason = in_language(&refusal.message, language);
+    let message = match language {
+        Language::Swedish => format!("{name} har ingen tabell: {reason}"),
+        Language::English => format!("{name} has no table: {reason}"),
+    };
+    let remedy = words("filen kan hämtas som den är", "the file can still be downloaded");
+    let finding = finding("no-table", name, message, words("", ""), remedy, language);
+    let hint = refusal.hint.as_ref().map(|hint| in_language(hint, language));
+    Finding { remedy: hint.unwrap_or(finding.remedy), ..finding }
 }
 
 /// Says that an earlier edition with privacy findings is still public.

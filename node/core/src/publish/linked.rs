@@ -11,7 +11,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::Statement;
 
 use super::editions::without_files;
-use super::{PublishError, Publisher, blocking};
+use super::{FileOptions, PublishError, Publisher, blocking};
 use crate::query::DatasetName;
 
 /// A file that was read from a link.
@@ -36,7 +36,8 @@ impl Publisher {
         judge: impl FnOnce(Option<FileId>) -> Option<usize> + Send,
     ) -> Result<bool, PublishError> {
         let dataset = self.own_dataset(DatasetName::Id(dataset)).await?;
-        let file = self.read(received, name, media_type).await?;
+        let options = FileOptions::default();
+        let file = self.read_for(received, (name, media_type), Some(dataset), &options).await?;
         let mut file = file.meant(false, Language::English)?;
         file.is_uploaded = false;
         let turn = self.turn().await?;

@@ -15,7 +15,7 @@ use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::own_files::{FileIntent, restricts};
 use super::plan::{Held, Part, Plan};
-use super::{ImportOutcome, PublishError, Publisher, blocking};
+use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
 use crate::control::command::{Command, Published};
 
 /// The right to publish, until it is dropped.
@@ -145,7 +145,8 @@ struct PreparedPublication {
 }
 
 impl PreparedPublication {
-    /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted.
+    /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted, and of
+    /// the schemas of all editions that go.
     fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
         let (own, own_files) = (publisher.index.own(), &publisher.own_files);
         let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
@@ -166,6 +167,7 @@ impl PreparedPublication {
             }
         }
         statements.extend(withdrawals);
+        statements.extend(schemas::removals(publisher, &statements)?);
         // The manifests must describe the files as they are now, before the records change.
         let mut lost = BTreeSet::new();
         for dataset in &datasets {

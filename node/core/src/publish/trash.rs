@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::language::Language;
-use dela_files::has_hash;
+use dela_files::{Contents, Instructions, contents_beside, has_hash};
 use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::editions::{UploadReport, add};
@@ -134,7 +134,7 @@ impl Publisher {
         if present.as_ref().is_some_and(|it| entry.editions.iter().any(|one| !it.contains(one))) {
             return Err(TrashError::NameTaken(name));
         }
-        let files = self.read_trashed(&entry, &name, &request).await?;
+        let mut files = self.read_trashed(&entry, &name, &request).await?;
         let newest = files.first().ok_or_else(|| TrashError::NotFound(name.clone()))?;
         let mut more = UploadNotices::default();
         (more.repaired, more.warnings) = (present.is_some(), newest.warnings(request.language));
@@ -145,13 +145,17 @@ impl Publisher {
             edition: newest.edition.clone(),
             no_table: None,
         };
-        for file in files.into_iter().rev() {
-            if present.is_none() {
-                add(&mut editions, &name, file.edition.clone())?;
-            }
+        files.reverse();
+        let new = if present.is_none() { files.as_slice() } else { &[] };
+        for file in new {
+            add(&mut editions, &name, file.edition.clone())?;
+        }
+        let schemas = turn.schemas_statement(&editions, new).await?;
+        for file in files {
             drop(turn.store(file).await?);
         }
-        turn.send(description.into_iter().chain([editions.statement()]).collect()).await?;
+        let statements = description.into_iter().chain(schemas).chain([editions.statement()]);
+        turn.send(statements.collect()).await?;
         let own_files = self.own_files.clone();
         blocking(move || {
             entry.delete().map_err(PublishError::Disk)?;
@@ -200,12 +204,22 @@ impl Publisher {
             }
             let signed = entry.origin().map(|origin| origin.file.editions.as_slice());
             let signed = signed.unwrap_or_default().iter().find(|one| one.file == *hash);
-            let mut file = self.read(received, name, signed.map(|it| &*it.media_type)).await?;
+            let (kind, how) = ((name, signed.map(|it| &*it.media_type)), as_before(entry, hash));
+            let mut file = self.read_by(received, kind, &how).await?;
             if let Some(signed) = signed {
                 file.edition.issued_at = signed.issued_at;
             }
             all.push(file.meant(request.anyway, request.language)?);
         }
         Ok(all)
+    }
+}
+
+/// Returns the instructions by which an edition in the trash was last read.
+fn as_before(entry: &TrashEntry, edition: &FileId) -> Instructions {
+    match contents_beside(&entry.path(edition)) {
+        Ok(Contents { schema: Some(schema), .. }) => Instructions::Carried(schema.confirmed()),
+        Ok(contents) => Instructions::Outlined(contents.tables),
+        Err(_) => Instructions::INFER,
     }
 }

@@ -289,6 +289,12 @@ impl Index {
         {
             return Err(IndexError::NotFound(shown(name)));
         }
+        // Their schemas have column names and the values of a chart.
+        if let Some(schemas) = record.file_schemas()
+            && self.editions(&record.agency(), &schemas.dataset)?.is_none()
+        {
+            return Err(IndexError::NotFound(shown(name)));
+        }
         Ok(record)
     }
 

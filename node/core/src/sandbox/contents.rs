@@ -4,17 +4,18 @@
 //! Invariant: there is always a result. If a file crashes the worker, the result has no tables and
 //! gives the reason.
 
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read as _, Write};
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
-use dela_files::Contents;
+use dela_files::{Contents, Draft, EditionSchema, Instructions};
 use dela_os::subprocess::{Limits, Program, Role, WorkerExit, confine, limit_output};
-use dela_protocol::edition::{ColumnOutline, TableOutline};
-use dela_tables::{Column, Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
+use dela_tables::{Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
 
-use super::{ReadError, Sandbox, on_thread, said, worker};
+use super::outline::outlines;
+use super::{ReadError, Sandbox, on_thread, said, schemas, worker};
 
 /// What reading one file may take. Tables take at most four times the longest file, beside
 /// the file itself.
@@ -24,136 +25,59 @@ const LIMITS: Limits = Limits { memory_bytes: 1536 * 1024 * 1024, processor_seco
 /// file, but for the shortest.
 const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
-/// How many rows of a table are signed with its edition.
-const FIRST_ROWS: usize = 10;
-
-/// How many bytes these rows and the columns may have together: a record has room for those
-/// of 64 files.
-const OUTLINE_BYTES_MAX: usize = 6 * 1024;
-
-/// How many letters of a value, a name or a description are signed.
-const CELL_CHARS_MAX: usize = 120;
-
-/// How many tables of one file are told of in its edition: the sheets that people look at.
-const OUTLINES_MAX: usize = 8;
-
 /// Returns the contents of a file that has no tables.
-fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport) -> Contents {
+fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructions) -> Contents {
     let PrivacyReport { findings, warnings, .. } = privacy;
+    let mut schema = EditionSchema::default();
+    schema.no_table = Some(refusal.clone());
+    let (key, schema) = schemas::outcome(how, schema, true);
     let (refusal, about) = (Some(refusal), about(name, &[]));
-    Contents { findings, warnings, about, refusal, ..Contents::default() }
+    Contents { findings, warnings, about, refusal, schema, key, ..Contents::default() }
 }
 
-/// Reads a file, and writes what stands in it.
-fn read(file: &[u8], name: &str, media_type: &str, to: &mut impl Write) -> io::Result<()> {
+/// Reads a file, and writes its contents and tables.
+fn read(
+    file: &[u8],
+    (name, media_type): (&str, &str),
+    how: &Instructions,
+    to: &mut impl Write,
+) -> io::Result<()> {
     let some = |text| Some(text).filter(|text: &&str| !text.is_empty());
     let hint = Hint { name: some(name), media_type: some(media_type) };
-    let tables = dela_tables::read(file, hint);
+    let tables = schemas::read(file, hint, how);
     let privacy = check_privacy(file, name, &tables);
     let tables = match tables {
         Ok(tables) => tables,
-        Err(unreadable) => {
-            return refused(unreadable.0, name, privacy).write(&[], to);
-        }
+        Err(unreadable) => return refused(unreadable.0, name, privacy, how).write(&[], to),
     };
     let packed: Vec<Vec<u8>> = tables.iter().map(Table::encode).collect();
     let lengths = packed.iter().map(|table| u64::try_from(table.len()).unwrap_or(u64::MAX));
+    let (schema, is_complete) = schemas::describe(&tables);
+    let (key, schema) = schemas::outcome(how, schema, is_complete);
     let contents = Contents {
         tables: outlines(&tables),
         findings: privacy.findings,
         warnings: privacy.warnings,
         about: about(name, &tables),
         refusal: None,
+        schema,
+        key,
         lengths: lengths.collect(),
     };
     contents.write(&packed, to)
-}
-
-/// Returns what is signed of the tables of a file.
-fn outlines(tables: &[Table]) -> Vec<TableOutline> {
-    let mut room = OUTLINE_BYTES_MAX;
-    let mut outlines = Vec::new();
-    for table in tables.iter().take(OUTLINES_MAX) {
-        let outline = outline(table, room);
-        let bytes = bytes_of(&outline);
-        if bytes > room {
-            break;
-        }
-        room -= bytes;
-        outlines.push(outline);
-    }
-    outlines
-}
-
-fn bytes_of(outline: &TableOutline) -> usize {
-    let columns = outline
-        .columns
-        .iter()
-        .map(|one| one.name.len() + one.kind.len() + one.unit.len() + one.description.len());
-    let cells = outline.first_rows.iter().flatten().map(String::len);
-    outline.title.len() + columns.sum::<usize>() + cells.sum::<usize>()
-}
-
-fn outline(table: &Table, room: usize) -> TableOutline {
-    let column = |column: &Column| ColumnOutline {
-        name: cut(column.key()),
-        kind: kind_name(column).to_owned(),
-        unit: cut(column.unit().unwrap_or_default()),
-        description: cut(column.description().unwrap_or_default()),
-    };
-    let mut outline = TableOutline {
-        title: cut(table.title().unwrap_or_default()),
-        rows: u64::try_from(table.rows()).unwrap_or(u64::MAX),
-        columns: Vec::new(),
-        first_rows: Vec::new(),
-    };
-    // Half of the room is for the rows: who has hundreds of columns tells of the first.
-    let mut used = outline.title.len();
-    for column in table.columns().iter().map(column) {
-        used += column.name.len() + column.kind.len() + column.unit.len();
-        used += column.description.len();
-        if used > room / 2 {
-            break;
-        }
-        outline.columns.push(column);
-    }
-    for row in 0..table.rows().min(FIRST_ROWS) {
-        let cells: Vec<String> = table.row(row).take(outline.columns.len()).map(cut).collect();
-        used += cells.iter().map(String::len).sum::<usize>();
-        if used > room {
-            break;
-        }
-        outline.first_rows.push(cells);
-    }
-    outline
-}
-
-fn kind_name(column: &Column) -> &'static str {
-    use dela_tables::Kind;
-    match column.kind() {
-        Kind::Text => "text",
-        Kind::Number => "number",
-        Kind::Date => "date",
-        Kind::Boolean => "boolean",
-        Kind::Code => "code",
-        Kind::Geometry => "geometry",
-    }
-}
-
-/// Returns a text on one line, or the beginning of it.
-fn cut(text: &str) -> String {
-    let text = text.trim();
-    match text.char_indices().nth(CELL_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
-        None => text.to_owned(),
-    }
 }
 
 /// Does what a reader of tables is started for.
 pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -> ExitCode {
     let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
     let (name, media_type) = (argument(), argument());
-    serve_file(|file, mut to| read(file, &name, &media_type, &mut to))
+    // Before the process is confined, after which it can open no file.
+    let how = match arguments.next().map(std::fs::read) {
+        None => Some(Instructions::INFER),
+        Some(json) => json.ok().and_then(|json| serde_json::from_slice(&json).ok()),
+    };
+    let Some(how) = how else { return ExitCode::FAILURE };
+    serve_file(|file, mut to| read(file, (&name, &media_type), &how, &mut to))
 }
 
 /// Reads the file that is this process's input, and writes what is made of it.
@@ -176,7 +100,7 @@ pub(super) fn serve_file(make: impl FnOnce(&[u8], &mut dyn Write) -> io::Result<
 pub(super) async fn made_by(
     program: Program,
     role: Role,
-    arguments: &[&str],
+    arguments: &[impl AsRef<OsStr> + Sync],
     (input, output): (File, File),
 ) -> Result<Option<WorkerExit>, ReadError> {
     let mut command = program.command(role).map_err(ReadError::NotStarted)?;
@@ -205,26 +129,41 @@ impl Sandbox {
     pub async fn contents(
         &self,
         file: &Path,
+        kind: (&str, &str),
+        to: &Path,
+    ) -> Result<Contents, ReadError> {
+        self.contents_by(file, kind, &Instructions::INFER, to).await
+    }
+
+    /// Like [`Self::contents`], with instructions for reading the tables.
+    pub async fn contents_by(
+        &self,
+        file: &Path,
         (name, media_type): (&str, &str),
+        how: &Instructions,
         to: &Path,
     ) -> Result<Contents, ReadError> {
         let not_started = ReadError::NotStarted;
         let open = || Ok((File::open(file)?, File::create(to)?));
         let (input, mut output) = open().map_err(not_started)?;
         let Some(program) = self.program else {
-            let (name, media_type) = (name.to_owned(), media_type.to_owned());
+            let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
             let work = on_thread(move || {
                 let mut bytes = Vec::new();
                 (&input).read_to_end(&mut bytes)?;
-                read(&bytes, &name, &media_type, &mut output)
+                read(&bytes, (&name, &media_type), &how, &mut output)
             });
             work.await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
             return written(to).map_err(not_started);
         };
-        let arguments = [name, media_type];
+        // Instructions can be longer than an argument may be.
+        let note = Draft::beside(to).map_err(not_started)?;
+        let json = serde_json::to_vec(how).map_err(|error| not_started(error.into()))?;
+        std::fs::write(note.path(), json).map_err(not_started)?;
+        let arguments = [OsStr::new(name), OsStr::new(media_type), note.path().as_os_str()];
         let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
         let Some(death) = made else { return written(to).map_err(not_started) };
-        let contents = refused(too_much(death), name, PrivacyReport::aborted());
+        let contents = refused(too_much(death), name, PrivacyReport::aborted(), how);
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
         Ok(contents)
@@ -257,11 +196,12 @@ fn too_much(death: WorkerExit) -> Refusal {
 
 #[cfg(test)]
 mod tests {
+    use super::super::outline::{FIRST_ROWS, OUTLINE_BYTES_MAX, bytes_of};
     use super::*;
 
     fn contents(file: &[u8], name: &str) -> Contents {
         let mut written = Vec::new();
-        read(file, name, "", &mut written).unwrap();
+        read(file, (name, ""), &Instructions::INFER, &mut written).unwrap();
         Contents::read(&mut written.as_slice()).unwrap()
     }
 

@@ -1,0 +1,92 @@
+//! Finds the signed schema of an edition, and keeps its stored tables in step with that schema.
+//!
+//! Invariant: every node reads an edition by the same signed instructions, so all return the same
+//! rows. Stored tables that were read by other instructions are read again.
+
+use std::io;
+use std::sync::Arc;
+
+use dela_files::{EditionSchema, Files, Instructions, StoredTable};
+use dela_protocol::edition::Edition;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::table_schema::FileSchemas;
+use tokio::sync::Mutex;
+
+use super::cache::DatasetRef;
+use crate::query::{Index, IndexError};
+use crate::sandbox::Sandbox;
+
+/// Returns the schemas that an agency has signed for a file of a dataset.
+pub fn file_schemas(
+    index: &Index,
+    named: DatasetRef,
+    name: &str,
+) -> Result<Option<FileSchemas>, IndexError> {
+    let entity = EntityId::of(&named.agency, &FileSchemas::iri(&named.dataset, name));
+    Ok(index.reader().newest_of(&named.agency, &entity)?.and_then(|record| record.file_schemas()))
+}
+
+/// Returns the signed schema of an edition. Editions of release 0.1.0 have none.
+pub fn edition_schema(
+    index: &Index,
+    named: DatasetRef,
+    name: &str,
+    edition: &FileId,
+) -> Result<Option<EditionSchema>, IndexError> {
+    let schemas = file_schemas(index, named, name)?;
+    Ok(schemas.as_ref().and_then(|schemas| schemas.of(edition)).and_then(EditionSchema::decode))
+}
+
+/// Returns how a signed edition is read.
+pub fn instructions(
+    index: &Index,
+    named: DatasetRef,
+    name: &str,
+    edition: &Edition,
+) -> Result<Instructions, IndexError> {
+    Ok(match edition_schema(index, named, name, &edition.file)? {
+        Some(schema) => Instructions::Signed(schema.tables),
+        None => Instructions::Outlined(edition.tables.clone()),
+    })
+}
+
+/// Reads stored files again, one at a time. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct TableReader {
+    sandbox: Sandbox,
+    turn: Arc<Mutex<()>>,
+}
+
+impl TableReader {
+    pub(crate) fn new(sandbox: Sandbox) -> Self {
+        Self { sandbox, turn: Arc::default() }
+    }
+
+    /// Reads a stored edition by `how` unless that was done meanwhile, and returns one table. The
+    /// work goes on if the caller gives up, so that a later request finds the result.
+    pub async fn read_again(
+        &self,
+        files: &Files,
+        (name, edition): (&str, &Edition),
+        how: Instructions,
+        index: usize,
+    ) -> io::Result<StoredTable> {
+        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let (sandbox, files) = (self.sandbox.clone(), files.clone());
+        let (name, media_type, file) = (name.to_owned(), edition.media_type.clone(), edition.file);
+        let work = async move {
+            let (_turn, key) = (turn, how.key());
+            let (stored, wanted) = (files.clone(), key.clone());
+            match tokio::task::spawn_blocking(move || stored.table(&file, &wanted, index)).await?? {
+                StoredTable::Outdated => {}
+                current => return Ok(current),
+            }
+            let (path, tables) = (files.find(&file).ok_or(io::ErrorKind::NotFound)?, files.draft());
+            let read = sandbox.contents_by(&path, (&name, &media_type), &how, tables.path()).await;
+            read.map_err(|error| io::Error::other(error.to_string()))?;
+            tokio::task::spawn_blocking(move || files.replace_tables(&file, &tables, &key, index))
+                .await?
+        };
+        tokio::spawn(work).await?
+    }
+}

@@ -1,0 +1,360 @@
+//! Reads a file that is to be shared: chooses its schema, and compares it with its last edition.
+//!
+//! Invariant: sending the bytes of the newest edition again changes how they are read only if a
+//! schema is supplied.
+
+use std::io;
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_files::{Changes, Draft, EditionSchema, Instructions, Received, StoredTable, table_in};
+use dela_os::clock::now;
+use dela_protocol::api::Finding;
+use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_tables::Table;
+use dela_tables::diff::{self, Difference};
+use dela_tables::schema::{Status, TableSchema};
+
+use super::editions::add;
+use super::{PublishError, Publisher, blocking, file_warnings};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::{file_schemas, instructions};
+use crate::files::uploads::UploadId;
+use crate::sandbox::{Contents, MISFIT};
+
+/// How many warnings about the tables of one file a report lists.
+const WARNINGS_MAX: usize = 100;
+
+/// What a publisher says about a file, beside its bytes and name.
+#[derive(Debug, Clone, Default)]
+pub struct FileOptions {
+    /// The schemas of its tables. Without them, confirmed schemas carry over.
+    pub schemas: Option<Vec<TableSchema>>,
+    /// The name of the dataset's file that it is a new edition of, if that has another name.
+    pub replaces: Option<String>,
+}
+
+/// A file that was read, and can be shared.
+#[derive(Debug)]
+pub struct ReadFile {
+    /// The uploaded bytes.
+    pub received: Received,
+    pub(super) tables: Draft,
+    pub(super) name: String,
+    /// Its tables in outline, their schemas, and the privacy findings.
+    pub contents: Contents,
+    /// The edition that will be signed.
+    pub edition: Edition,
+    /// How its main table differs from that of the previous edition.
+    pub difference: Option<Difference>,
+    /// The name of the file that it replaces, if that is another name.
+    pub(super) replaces: Option<String>,
+    /// How many editions there may be of it.
+    pub(super) editions_max: usize,
+    /// Whether a person uploaded it; otherwise it was read from a link or is shared already.
+    pub(super) is_uploaded: bool,
+    /// Whether it was read from the newest edition, which must still be the newest.
+    is_shared: bool,
+    /// Whether its schema is to be signed.
+    pub(super) has_new_schema: bool,
+}
+
+impl ReadFile {
+    /// Stops a file with privacy findings, unless a person has said that they are meant.
+    pub fn meant(self, anyway: bool, language: Language) -> Result<Self, PublishError> {
+        if anyway || self.contents.findings.is_empty() {
+            return Ok(self);
+        }
+        Err(PublishError::Sensitive { findings: self.contents.findings, language })
+    }
+
+    /// Returns its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Loads one of its tables. Reads the disk.
+    pub fn table(&self, index: usize) -> io::Result<Option<Arc<Table>>> {
+        Ok(match table_in(&self.tables, &self.contents.key, index)? {
+            StoredTable::Found(table) => Some(table),
+            StoredTable::Absent(_) | StoredTable::Outdated => None,
+        })
+    }
+
+    fn schemas(&self) -> &[TableSchema] {
+        self.contents.schema.as_ref().map_or(&[], |schema| &schema.tables)
+    }
+
+    /// Returns the schemas that its tables were read by, also if none is signed. Reads the disk.
+    pub fn schemas_in_use(&self) -> Vec<TableSchema> {
+        if self.contents.schema.is_some() {
+            return self.schemas().to_vec();
+        }
+        (0..).map_while(|index| self.table(index).ok().flatten()).map(|it| it.schema()).collect()
+    }
+
+    /// Returns the warnings that do not stop the file.
+    pub fn warnings(&self, language: Language) -> Vec<Finding> {
+        let unchecked = self.contents.warnings.iter();
+        let unchecked = unchecked.map(|one| file_warnings::unchecked(&self.name, one, language));
+        let of_tables = self.schemas().iter().flat_map(|table| {
+            let source = if self.schemas().len() > 1 { table.source.as_str() } else { "" };
+            let warnings = table.warnings.iter();
+            warnings.map(move |one| file_warnings::table_warning(&self.name, source, one, language))
+        });
+        unchecked.chain(of_tables.take(WARNINGS_MAX)).collect()
+    }
+
+    /// Returns a warning that the file has no table, and why.
+    pub(super) fn no_table_warning(&self, language: Language) -> Option<Finding> {
+        let refusal = self.contents.refusal.as_ref()?;
+        Some(file_warnings::no_table(&self.name, refusal, language))
+    }
+
+    /// Refuses a file that does not fit the `count` schemas that were supplied for it.
+    pub fn demand_fit(&self, count: usize) -> Result<(), PublishError> {
+        let warnings = self.schemas().iter().flat_map(|table| &table.warnings);
+        let misfits = warnings.filter(|warning| warning.code == MISFIT);
+        let mut reasons: Vec<String> = misfits.map(|one| one.message.english.clone()).collect();
+        reasons.extend(self.contents.refusal.iter().map(ToString::to_string));
+        let confirmed = self.schemas().iter().filter(|table| table.status == Status::Confirmed);
+        if reasons.is_empty() && confirmed.count() < count {
+            reasons.push("it is too large to be signed, or names too many tables".to_owned());
+        }
+        if reasons.is_empty() {
+            return Ok(());
+        }
+        Err(PublishError::Dataset {
+            message: format!("the schema does not fit {}: {}", self.name, reasons.join(" ")),
+            hint: "nothing was changed; a dry run without the schema shows how the file is read"
+                .to_owned(),
+        })
+    }
+
+    /// Enters the file among a dataset's editions. Returns whether it is a new edition.
+    pub(super) fn enter(&self, editions: &mut Editions) -> Result<bool, PublishError> {
+        if let Some(former) = &self.replaces {
+            if editions.files.iter().any(|file| file.name == self.name) {
+                return Err(PublishError::Dataset {
+                    message: format!("the dataset has both \"{}\" and \"{former}\"", self.name),
+                    hint: "share the file under another name, or remove one of the two first"
+                        .to_owned(),
+                });
+            }
+            let file = editions.files.iter_mut().find(|file| file.name == *former);
+            file.ok_or_else(|| PublishError::NoFile(former.clone()))?.name.clone_from(&self.name);
+        }
+        let is_new = add(editions, &self.name, self.edition.clone())?;
+        if is_new && self.is_shared {
+            return Err(PublishError::Dataset {
+                message: format!("\"{}\" was replaced or removed meanwhile", self.name),
+                hint: "nothing was changed; look at the file again".to_owned(),
+            });
+        }
+        let file = editions.files.iter_mut().find(|file| file.name == self.name);
+        let newest = file.and_then(|file| file.editions.first_mut());
+        if let Some(newest) = newest.filter(|_| self.has_new_schema) {
+            newest.tables.clone_from(&self.edition.tables);
+        }
+        Ok(is_new)
+    }
+}
+
+impl Publisher {
+    /// Reads a new file by inference.
+    pub async fn read(
+        &self,
+        received: Received,
+        name: &str,
+        media_type: Option<&str>,
+    ) -> Result<ReadFile, PublishError> {
+        self.read_by(received, (name, media_type), &Instructions::INFER).await
+    }
+
+    /// Reads a completed upload by inference.
+    pub async fn read_waiting(
+        &self,
+        upload: UploadId,
+        name: &str,
+        media_type: Option<&str>,
+    ) -> Result<ReadFile, PublishError> {
+        let uploads = self.uploads.clone();
+        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
+        self.read(received, name, media_type).await
+    }
+
+    /// Reads a file for one of the agency's datasets, or for a new dataset. It is read by the
+    /// supplied schemas, or else by those that were last confirmed for the file, or else by
+    /// inference.
+    pub async fn read_for(
+        &self,
+        received: Received,
+        (name, media_type): (&str, Option<&str>),
+        dataset: Option<EntityId>,
+        options: &FileOptions,
+    ) -> Result<ReadFile, PublishError> {
+        let mut former = options.replaces.as_deref().filter(|former| *former != name);
+        let mut previous = self.newest(dataset, former.unwrap_or(name)).await?;
+        if let (Some(missing), None) = (former, &previous) {
+            // A repeated request finds the replacement done.
+            previous = self.newest(dataset, name).await?;
+            if previous.as_ref().is_none_or(|previous| previous.edition.file != received.file) {
+                return Err(PublishError::NoFile(missing.to_owned()));
+            }
+            former = None;
+        }
+        let same = previous.as_ref().filter(|previous| previous.edition.file == received.file);
+        let how = match (&options.schemas, same, &previous) {
+            (Some(schemas), ..) => Instructions::Supplied(schemas.clone()),
+            (None, Some(same), _) => same.how.clone(),
+            (None, None, Some(previous)) => Instructions::Carried(previous.confirmed.clone()),
+            (None, None, None) => Instructions::INFER,
+        };
+        let is_same = same.is_some();
+        let mut file = self.read_by(received, (name, media_type), &how).await?;
+        file.replaces = former.map(str::to_owned);
+        match previous {
+            Some(previous) if !is_same => self.compare(file, previous).await,
+            _ => Ok(file),
+        }
+    }
+
+    /// Reads the newest edition of a shared file again, by other schemas or else as it is signed.
+    pub async fn read_shared(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        schemas: Option<Vec<TableSchema>>,
+    ) -> Result<ReadFile, PublishError> {
+        let newest = self.newest(Some(dataset), name).await?;
+        let Previous { edition, how, .. } =
+            newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
+        let (files, hash) = (self.files.clone(), edition.file);
+        let stored = blocking(move || {
+            let path = files.find(&hash);
+            path.map(|path| files.receive_from(&path)).transpose().map_err(PublishError::Disk)
+        });
+        let received = stored.await?.filter(|received| received.file == hash);
+        let received = received.ok_or_else(|| PublishError::Dataset {
+            message: format!("\"{name}\" is missing or damaged on this node"),
+            hint: "upload the file again".to_owned(),
+        })?;
+        let how = schemas.map_or(how, Instructions::Supplied);
+        let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
+        file.edition.issued_at = edition.issued_at;
+        (file.is_uploaded, file.is_shared) = (false, true);
+        Ok(file)
+    }
+
+    /// Checks the name of a file, and reads the file.
+    pub(super) async fn read_by(
+        &self,
+        received: Received,
+        (name, media_type): (&str, Option<&str>),
+        how: &Instructions,
+    ) -> Result<ReadFile, PublishError> {
+        if !is_file_name(name) {
+            return Err(PublishError::FileName(name.to_owned()));
+        }
+        if name.contains(is_bidi_control) {
+            return Err(PublishError::FileName(name.escape_debug().to_string()));
+        }
+        self.read_stored(received, name, media_type_of(name, media_type), how).await
+    }
+
+    /// Reads a file whose name and media type were accepted before.
+    pub(super) async fn read_stored(
+        &self,
+        received: Received,
+        name: &str,
+        media_type: String,
+        how: &Instructions,
+    ) -> Result<ReadFile, PublishError> {
+        let tables = self.files.draft();
+        let kind = (name, media_type.as_str());
+        let contents =
+            self.readers.contents_by(received.draft.path(), kind, how, tables.path()).await?;
+        let edition = Edition {
+            file: received.file,
+            sha256: received.sha256,
+            bytes: received.bytes,
+            media_type,
+            issued_at: now(),
+            tables: contents.tables.clone(),
+        };
+        Ok(ReadFile {
+            received,
+            tables,
+            name: name.to_owned(),
+            contents,
+            edition,
+            difference: None,
+            replaces: None,
+            editions_max: EDITIONS_PER_FILE_MAX,
+            is_uploaded: true,
+            is_shared: false,
+            has_new_schema: matches!(how, Instructions::Supplied(_) | Instructions::Carried(_)),
+        })
+    }
+
+    /// Returns the newest edition of one of the agency's files.
+    async fn newest(
+        &self,
+        dataset: Option<EntityId>,
+        name: &str,
+    ) -> Result<Option<Previous>, PublishError> {
+        let Some(dataset) = dataset else { return Ok(None) };
+        let (index, own_files, name) = (self.index.clone(), self.own_files.clone(), name.to_owned());
+        blocking(move || {
+            let named = DatasetRef { agency: index.own(), dataset };
+            let file = own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+            let Some(edition) = file.as_ref().and_then(DataFile::newest).cloned() else {
+                return Ok(None);
+            };
+            let how = instructions(&index, named, &name, &edition)?;
+            // An edition that did not fit is passed over, since the next one may fit again.
+            let signed = file_schemas(&index, named, &name)?.into_iter().flat_map(|it| it.editions);
+            let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
+            let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
+            Ok(Some(Previous { name, edition, how, confirmed: confirmed.unwrap_or_default() }))
+        })
+        .await
+    }
+
+    /// Adds to a file how its main table differs from the previous one, if both can be loaded.
+    async fn compare(&self, mut file: ReadFile, old: Previous) -> Result<ReadFile, PublishError> {
+        let since = old.edition.file;
+        let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
+        let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
+        blocking(move || {
+            file.difference = file.table(0).ok().flatten().map(|new| diff::compare(&old, &new));
+            let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
+            if let Some(schema) = &mut file.contents.schema {
+                schema.changes = whole.map(|difference| Changes::new(since, difference.counts));
+            }
+            Ok(file)
+        })
+        .await
+    }
+}
+
+/// The newest edition of a file, before another is shared.
+struct Previous {
+    name: String,
+    edition: Edition,
+    /// How it is read.
+    how: Instructions,
+    /// The schemas that were last confirmed for the file.
+    confirmed: Vec<TableSchema>,
+}
+
+/// Returns what a file is: what its sender says, or else what its name does.
+fn media_type_of(name: &str, said: Option<&str>) -> String {
+    const UNTOLD: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
+    let by_name = mime_guess::from_path(name).first_or_octet_stream();
+    let said = said.filter(|said| !UNTOLD.contains(said));
+    said.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
+}
+

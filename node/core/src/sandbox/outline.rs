@@ -1,0 +1,98 @@
+//! Makes the outlines of tables that are signed with an edition: column names and first rows.
+
+use dela_protocol::edition::{ColumnOutline, TableOutline};
+use dela_tables::{Column, Table};
+
+/// How many rows of a table are signed with its edition.
+pub(super) const FIRST_ROWS: usize = 10;
+
+/// How many bytes these rows and the columns may have together: a record has room for those
+/// of 64 files.
+pub(super) const OUTLINE_BYTES_MAX: usize = 6 * 1024;
+
+/// How many letters of a value, a name or a description are signed.
+const CELL_CHARS_MAX: usize = 120;
+
+/// How many tables of one file are told of in its edition: the sheets that people look at.
+const OUTLINES_MAX: usize = 8;
+
+/// Returns what is signed of the tables of a file.
+pub(super) fn outlines(tables: &[Table]) -> Vec<TableOutline> {
+    let mut room = OUTLINE_BYTES_MAX;
+    let mut outlines = Vec::new();
+    for table in tables.iter().take(OUTLINES_MAX) {
+        let outline = outline(table, room);
+        let bytes = bytes_of(&outline);
+        if bytes > room {
+            break;
+        }
+        room -= bytes;
+        outlines.push(outline);
+    }
+    outlines
+}
+
+pub(super) fn bytes_of(outline: &TableOutline) -> usize {
+    let columns = outline
+        .columns
+        .iter()
+        .map(|one| one.name.len() + one.kind.len() + one.unit.len() + one.description.len());
+    let cells = outline.first_rows.iter().flatten().map(String::len);
+    outline.title.len() + columns.sum::<usize>() + cells.sum::<usize>()
+}
+
+fn outline(table: &Table, room: usize) -> TableOutline {
+    let column = |column: &Column| ColumnOutline {
+        name: cut(column.key()),
+        kind: kind_name(column).to_owned(),
+        unit: cut(column.unit().unwrap_or_default()),
+        description: cut(column.description().unwrap_or_default()),
+    };
+    let mut outline = TableOutline {
+        title: cut(table.title().unwrap_or_default()),
+        rows: u64::try_from(table.rows()).unwrap_or(u64::MAX),
+        columns: Vec::new(),
+        first_rows: Vec::new(),
+    };
+    // Half of the room is for the rows: who has hundreds of columns tells of the first.
+    let mut used = outline.title.len();
+    for column in table.columns().iter().map(column) {
+        used += column.name.len() + column.kind.len() + column.unit.len();
+        used += column.description.len();
+        if used > room / 2 {
+            break;
+        }
+        outline.columns.push(column);
+    }
+    for row in 0..table.rows().min(FIRST_ROWS) {
+        let cells: Vec<String> = table.row(row).take(outline.columns.len()).map(cut).collect();
+        used += cells.iter().map(String::len).sum::<usize>();
+        if used > room {
+            break;
+        }
+        outline.first_rows.push(cells);
+    }
+    outline
+}
+
+fn kind_name(column: &Column) -> &'static str {
+    use dela_tables::Kind;
+    match column.kind() {
+        Kind::Text => "text",
+        Kind::Number => "number",
+        Kind::Date => "date",
+        Kind::Boolean => "boolean",
+        Kind::Code => "code",
+        Kind::Geometry => "geometry",
+    }
+}
+
+/// Returns a text on one line, or the beginning of it.
+pub(super) fn cut(text: &str) -> String {
+    let text = text.trim();
+    match text.char_indices().nth(CELL_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
+        None => text.to_owned(),
+    }
+}
+

@@ -1,0 +1,128 @@
+//! Reads the tables of a file by [`Instructions`], and describes them for signing.
+//!
+//! Invariant: a file that no longer fits its carried-over schema has a warning and no chart, and
+//! its schema does not count as confirmed.
+
+use dela_files::{EditionSchema, Instructions};
+use dela_tables::schema::{ChartChoice, Status, TableSchema};
+use dela_tables::{Hint, Sentence, Table, Unreadable, Warning, read_with};
+
+use super::outlined;
+
+/// The code of the warning that a table does not fit its schema.
+pub const MISFIT: &str = "schema-misfit";
+
+/// The most bytes of table schemas that are signed for one edition: about 3,000 columns. The rest
+/// of a record is for the chart and for earlier editions.
+const SCHEMA_BYTES_MAX: usize = 300 * 1024;
+
+/// The most bytes of a signed chart. Six lines of 400 points take about half of that.
+const CHART_BYTES_MAX: usize = 100 * 1024;
+
+pub(super) fn read(
+    file: &[u8],
+    hint: Hint<'_>,
+    how: &Instructions,
+) -> Result<Vec<Table>, Unreadable> {
+    match how {
+        Instructions::Supplied(schemas) => read_with(file, hint, schemas),
+        Instructions::Carried(schemas) => carried(file, hint, schemas),
+        Instructions::Outlined(outlines) => outlined::read(file, hint, outlines),
+        Instructions::Signed(schemas) => {
+            let mut tables = read_with(file, hint, schemas)?;
+            for table in &mut tables {
+                if let Some(schema) = schemas.iter().find(|one| one.source == table.source()) {
+                    // What this node doubts stays, whatever the publisher has signed.
+                    let own = table.warnings().iter().cloned();
+                    table.set_warnings(schema.warnings.iter().cloned().chain(own).collect());
+                }
+            }
+            Ok(tables)
+        }
+    }
+}
+
+/// Reads a new edition by the confirmed schemas of an earlier one.
+fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table>, Unreadable> {
+    let tables = read_with(file, hint, old)?;
+    let misfits = |table: &Table| -> Vec<Warning> {
+        table.warnings().iter().filter(|warning| warning.code == MISFIT).cloned().collect()
+    };
+    let found: Vec<Vec<Warning>> = tables.iter().map(misfits).collect();
+    if found.iter().all(Vec::is_empty) {
+        return Ok(tables);
+    }
+    let revised = tables.iter().zip(&found).enumerate().map(|(index, (table, misfits))| {
+        let mut schema = table.schema();
+        if misfits.is_empty() {
+            return schema;
+        }
+        // With most columns gone, the old layout says nothing about this file either.
+        if old.get(index).is_none_or(|old| !has_most_columns(table, old)) {
+            schema = TableSchema::default();
+            table.source().clone_into(&mut schema.source);
+        }
+        (schema.status, schema.chart) = (Status::Inferred, ChartChoice::None);
+        schema
+    });
+    let revised: Vec<TableSchema> = revised.collect();
+    drop(tables);
+    let mut tables = read_with(file, hint, &revised)?;
+    for (table, mut warnings) in tables.iter_mut().zip(found).filter(|(_, it)| !it.is_empty()) {
+        warnings.insert(0, no_longer_fits());
+        warnings.extend(table.warnings().iter().filter(|one| one.code != MISFIT).cloned());
+        table.set_warnings(warnings);
+    }
+    Ok(tables)
+}
+
+fn has_most_columns(table: &Table, schema: &TableSchema) -> bool {
+    let present = schema.columns.iter().filter(|column| table.column(&column.name).is_some());
+    present.count() * 2 > schema.columns.len()
+}
+
+fn no_longer_fits() -> Warning {
+    let message = Sentence {
+        swedish: "Filen har en annan uppställning än den som utgivaren bekräftade för en tidigare \
+                  utgåva. Inget diagram visas förrän utgivaren har granskat den."
+            .to_owned(),
+        english: "The file does not fit the schema that the publisher confirmed for an earlier \
+                  edition. No chart is shown until the publisher has reviewed it."
+            .to_owned(),
+    };
+    Warning::new(MISFIT, message)
+}
+
+/// Returns what is signed about these tables, and whether that has room for all of them.
+pub(super) fn describe(tables: &[Table]) -> (EditionSchema, bool) {
+    let (mut schema, mut room) = (EditionSchema::default(), SCHEMA_BYTES_MAX);
+    let chart = tables.first().and_then(Table::default_chart);
+    schema.chart = chart.filter(|chart| size(chart) <= CHART_BYTES_MAX);
+    for table in tables {
+        let described = table.schema();
+        let Some(left) = room.checked_sub(size(&described)) else { return (schema, false) };
+        room = left;
+        schema.tables.push(described);
+    }
+    (schema, true)
+}
+
+fn size(value: &impl serde::Serialize) -> usize {
+    serde_json::to_vec(value).map_or(usize::MAX, |json| json.len())
+}
+
+/// Returns the key to store the tables under, and the schema to keep with them.
+pub(super) fn outcome(
+    how: &Instructions,
+    schema: EditionSchema,
+    is_complete: bool,
+) -> (String, Option<EditionSchema>) {
+    match how {
+        Instructions::Outlined(_) => (how.key(), None),
+        // Reading by the schema that is about to be signed gives these same tables.
+        Instructions::Supplied(_) | Instructions::Carried(_) if is_complete => {
+            (Instructions::Signed(schema.tables.clone()).key(), Some(schema))
+        }
+        _ => (how.key(), Some(schema)),
+    }
+}
