@@ -16,6 +16,7 @@ mod links;
 mod notes;
 mod publishing;
 mod rows;
+mod schemas;
 mod sources;
 mod statistics;
 mod status;
@@ -41,6 +42,7 @@ pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
+pub(crate) use schemas::{ListedFile, SentFile, TableNotices};
 pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
@@ -237,7 +239,7 @@ impl Client {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.value));
         }
-        let is_upload = request.method_ref().is_some_and(|method| method == Method::POST);
+        let is_upload = matches!(request.method_ref(), Some(&Method::POST | &Method::PUT));
         let request = request.body(body).map_err(|error| ClientError::Unreachable {
             node: self.node.to_string(),
             reason: error.to_string(),

@@ -22,10 +22,12 @@ mod put;
 mod quality;
 mod reference;
 mod rows;
+mod schema;
 mod search;
 mod show;
 mod sources;
 mod status;
+mod tables;
 mod token;
 mod trash;
 mod watch;
@@ -45,6 +47,7 @@ pub(crate) enum Command {
     Search(search::SearchArgs),
     Show(show::ShowArgs),
     Rows(rows::RowsArgs),
+    Schema(schema::SchemaArgs),
     Check(check::CheckArgs),
     Import(import::ImportArgs),
     Publish(Box<publish::PublishArgs>),
@@ -81,6 +84,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Search(args) => args.run(global, output),
         Command::Show(args) => args.run(global, output),
         Command::Rows(args) => args.run(global, output),
+        Command::Schema(args) => args.run(global, output),
         Command::Check(args) => args.run(global, output),
         Command::Import(args) => args.run(global, output),
         Command::Publish(args) => args.run(global, output),

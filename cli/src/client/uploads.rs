@@ -7,7 +7,7 @@ use dela_protocol::id::FileId;
 use ureq::SendBody;
 use ureq::http::{Method, Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, EMPTY_BODY, PublishOptions, Upload};
+use super::{Answer, Client, ClientError, EMPTY_BODY, SentFile};
 
 /// An upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct PutOptions {
 }
 
 impl PutOptions {
-    fn parameters(self) -> Vec<(&'static str, &'static str)> {
+    pub(super) fn parameters(self) -> Vec<(&'static str, &'static str)> {
         let flags = [("anyway", self.anyway), ("dry_run", self.dry_run)];
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true"));
         flags.chain(self.language.map(|language| ("language", language))).collect()
@@ -79,12 +79,7 @@ impl Client {
         upload: &str,
         options: PutOptions,
     ) -> Result<Answer<EditionReport>, ClientError> {
-        let mut query = vec![("name", name), ("upload", upload)];
-        query.extend(options.parameters());
-        let nothing: &mut dyn Read = &mut std::io::empty();
-        let media_type = "application/octet-stream";
-        let body = Upload { body: nothing, bytes: 0, media_type, format: None, base: None };
-        self.post(&["datasets", dataset, "files"], query, body, true)
+        self.share_sent(dataset, SentFile { name, upload, schema: None, replaces: None, options })
     }
 
     /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
@@ -95,8 +90,6 @@ impl Client {
         upload: &str,
         options: PutOptions,
     ) -> Result<Answer<PublishReport>, ClientError> {
-        let mut query = vec![("name", name), ("upload", upload)];
-        query.extend(options.parameters());
-        self.publish_as(dataset, PublishOptions::default(), query)
+        self.publish_sent(dataset, SentFile { name, upload, schema: None, replaces: None, options })
     }
 }

@@ -6,26 +6,24 @@ use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
-use clap::Args;
-use dela_protocol::api::{EditionReport, Extended, NewDataset, UploadNotices};
+use clap::{ArgGroup, Args};
+use dela_protocol::api::{EditionReport, Extended, Finding, NewDataset, UploadNotices};
 use dela_protocol::dcat::Text;
-use dela_protocol::edition::Edition;
 use dela_protocol::id::FileId;
 use dela_tables::{Hint, about, read};
 
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
+use super::{schema, tables};
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, ClientError, PutOptions};
+use crate::client::{Client, ClientError, PutOptions, SentFile, TableNotices};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, bytes, clean, count, number};
+use crate::output::{Output, bytes, clean, number};
 
-/// How many tables are told of.
-const TABLES_SHOWN: usize = 20;
-
-/// How many columns are named of a table.
-const COLUMNS_SHOWN: usize = 8;
+/// What to do after a dry run.
+const NOT_SHARED: &str = "nothing was shared; repeat the command without --dry-run to share the \
+    file without uploading it again";
 
 /// How many seconds are waited after each time that a connection breaks before anything more
 /// has come: a node that is started again is there within the first, a line within some
@@ -38,15 +36,22 @@ const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 /// its tables, and fetches the file on request. A file with the same name becomes a new edition,
 /// and earlier editions stay available. Uploading a file again repairs it if the node has lost it.
 ///
+/// Each table is read by a schema: its header, column types and units, and what may be summed. The
+/// node proposes one, which --dry-run shows with all warnings. Confirm or correct it with --schema,
+/// or later with `dela schema`. A confirmed schema carries over to later editions.
+///
 /// A file with personal identity numbers or hidden content, or one that could be checked only in
 /// part, is refused unless you pass --force. Files cannot be added to a restricted or non-public
 /// dataset.
 ///
 /// An interrupted upload resumes automatically, or when you repeat the command.
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("described").args(["description", "dry_run"]).multiple(true))]
 #[command(after_help = "\
 Examples:
   dela put badvatten.csv --dataset 5d2f9a1c --dry-run
+  dela put badvatten.csv --new --dry-run --save-schema schema.json
+  dela put prover_12.xlsx --dataset 5d2f9a1c --replaces prover_11.xlsx
   dela put badvatten_2024.csv --new --description 'Prover från sommarens badplatser@sv'")]
 pub(crate) struct PutArgs {
     /// The file to upload
@@ -55,8 +60,8 @@ pub(crate) struct PutArgs {
     /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
     dataset: Option<DatasetName>,
-    /// Create a new dataset for the file (requires --description)
-    #[arg(long, conflicts_with_all = ["dataset", "remove", "dry_run"], requires = "description")]
+    /// Create a new dataset for the file (requires --description, except with --dry-run)
+    #[arg(long, conflicts_with_all = ["dataset", "remove"], requires = "described")]
     new: bool,
     /// Set the new dataset's title [default: derived from the file]
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text, requires = "new")]
@@ -70,11 +75,20 @@ pub(crate) struct PutArgs {
     /// Share the file under this name [default: its file name]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
+    /// Make the file a new edition of the dataset's file with this name, instead of adding it
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["new", "remove"])]
+    replaces: Option<String>,
+    /// Read the file by this Table Schema or CSVW file, and confirm that schema
+    #[arg(long, value_name = "FILE", conflicts_with = "remove")]
+    schema: Option<String>,
+    /// Save the schema that the file is read by to a new file, to edit it and pass it to --schema
+    #[arg(long, value_name = "FILE", conflicts_with = "remove")]
+    save_schema: Option<String>,
     /// Share the file even if the privacy check finds personal identity numbers or hidden content,
     /// or can check only part of it
     #[arg(long, alias = "anyway")]
     force: bool,
-    /// Upload the file and show a preview of it, without sharing it
+    /// Upload the file and show its proposed schema and warnings, without sharing it
     #[arg(long)]
     dry_run: bool,
     /// Remove the shared file with this name, and permanently delete all its editions
@@ -104,26 +118,101 @@ impl PutArgs {
         let path = self.file.as_deref().unwrap_or_default();
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
         let name = self.name.clone().or(own_name).unwrap_or_default();
-        let new = if self.new { Some(self.new_dataset(path, &name)?) } else { None };
-        let (anyway, dry_run) = (self.force, self.dry_run);
-        let options = PutOptions { anyway, dry_run, language: output.asked_language() };
-        let upload = send(&client, path, &name, output)?;
-        let in_file = |error: ClientError| Error::from(error).in_file(path);
-        if let Some(new) = new {
-            let answer = client.publish_with(&new, &name, &upload, options).map_err(in_file)?;
-            if output.is_json() {
-                return Ok(output.json(&answer.json)?);
-            }
-            return publish::show(&answer.value, output);
+        let new = (self.new && !self.dry_run).then(|| self.new_dataset(path, &name)).transpose()?;
+        if let Some(saved) = self.save_schema.as_deref().filter(|saved| Path::new(saved).exists()) {
+            return Err(Error::refused(format!("{saved} already exists"))
+                .hint("nothing was uploaded; give --save-schema another name, or delete that file"));
         }
-        let dataset = dataset.unwrap_or_default();
-        let answer = client.put_upload(&dataset, &name, &upload, options).map_err(in_file)?;
+        let schema = self.schema.as_deref().map(|path| {
+            schema::read(path)?;
+            send(&client, path, path, output)
+        });
+        let schema = schema.transpose()?;
+        let upload = send(&client, path, &name, output)?;
+        let (anyway, dry_run) = (self.force, self.dry_run);
+        let file = SentFile {
+            name: &name,
+            upload: &upload,
+            schema: schema.as_deref(),
+            replaces: self.replaces.as_deref(),
+            options: PutOptions { anyway, dry_run, language: output.asked_language() },
+        };
+        match (dataset, new) {
+            (Some(dataset), _) => self.share(&client, &dataset, file, output),
+            (None, Some(new)) => self.publish(&client, &new, file, output),
+            (None, None) => self.preview(&client, file, output),
+        }
+    }
+
+    fn in_file(&self, error: ClientError) -> Error {
+        Error::from(error).in_file(self.file.as_deref().unwrap_or_default())
+    }
+
+    /// Returns what a report says about the file's tables, and saves their schemas if asked to.
+    fn notices(&self, notices: TableNotices, output: &mut Output) -> Result<TableNotices, Error> {
+        if let Some(path) = &self.save_schema {
+            schema::save(path, &notices.schemas, output)?;
+        }
+        Ok(notices)
+    }
+
+    fn share(
+        &self,
+        client: &Client,
+        dataset: &str,
+        file: SentFile<'_>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let answer = client.share_sent(dataset, file).map_err(|error| self.in_file(error))?;
+        let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         let report = Extended { more: answer.extension(), base: answer.value };
-        show(&report, dry_run, output)?;
-        self.offer_removal(&client, &report, output)
+        show(&report, &notices, file, output)?;
+        self.offer_removal(client, &report, output)
+    }
+
+    fn publish(
+        &self,
+        client: &Client,
+        new: &NewDataset,
+        file: SentFile<'_>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let mut answer = client.publish_sent(new, file).map_err(|error| self.in_file(error))?;
+        self.notices(answer.extension(), output)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        // The list of findings about the description is cut short; these must all be seen.
+        let is_about_file = |one: &Finding| one.subject == file.name || one.subject == "schema";
+        let (about_file, others): (Vec<_>, _) =
+            core::mem::take(&mut answer.value.warnings).into_iter().partition(is_about_file);
+        answer.value.warnings = others;
+        publish::show(&answer.value, output)?;
+        tables::warn(&about_file, output);
+        Ok(())
+    }
+
+    fn preview(
+        &self,
+        client: &Client,
+        file: SentFile<'_>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let answer = client.preview(file).map_err(|error| self.in_file(error))?;
+        let notices = self.notices(answer.extension(), output)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let preview = answer.value;
+        output.line(&format!("Public preview of {}:", clean(&preview.name)))?;
+        tables::outlines(&preview.edition, preview.no_table.as_deref(), output)?;
+        tables::schemas(&notices.schemas, output)?;
+        tables::warn(&preview.warnings, output);
+        output.suggest(NOT_SHARED);
+        Ok(())
     }
 
     fn remove_file(
@@ -263,49 +352,37 @@ fn passes(error: &ClientError) -> bool {
 
 fn show(
     report: &Extended<EditionReport, UploadNotices>,
-    dry_run: bool,
+    notices: &TableNotices,
+    file: SentFile<'_>,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let name = clean(&report.name);
+    let (name, dry_run) = (clean(&report.name), file.options.dry_run);
     if report.more.repaired {
         output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))?;
-    } else if !report.is_new {
+    } else if !report.is_new && file.schema.is_none() && file.replaces.is_none() {
         output.done(&format!("{name} is already shared and has not changed"))?;
     } else if dry_run {
         output.line(&format!("Public preview of {name}:"))?;
     } else {
         output.done(&format!("Shared {name}"))?;
     }
-    tables(&report.edition, output)?;
-    if let Some(reason) = &report.no_table {
-        output.field("no table", &clean(reason))?;
-    }
+    output.field("replaces", &clean(file.replaces.unwrap_or_default()))?;
+    tables::outlines(&report.edition, report.no_table.as_deref(), output)?;
     output.field("bytes", &number(report.edition.bytes))?;
     output.field("blake3", &report.edition.file.to_string())?;
-    // Earlier editions are dealt with by `offer_removal`.
-    for warning in
-        report.more.warnings.iter().filter(|it| it.rule != "earlier-edition-has-findings")
-    {
-        output.warning(&clean(&warning.message));
+    if let Some(difference) = &notices.difference {
+        tables::difference(difference, output)?;
     }
+    if dry_run {
+        tables::schemas(&notices.schemas, output)?;
+    }
+    // Earlier editions are dealt with by `offer_removal`.
+    let warnings = report.more.warnings.iter();
+    tables::warn(warnings.filter(|one| one.rule != "earlier-edition-has-findings"), output);
     output.suggest(if dry_run {
-        "nothing was shared; repeat the command without --dry-run to share the file without \
-         uploading it again"
+        NOT_SHARED
     } else {
         "the file is on the dataset's page now, and will be on other nodes within seconds"
     });
-    Ok(())
-}
-
-/// Shows what stands in the tables of a file.
-pub(super) fn tables(edition: &Edition, output: &mut Output) -> Result<(), Error> {
-    for table in edition.tables.iter().take(TABLES_SHOWN) {
-        let names: Vec<_> =
-            table.columns.iter().take(COLUMNS_SHOWN).map(|column| clean(&column.name)).collect();
-        let more = if table.columns.len() > COLUMNS_SHOWN { ", …" } else { "" };
-        let title = if table.title.is_empty() { "table" } else { &table.title };
-        let rows = count(table.rows, "row", "rows");
-        output.field(&clean(title), &format!("{rows}: {}{more}", names.join(", ")))?;
-    }
     Ok(())
 }

@@ -42,7 +42,7 @@ pub(crate) struct RowsArgs {
     /// Sort by this column; prefix it with - for descending order
     #[arg(long, short, value_name = "COLUMN", allow_hyphen_values = true)]
     sort: Option<String>,
-    /// Show only these columns (comma-separated)
+    /// Show only these columns (comma-separated; put a name that has a comma in double quotes)
     #[arg(long, short, value_name = "COLUMNS")]
     columns: Option<String>,
     /// Show at most this many rows [default: 20, or all with --csv and --jsonl]
@@ -63,6 +63,28 @@ pub(crate) struct RowsArgs {
     /// Print the rows as JSON Lines, one object per line
     #[arg(long, conflicts_with = "json")]
     jsonl: bool,
+}
+
+/// The reasons to doubt a page of rows.
+#[derive(Debug, Default, serde::Deserialize)]
+#[serde(default)]
+struct Doubts {
+    warnings: Vec<dela_tables::Warning>,
+    /// The rows that a comparison skipped.
+    left_out: u64,
+}
+
+impl Doubts {
+    fn print(&self, output: &mut Output) {
+        for warning in &self.warnings {
+            let dela_tables::Sentence { swedish, english } = &warning.message;
+            output.warning(&clean(if output.language() == "sv" { swedish } else { english }));
+        }
+        if self.left_out > 0 {
+            let rows = count(self.left_out, "row is", "rows are");
+            output.warning(&format!("{rows} left out, because the value cannot be compared"));
+        }
+    }
 }
 
 /// A condition on a column, as a person writes it.
@@ -121,6 +143,9 @@ impl RowsArgs {
         let client = global.client();
         let dataset = self.dataset.resolve(&client)?;
         if self.csv || self.jsonl {
+            // These formats have no place for warnings, so one row is requested as JSON.
+            let first = ask(&self.question(Some(1), None), |question| client.rows(&dataset, question))?;
+            first.extension::<Doubts>().print(output);
             return self.copy(&client, &dataset, output);
         }
         let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
@@ -130,6 +155,9 @@ impl RowsArgs {
             output.json(&answer.json)?;
         } else if !answer.value.rows.is_empty() {
             self.show(&answer.value, output)?;
+        }
+        if !output.is_json() {
+            answer.extension::<Doubts>().print(output);
         }
         self.demand_rows(answer.value.total)
     }

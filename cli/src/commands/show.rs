@@ -9,7 +9,9 @@ use dela_protocol::api::{
 };
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
 
+use super::tables;
 use crate::args::Global;
+use crate::client::ListedFile;
 use crate::error::Error;
 use crate::format::{OutputFormat, Profile};
 use crate::lookup::DatasetName;
@@ -55,11 +57,13 @@ impl ShowArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show(&answer.value, output)
+        let has_files = !answer.value.files.is_empty();
+        let listed = has_files.then(|| client.file_list(&id, output.language())).transpose()?;
+        show(&answer.value, &listed.unwrap_or_default().files, output)
     }
 }
 
-fn show(view: &DatasetView, output: &mut Output) -> Result<(), Error> {
+fn show(view: &DatasetView, listed: &[ListedFile], output: &mut Output) -> Result<(), Error> {
     let DatasetView { summary, resource, triples, related, files, earlier } = view;
     let languages = output.languages().to_vec();
     output.heading(&title(&summary.title, &languages, &summary.iri))?;
@@ -90,9 +94,11 @@ fn show(view: &DatasetView, output: &mut Output) -> Result<(), Error> {
     }
     for file in files {
         output.field("file", &clean(&file.name))?;
+        let listed = listed.iter().find(|listed| listed.name == file.name);
         if let Some(edition) = file.newest() {
-            super::put::tables(edition, output)?;
+            tables::outlines(edition, listed.and_then(|it| it.no_table.as_deref()), output)?;
         }
+        listed.map_or(Ok(()), |listed| tables::listed(listed, output))?;
     }
     show_related(related, &languages, output)?;
     output.line("")?;

@@ -15,9 +15,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::api::{
-    agencies, check, council, dataset_table, datasets, events, federation, files, health, hidden,
+    agencies, check, council, dataset_table, datasets, editions, events, federation, files, health, hidden,
     imports, links, nodes, notes, openapi, operations, own_records, peers, publish, quality, rdf,
-    rows, sources, statistics, status, tokens, trash, uploads, usage,
+    rows, schemas, sources, statistics, status, tokens, trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -41,7 +41,10 @@ fn api_routes() -> OpenApiRouter<App> {
     let slow = OpenApiRouter::new()
         .routes(routes!(imports::import))
         .routes(routes!(check::check))
-        .routes(routes!(files::put, files::remove))
+        .routes(routes!(editions::list, files::put, files::remove))
+        .routes(routes!(editions::changes))
+        .routes(routes!(schemas::get, schemas::set))
+        .routes(routes!(schemas::preview))
         .routes(routes!(sources::run, sources::cancel))
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))

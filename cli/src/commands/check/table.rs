@@ -7,18 +7,19 @@ use std::path::Path;
 use dela_protocol::api::{self, CheckReport, Severity};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_tables::{
-    Column, Finding, Hint, Kind, PrivacyReport, Sentence, Table, Unreadable, check_privacy,
+    Column, Finding, Hint, PrivacyReport, Sentence, Table, Unreadable, check_privacy,
     mask_identity_numbers, read,
 };
 use serde_json::json;
 
+use crate::commands::tables::kind;
 use crate::error::Error;
 use crate::output::{self, Output, clean, count};
 use crate::source::Source;
 
 /// The extensions of tables. Such a file is an error if it has no table.
-const TABLE_EXTENSIONS: [&str; 9] =
-    ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson"];
+const TABLE_EXTENSIONS: [&str; 10] =
+    ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson", "parquet"];
 
 /// The extensions that only RDF has.
 const RDF_EXTENSIONS: [&str; 9] =
@@ -182,6 +183,7 @@ fn body(table: &Table) -> serde_json::Value {
         "rows": table.rows(),
         "columns": columns.collect::<Vec<_>>(),
         "notes": table.notes(),
+        "warnings": table.warnings(),
     })
 }
 
@@ -201,7 +203,11 @@ fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
         shown.row([column.name().to_owned(), kind(column.kind()).to_owned(), first(column, table)]);
     }
     output.table(&shown)?;
-    for note in table.notes() {
+    for warning in table.warnings() {
+        let warning = said(&warning.message, output);
+        output.field("warning", &warning)?;
+    }
+    for note in table.remarks() {
         let note = said(note, output);
         output.field("note", &note)?;
     }
@@ -211,15 +217,4 @@ fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
 fn first(column: &Column, table: &Table) -> String {
     let rows = 0..table.rows().min(ROWS_SHOWN);
     rows.map(|row| column.value(row)).collect::<Vec<_>>().join(" | ")
-}
-
-const fn kind(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Text => "text",
-        Kind::Number => "number",
-        Kind::Date => "date",
-        Kind::Boolean => "yes or no",
-        Kind::Code => "code",
-        Kind::Geometry => "place",
-    }
 }

@@ -4,7 +4,6 @@
 //! served as an attachment, with the media type that its agency declared.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -17,12 +16,13 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::links::{Link, links};
 use dela_core::files::cache::{CacheError, DatasetRef};
-use dela_core::files::uploads::UploadError;
-use dela_core::publish::{NewEdition, UploadReport};
+use dela_core::files::tables::file_schemas;
+use dela_core::files::uploads::{UploadError, UploadId};
+use dela_core::publish::NewEdition;
 use dela_core::query::{Index, IndexError};
 use dela_core::usage::UsageKind;
 use dela_files::{Condition, Files, Received};
-use dela_protocol::api::{EditionReport, Problem};
+use dela_protocol::api::{EditionReport, Extended, Problem};
 use dela_protocol::dcat::{Distribution, Resource, Text, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
 use dela_protocol::edition::{DataFile, Edition, is_bidi_control};
@@ -34,6 +34,7 @@ use tokio::io::AsyncWriteExt as _;
 use tower_http::services::ServeFile;
 
 use super::check::language_of;
+use super::schemas::{FileReport, Supplied, describe};
 use super::{datasets, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
@@ -55,6 +56,10 @@ use crate::url;
 /// dataset with restricted or non-public access rights cannot have files. If the node's copy of the
 /// current edition is lost or damaged, uploading it again repairs it.
 ///
+/// The tables are read by the schema in `schema`, or else by the one that was last confirmed for
+/// the file, or else by inference. The response has the schemas, the warnings about the tables, and
+/// the difference from the previous edition.
+///
 /// Instead of sending a body, you can name a completed resumable upload with `upload`.
 #[utoipa::path(
     post,
@@ -70,6 +75,11 @@ use crate::url;
         ("upload" = Option<String>, Query,
             description = "The id of a completed upload at `/api/v1/uploads`, instead of a request \
             body"),
+        ("schema" = Option<String>, Query,
+            description = "The id of a completed upload with a Table Schema or CSVW document"),
+        ("replaces" = Option<String>, Query,
+            description = "The name of the dataset's file that this is a new edition of, if that \
+            has another name"),
         ("dry_run" = Option<bool>, Query,
             description = "Preview the edition without sharing the file"),
         ("language" = Option<String>, Query,
@@ -90,7 +100,7 @@ pub(crate) async fn put(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<UploadReport>, ApiError> {
+) -> Result<Json<FileReport>, ApiError> {
     let name = named(&mut parameters)?;
     let new = NewEdition {
         dataset: datasets::name(&id)?,
@@ -100,20 +110,38 @@ pub(crate) async fn put(
         language: language_of(&mut parameters, &headers)?,
     };
     let (upload, dry_run) = (uploads::named(&mut parameters)?, parameters.flag("dry_run")?);
+    let (schema, replaces) = (Supplied::named(&mut parameters)?, parameters.one("replaces")?);
     parameters.finish()?;
     let sent = async {
-        let received = if let Some(upload) = upload {
-            uploads::whole(&app, upload).await?
-        } else {
-            let declared = number(&headers, &CONTENT_LENGTH).unwrap_or_default();
-            write(app.publisher.files(), stream.into_data_stream(), declared).await?
-        };
-        to_the_end(Box::pin(
-            async move { app.publisher.put_or_foresee(received, new, dry_run).await },
-        ))
+        let language = new.language;
+        let supplied = Supplied::uploaded(&app, schema, language).await?;
+        let received = receive(&app, upload, &headers, stream).await?;
+        to_the_end(Box::pin(async move {
+            let (publisher, options) = (&app.publisher, supplied.options(replaces));
+            let (dataset, file) = publisher.read_edition(received, new, &options).await?;
+            supplied.demand_fit(&file)?;
+            let (file, more) = describe(file).await?;
+            let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
+            base.more.warnings.extend(supplied.ignored);
+            Ok::<_, ApiError>(Extended { base, more })
+        }))
         .await
     };
     in_time(IMPORT_TIMEOUT, sent).await.map(Json)
+}
+
+/// Returns the file of a request: a completed upload, or else the body.
+pub(crate) async fn receive(
+    app: &App,
+    upload: Option<UploadId>,
+    headers: &HeaderMap,
+    body: Body,
+) -> Result<Received, ApiError> {
+    if let Some(upload) = upload {
+        return uploads::whole(app, upload).await;
+    }
+    let declared = number(headers, &CONTENT_LENGTH).unwrap_or_default();
+    write(app.publisher.files(), body.into_data_stream(), declared).await
 }
 
 /// Returns the number in a header, if there is one.
@@ -264,7 +292,7 @@ pub(crate) async fn file(
             headers.insert(header, value);
         }
     };
-    set(CONTENT_DISPOSITION, &saved_as(&name));
+    set(CONTENT_DISPOSITION, &saved_as(&shared.name));
     set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
     set(ETAG, &tag);
     // An edition never changes, but it can be taken back: caches must revalidate.
@@ -407,7 +435,7 @@ const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 /// An edition of a file, and where it is named.
 #[derive(Debug, Clone)]
 pub(crate) struct Shared {
-    named: DatasetRef,
+    pub(crate) named: DatasetRef,
     pub(crate) name: String,
     pub(crate) edition: Edition,
 }
@@ -469,13 +497,6 @@ impl App {
             Err(error) => Err(error.into()),
         }
     }
-
-    /// Returns the first table of a file that is here, without fetching or waiting.
-    pub(crate) fn table_at_hand(&self, file: &FileId) -> Option<Arc<dela_tables::Table>> {
-        let copies = self.file_cache.as_ref().map(dela_core::files::cache::FileCache::files);
-        let shelves = [Some(self.publisher.files()), copies];
-        shelves.into_iter().flatten().find_map(|files| files.table_at_hand(file))
-    }
 }
 
 /// Finds an edition of a dataset's file: where none is named, of the one that had it, or the
@@ -496,7 +517,13 @@ pub(crate) fn edition(
         (None, None) => file.has_table(),
     };
     let any = || files.first().filter(|_| name.is_none());
-    let Some(file) = files.iter().find(is_wanted).or_else(any) else {
+    // Links and citations keep working when a file is replaced by one with another name.
+    let had_the_name = |file: &&DataFile| {
+        let schemas = file_schemas(&app.index, named, &file.name).ok().flatten();
+        schemas.is_some_and(|it| it.former_names.iter().any(|former| Some(&**former) == name))
+    };
+    let renamed = || files.iter().find(had_the_name);
+    let Some(file) = files.iter().find(is_wanted).or_else(any).or_else(renamed) else {
         let detail = "the dataset has no such shared file";
         let hint = if files.is_empty() {
             "the dataset's description links to its data".to_owned()

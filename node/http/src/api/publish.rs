@@ -6,10 +6,11 @@ use axum::extract::{Extension, State};
 use axum::http::HeaderMap;
 use dela_catalogue::reading::Place;
 use dela_core::publish::ImportOutcome;
-use dela_protocol::api::{ImportReport, NewDataset, Problem, PublishReport};
+use dela_protocol::api::{Extended, ImportReport, NewDataset, Problem, PublishReport};
 
 use super::check::{check_options, language_of};
 use super::imports::format_and_base;
+use super::schemas::{Supplied, TableNotices, describe};
 use super::{datasets, files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
@@ -42,6 +43,9 @@ const REASON_CHARS_MAX: usize = 1_000;
             description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
             dataset"),
         ("name" = Option<String>, Query, description = "The name of the uploaded file"),
+        ("schema" = Option<String>, Query,
+            description = "The id of a completed upload with a Table Schema or CSVW document for \
+            the file"),
         ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
     ),
     request_body(
@@ -62,7 +66,7 @@ pub(crate) async fn publish(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> Result<Json<PublishReport>, ApiError> {
+) -> Result<Json<Extended<PublishReport, TableNotices>>, ApiError> {
     let is_json =
         media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
     let options = check_options(&mut parameters, &headers)?;
@@ -72,25 +76,33 @@ pub(crate) async fn publish(
         let upload = uploads::named(&mut parameters)?;
         let name = upload.iter().map(|_| files::named(&mut parameters)).next().transpose()?;
         let anyway = parameters.flag("anyway")?;
+        let schema = if upload.is_some() { Supplied::named(&mut parameters)? } else { None };
         parameters.finish()?;
         let dataset: NewDataset = json(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
-        to_the_end(async move {
-            let file = match (upload, name) {
+        to_the_end(Box::pin(async move {
+            let supplied = Supplied::uploaded(&app, schema, options.language).await?;
+            let (file, more) = match (upload, name) {
                 (Some(upload), Some(name)) => {
-                    let read = publisher.read_waiting(upload, &name, None).await?;
-                    Some(read.meant(anyway, options.language)?)
+                    let (received, how) = (uploads::whole(&app, upload).await?, supplied.options(None));
+                    let file = publisher.read_for(received, (&name, None), None, &how).await?;
+                    let file = file.meant(anyway, options.language)?;
+                    supplied.demand_fit(&file)?;
+                    describe(file).await.map(|(file, more)| (Some(file), more))?
                 }
-                _ => None,
+                _ => (None, TableNotices::default()),
             };
-            publisher.publish(dataset, options, strict, file).await
-        })
+            let mut base = publisher.publish(dataset, options, strict, file).await?;
+            base.warnings.splice(..0, supplied.ignored);
+            Ok::<_, ApiError>(Extended { base, more })
+        }))
         .await
     } else {
         let (form, base) = format_and_base(&mut parameters, &headers)?;
         parameters.finish()?;
         let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
         let place = Place::File { form, base, is_whole: true };
-        to_the_end(async move { publisher.publish_rdf(bytes, place, options, strict).await }).await
+        let work = async move { publisher.publish_rdf(bytes, place, options, strict).await };
+        to_the_end(work).await.map(|base| Extended { base, more: TableNotices::default() })
     };
     done.inspect(|report| about.is(report.id)).map(Json)
 }

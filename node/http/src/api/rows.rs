@@ -1,5 +1,6 @@
 //! The API endpoint for querying the tables in a dataset's files.
 
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::Arc;
 
@@ -7,12 +8,13 @@ use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LINK};
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
 use dela_protocol::id::FileId;
 use dela_tables::{
     Csv, Page, Query, Table, write_csv, write_json, write_json_lines, write_spreadsheet_csv,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::files::Shared;
 use super::{datasets, files};
@@ -20,7 +22,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, blocking, blocking_large, word};
+use crate::request::{Segment, blocking, blocking_large, shown, word};
 use crate::response::conditional::Preconditions;
 
 /// The most rows of one answer, but for CSV, which people take as a whole.
@@ -34,6 +36,9 @@ const CSV_ROWS_MAX: usize = 1_048_575;
 
 /// How many rows answer a question in all: CSV and lines of JSON have no place for it.
 pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
+
+/// The codes of the warnings about a table, for formats that have no place for them.
+const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
 
 /// The longest answer, as of a whole catalogue. A value can stand once in a short file and in
 /// millions of rows.
@@ -149,13 +154,34 @@ impl Question {
     }
 
     /// Returns which edition is asked, if it is not the newest.
-    fn edition(&self) -> Result<Option<FileId>, ApiError> {
-        let named = self.asked().find(|(name, _)| *name == EDITION);
+    pub(crate) fn edition(&self) -> Result<Option<FileId>, ApiError> {
+        self.hash(EDITION)
+    }
+
+    /// Returns the hash of an edition in a parameter.
+    pub(crate) fn hash(&self, parameter: &str) -> Result<Option<FileId>, ApiError> {
+        let named = self.asked().find(|(name, _)| *name == parameter);
         named.map(|(_, hash)| hash.parse()).transpose().map_err(|_| {
             let hint = "use a hash from the file's `editions`, or omit the parameter to get the \
                 newest";
-            ApiError::new(Kind::BadRequest, "_edition is not the hash of an edition", hint)
+            let detail = format!("{parameter} is not the hash of an edition");
+            ApiError::new(Kind::BadRequest, detail, hint)
         })
+    }
+
+    /// Finds the edition that is asked about.
+    pub(crate) async fn find(&self, app: &App, dataset: DatasetName) -> Result<Shared, ApiError> {
+        let (finder, file, edition) = (app.clone(), self.file.clone(), self.edition()?);
+        blocking(move || files::edition(&finder, &dataset, file.as_deref(), edition.as_ref())).await
+    }
+
+    /// Refuses all parameters but these, `_file` and `_table`.
+    pub(crate) fn allow_only(&self, known: &[&str]) -> Result<(), ApiError> {
+        let Some((name, _)) = self.rest.iter().find(|(name, _)| !known.contains(&&**name)) else {
+            return Ok(());
+        };
+        let hint = format!("the parameters are _file, _table, {}", known.join(", "));
+        Err(ApiError::new(Kind::BadRequest, format!("unknown parameter {}", shown(name)), hint))
     }
 
     /// Returns the parameters that ask for something: forms send fields that nobody filled
@@ -173,36 +199,14 @@ pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
     ApiError::new(Kind::BadRequest, refusal.message.to_string(), hint)
 }
 
-/// Says why a table that is here cannot be asked.
-fn unread(error: &io::Error) -> ApiError {
-    if error.kind() != io::ErrorKind::FileTooLarge {
-        return ApiError::internal(error);
-    }
-    let hint = "download the file instead";
-    ApiError::new(Kind::BadRequest, "the table is too large to query on a node", hint)
-}
-
-/// Finds a table, and has its file fetched where it is not here.
+/// Finds a table, fetching its file if needed, and counts the use.
 pub(crate) async fn find(
     app: &App,
-    dataset: dela_core::query::DatasetName,
+    dataset: DatasetName,
     question: &Question,
 ) -> Result<(Shared, Arc<Table>), ApiError> {
-    let (finder, file, edition) = (app.clone(), question.file.clone(), question.edition()?);
-    let find = move || files::edition(&finder, &dataset, file.as_deref(), edition.as_ref());
-    let shared = blocking(find).await?;
-    let shelf = app.shelf(&shared).await?;
-    let (id, index) = (shared.edition.file, question.table);
-    let mut table = shelf.ready_table(&id, index);
-    if table.is_none() {
-        let read = move || shelf.table(&id, index).map_err(|error| unread(&error));
-        table = blocking_large(read).await?;
-    }
-    let table = table.ok_or_else(|| {
-        let hint = "download the file instead, or choose one of the tables in its edition's \
-            `tables`";
-        ApiError::new(Kind::NotFound, format!("{} has no such table", shared.name), hint)
-    })?;
+    let shared = question.find(app, dataset).await?;
+    let table = Box::pin(app.table(&shared, question.table)).await?;
     UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
     Ok((shared, table))
 }
@@ -214,6 +218,10 @@ pub(crate) async fn find(
 /// exactly as they appear in the file, and a column's type affects only comparison and sorting. The
 /// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
 /// page.
+///
+/// A JSON response has the `warnings` about the table, and `X-Table-Warnings` has their codes in
+/// every format. `left_out` counts the rows that a comparison skipped because their cell is not of
+/// the column's type, such as `<0,5` among numbers.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/rows",
@@ -277,7 +285,7 @@ pub(crate) async fn rows(
         let page = table.query(&query).map_err(|error| refused(&error.0))?;
         let next =
             page.next.map(|next| here.of(&format!("{path}?{}", with_after(&asked.query, next))));
-        answer(&page, form, &shared.name, next)
+        answer(&table, &page, form, &shared.name, next)
     };
     // A whole table as CSV is as long as its file.
     if is_csv { blocking_large(make).await } else { blocking(make).await }
@@ -304,7 +312,43 @@ pub(crate) fn with_after(query: &str, after: usize) -> String {
     next.extend_pairs(kept).append_pair("_after", &after.to_string()).finish()
 }
 
+/// Returns the fields of a JSON response, apart from its rows.
+fn json_head(table: &Table, page: &Page<'_>, next: Option<&str>) -> Value {
+    let columns = page.columns().map(|column| {
+        let mut described = json!({ "name": column.key(), "kind": column.kind() });
+        if let Some(unit) = column.unit() {
+            described["unit"] = unit.into();
+        }
+        if column.odd_cells() > 0 {
+            described["odd_cells"] = column.odd_cells().into();
+        }
+        described
+    });
+    let warnings = table.warnings().iter().map(|warning| {
+        json!({ "code": warning.code, "column": warning.column, "message": warning.message })
+    });
+    json!({
+        "total": page.total,
+        "next": next,
+        "columns": columns.collect::<Vec<_>>(),
+        "schema_status": table.status(),
+        "warnings": warnings.collect::<Vec<_>>(),
+        "left_out": page.left_out(),
+    })
+}
+
+/// Returns the codes of a table's warnings. They are signed by any agency, and so are checked.
+fn warning_codes(table: &Table) -> Option<HeaderValue> {
+    let is_code = |code: &&str| {
+        (1..=40).contains(&code.len()) && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
+    };
+    let codes = table.warnings().iter().map(|warning| warning.code.as_str()).filter(is_code);
+    let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");
+    HeaderValue::from_str(&codes).ok().filter(|codes| !codes.is_empty())
+}
+
 fn answer(
+    table: &Table,
     page: &Page<'_>,
     form: Form,
     name: &str,
@@ -316,12 +360,7 @@ fn answer(
         Form::Spreadsheet(csv) => write_spreadsheet_csv(page, csv, &mut body),
         Form::JsonLines => write_json_lines(page, &mut body),
         Form::Json => {
-            let columns: Vec<_> = page
-                .columns()
-                .map(|column| json!({ "name": column.key(), "kind": column.kind() }))
-                .collect();
-            let head = json!({ "total": page.total, "next": next, "columns": columns });
-            let head = head.to_string();
+            let head = json_head(table, page, next.as_deref()).to_string();
             let open = head.strip_suffix('}').unwrap_or(&head);
             write!(body, "{open},\"rows\":")
                 .and_then(|()| write_json(page, &mut body))
@@ -337,6 +376,7 @@ fn answer(
     let mut response = ([(CONTENT_TYPE, media_type)], body.0).into_response();
     let headers = response.headers_mut();
     headers.insert(TOTAL, page.total.into());
+    headers.extend(warning_codes(table).map(|codes| (WARNINGS, codes)));
     if form.is_csv() {
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let saved = files::saved_as(&format!("{stem}.csv"));

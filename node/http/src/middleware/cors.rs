@@ -72,7 +72,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
     if is_allowed && !is_page {
         let headers = response.headers_mut();
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-        let exposed = "x-request-id, x-total-count, retry-after, etag, link";
+        let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link";
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }
     response

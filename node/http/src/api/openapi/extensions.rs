@@ -3,14 +3,18 @@
 
 use dela_protocol::api::{
     EditionReport, Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport,
-    NoteReport, NoteWarnings, Source, SourceFiles, SourceReport, UploadNotices,
+    NoteReport, NoteWarnings, PublishReport, Source, SourceFiles, SourceReport, UploadNotices,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, RefOr, Schema};
 
+use crate::api::schemas::TableNotices;
+
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
     extend::<EditionReport, UploadNotices>(components);
+    extend::<EditionReport, TableNotices>(components);
+    extend::<PublishReport, TableNotices>(components);
     extend::<Event, EventDetails>(components);
     extend::<NoteReport, NoteWarnings>(components);
     extend::<HealthReport, HealthChecks>(components);

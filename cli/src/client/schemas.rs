@@ -1,0 +1,142 @@
+//! Client methods for table schemas, previews and the differences between editions.
+
+use dela_protocol::api::{EditionReport, Finding, NewDataset, PublishReport};
+use dela_protocol::edition::Edition;
+use dela_tables::diff::Difference;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use ureq::http::{Method, Request, header};
+
+use super::{Answer, Client, ClientError, PublishOptions, PutOptions, Upload};
+
+/// A completed upload, and how it is to be read and shared.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SentFile<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) upload: &'a str,
+    /// The id of a completed upload with its schema.
+    pub(crate) schema: Option<&'a str>,
+    /// The name of the file that it replaces.
+    pub(crate) replaces: Option<&'a str>,
+    pub(crate) options: PutOptions,
+}
+
+impl<'a> SentFile<'a> {
+    fn query(self) -> Vec<(&'a str, &'a str)> {
+        let mut query = vec![("name", self.name), ("upload", self.upload)];
+        query.extend(self.schema.map(|schema| ("schema", schema)));
+        query.extend(self.replaces.map(|former| ("replaces", former)));
+        query.extend(self.options.parameters());
+        query
+    }
+}
+
+/// The fields of a report that say how the tables of a file are read.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TableNotices {
+    pub(crate) schemas: Vec<Value>,
+    pub(crate) difference: Option<Difference>,
+}
+
+/// How a file would be read.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct FilePreview {
+    pub(crate) name: String,
+    pub(crate) edition: Edition,
+    #[serde(default)]
+    pub(crate) no_table: Option<String>,
+    pub(crate) warnings: Vec<Finding>,
+}
+
+/// What is known about the tables in a dataset's files.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct FileList {
+    pub(crate) files: Vec<ListedFile>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedFile {
+    pub(crate) name: String,
+    pub(crate) schema_status: Option<String>,
+    pub(crate) warnings: Vec<Finding>,
+    pub(crate) no_table: Option<String>,
+    pub(crate) editions: Vec<ListedEdition>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedEdition {
+    pub(crate) citation: String,
+    pub(crate) changes: Option<dela_tables::diff::Counts>,
+}
+
+impl Client {
+    /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
+    pub(crate) fn share_sent(
+        &self,
+        dataset: &str,
+        file: SentFile<'_>,
+    ) -> Result<Answer<EditionReport>, ClientError> {
+        self.post_nothing(&["datasets", dataset, "files"], file.query())
+    }
+
+    /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
+    pub(crate) fn publish_sent(
+        &self,
+        dataset: &NewDataset,
+        file: SentFile<'_>,
+    ) -> Result<Answer<PublishReport>, ClientError> {
+        self.publish_as(dataset, PublishOptions::default(), file.query())
+    }
+
+    /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
+    pub(crate) fn preview(&self, file: SentFile<'_>) -> Result<Answer<FilePreview>, ClientError> {
+        let file = SentFile { options: PutOptions { dry_run: false, ..file.options }, ..file };
+        self.post_nothing(&["previews"], file.query())
+    }
+
+    fn post_nothing<T: serde::de::DeserializeOwned + Serialize>(
+        &self,
+        path: &[&str],
+        query: Vec<(&str, &str)>,
+    ) -> Result<Answer<T>, ClientError> {
+        let (body, media_type) = (&mut std::io::empty(), "application/octet-stream");
+        self.post(path, query, Upload { body, bytes: 0, media_type, format: None, base: None }, true)
+    }
+
+    /// `GET /api/v1/datasets/{id}/files`: lists a dataset's files with their warnings. Release
+    /// 0.1.0 lacks the route, so a refusal gives an empty list.
+    pub(crate) fn file_list(&self, dataset: &str, language: &str) -> Result<FileList, ClientError> {
+        match self.get(&["datasets", dataset, "files"], &[("language", language)]) {
+            Err(error) if matches!(error.status(), Some(401 | 404 | 405)) => Ok(FileList::default()),
+            answer => answer.map(|answer| answer.value),
+        }
+    }
+
+    /// `GET /api/v1/datasets/{id}/schema`: returns the Table Schema of a table.
+    pub(crate) fn schema(
+        &self,
+        dataset: &str,
+        query: &[(&str, &str)],
+    ) -> Result<Answer<Value>, ClientError> {
+        self.get(&["datasets", dataset, "schema"], query)
+    }
+
+    /// `PUT /api/v1/datasets/{id}/schema`: signs a schema for a shared file.
+    pub(crate) fn set_schema(
+        &self,
+        dataset: &str,
+        query: &[(&str, &str)],
+        schema: &[u8],
+    ) -> Result<Answer<EditionReport>, ClientError> {
+        let token = self.token.find(self)?;
+        let request = Request::builder()
+            .method(Method::PUT)
+            .uri(self.node.url(&["api", "v1", "datasets", dataset, "schema"], query))
+            .header(header::ACCEPT, "application/json")
+            .header(header::CONTENT_TYPE, "application/json");
+        self.read(self.send(request, schema, Some(&token))?, Some(&token))
+    }
+}

@@ -1,0 +1,109 @@
+//! `dela schema`: prints the schema of a shared table, or corrects it.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, Read as _, Write as _};
+
+use clap::Args;
+use dela_protocol::api::UploadNotices;
+use dela_tables::exchange::{self, SCHEMA_BYTES_MAX};
+use serde_json::Value;
+
+use super::tables;
+use crate::args::{Global, TokenArgs};
+use crate::client::TableNotices;
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Output, clean};
+
+/// Print the schema of a dataset's table, or confirm or correct it
+///
+/// The schema is a Frictionless Table Schema. It says how the file is read, the types and units of
+/// its columns, what may be summed, and which chart is shown. Save it, edit it and pass it to
+/// --set; the file is not uploaded again. Every node then reads the file by it, and it carries over
+/// to later editions.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  dela schema 5d2f9a1c > schema.json
+  dela schema 5d2f9a1c --set schema.json --dry-run")]
+pub(crate) struct SchemaArgs {
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// Use this file, if the dataset has several
+    #[arg(long, value_name = "NAME")]
+    file: Option<String>,
+    /// Use this table of the file, such as a sheet of a workbook, counting from 0
+    #[arg(long, value_name = "N")]
+    table: Option<u64>,
+    /// Sign the schema in this Table Schema or CSVW file as confirmed
+    #[arg(long, value_name = "FILE")]
+    set: Option<String>,
+    /// With --set, show the result without signing it
+    #[arg(long, requires = "set")]
+    dry_run: bool,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl SchemaArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let table = self.table.map(|table| table.to_string());
+        let query = [("_file", self.file.as_deref()), ("_table", table.as_deref())];
+        let mut query: Vec<_> = query.into_iter().filter_map(|(key, it)| Some((key, it?))).collect();
+        let Some(path) = &self.set else {
+            let client = global.client();
+            let answer = client.schema(&self.dataset.resolve(&client)?, &query)?;
+            return Ok(output.json(&format!("{:#}", answer.value))?);
+        };
+        let schema = read(path)?;
+        query.extend(self.dry_run.then_some(("dry_run", "true")));
+        query.extend(output.asked_language().map(|language| ("language", language)));
+        let client = global.writing_client(&self.token, output);
+        let answer = client.set_schema(&self.dataset.resolve(&client)?, &query, &schema)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let name = clean(&answer.value.name);
+        if self.dry_run {
+            output.line(&format!("Public preview of {name}:"))?;
+        } else {
+            output.done(&format!("Confirmed the schema of {name}"))?;
+        }
+        tables::outlines(&answer.value.edition, None, output)?;
+        tables::schemas(&answer.extension::<TableNotices>().schemas, output)?;
+        tables::warn(&answer.extension::<UploadNotices>().warnings, output);
+        Ok(())
+    }
+}
+
+/// Reads a schema file, and checks it before anything is sent.
+pub(super) fn read(path: &str) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(SCHEMA_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .map_err(|error| Error::refused(format!("{path} cannot be read: {error}")))?;
+    exchange::import(&bytes).map(|_| bytes).map_err(|refusal| {
+        let error = Error::refused(format!("{path}: {}", clean(&refusal.message.english)));
+        match refusal.hint {
+            Some(hint) => error.hint(clean(&hint.english).into_owned()),
+            None => error,
+        }
+    })
+}
+
+/// Writes the schemas of a file's tables to a new file: one schema, or an array of several.
+pub(super) fn save(path: &str, schemas: &[Value], output: &mut Output) -> Result<(), Error> {
+    let json = match schemas {
+        [] => {
+            output.warning(&format!("{path} was not written, because the node gave no schema"));
+            return Ok(());
+        }
+        [only] => only.clone(),
+        several => several.into(),
+    };
+    let write = || -> io::Result<()> {
+        writeln!(OpenOptions::new().write(true).create_new(true).open(path)?, "{json:#}")
+    };
+    write().map_err(|error| Error::refused(format!("{path} cannot be written: {error}")))
+}

@@ -1,0 +1,152 @@
+//! Prints what a node says about the tables in a file: outlines, schemas, changes and warnings.
+
+use std::io;
+
+use dela_protocol::api::Finding;
+use dela_protocol::edition::Edition;
+use dela_tables::diff::{Counts, Difference};
+use dela_tables::schema::{ColumnSchema, Dialect, Summing, TableSchema};
+use dela_tables::{Kind, exchange};
+use serde_json::Value;
+
+use crate::client::ListedFile;
+use crate::output::{Column, Output, Table, clean, count};
+
+/// How many tables of a file are listed.
+const TABLES_SHOWN: usize = 20;
+
+/// How many columns of a table are named in its outline.
+const COLUMNS_SHOWN: usize = 8;
+
+/// How many changed values are shown as examples.
+const CHANGES_SHOWN: usize = 5;
+
+/// Prints one line for each table of an edition, or why it has none.
+pub(super) fn outlines(
+    edition: &Edition,
+    no_table: Option<&str>,
+    output: &mut Output,
+) -> io::Result<()> {
+    for table in edition.tables.iter().take(TABLES_SHOWN) {
+        let names: Vec<_> =
+            table.columns.iter().take(COLUMNS_SHOWN).map(|column| clean(&column.name)).collect();
+        let more = if table.columns.len() > COLUMNS_SHOWN { ", …" } else { "" };
+        let title = if table.title.is_empty() { "table" } else { &table.title };
+        let rows = count(table.rows, "row", "rows");
+        output.field(&clean(title), &format!("{rows}: {}{more}", names.join(", ")))?;
+    }
+    output.field("no table", &clean(no_table.unwrap_or_default()))
+}
+
+/// Prints warnings to stderr.
+pub(super) fn warn<'a>(warnings: impl IntoIterator<Item = &'a Finding>, output: &mut Output) {
+    for warning in warnings {
+        output.warning(&clean(&warning.message));
+    }
+}
+
+/// Prints the schema status, changes, citation and warnings of a shared file.
+pub(super) fn listed(file: &ListedFile, output: &mut Output) -> io::Result<()> {
+    output.field("schema", &clean(file.schema_status.as_deref().unwrap_or_default()))?;
+    if let Some(newest) = file.editions.first() {
+        output.field("changes", &newest.changes.map(counts).unwrap_or_default())?;
+        output.field("cite as", &clean(&newest.citation))?;
+    }
+    file.warnings.iter().try_for_each(|one| output.field("warning", &clean(&one.message)))
+}
+
+fn counts(counts: Counts) -> String {
+    let Counts { added, removed, changed, .. } = counts;
+    format!("{} added, {removed} removed, {changed} changed", count(added as u64, "row", "rows"))
+}
+
+/// Prints how a table differs from its previous edition.
+pub(super) fn difference(difference: &Difference, output: &mut Output) -> io::Result<()> {
+    let part = if difference.is_partial { ", in the part that is shown" } else { "" };
+    output.field("changes", &format!("{}{part}", counts(difference.counts)))?;
+    output.field("new columns", &clean(&difference.columns_added.join(", ")))?;
+    output.field("lost columns", &clean(&difference.columns_removed.join(", ")))?;
+    let values = difference.rows.iter().flat_map(|row| {
+        let cells = difference.columns.iter().zip(row.old.iter().zip(&row.new));
+        let changed = cells.filter(|(_, (old, new))| old != new);
+        changed.map(|(column, (old, new))| (row.new_row, format!("{column}: {old} → {new}")))
+    });
+    for (row, change) in values.take(CHANGES_SHOWN) {
+        output.field(&format!("row {}", row.unwrap_or_default()), &clean(&change))?;
+    }
+    Ok(())
+}
+
+/// Prints Table Schemas in words.
+pub(super) fn schemas(schemas: &[Value], output: &mut Output) -> io::Result<()> {
+    for exported in schemas {
+        let Ok(imported) = exchange::import(exported.to_string().as_bytes()) else { continue };
+        let status = exported.get("dela:status").and_then(Value::as_str).unwrap_or_default();
+        imported.tables.iter().try_for_each(|table| schema(table, status, output))?;
+    }
+    Ok(())
+}
+
+fn schema(schema: &TableSchema, status: &str, output: &mut Output) -> io::Result<()> {
+    output.line("")?;
+    let of = if schema.source.is_empty() { String::new() } else { format!(" of {}", schema.source) };
+    output.heading(&clean(&format!("Schema{of} ({status})")))?;
+    dialect(&schema.dialect, output)?;
+    let mut table = Table::new([
+        Column::Cut("COLUMN"),
+        Column::Left("TYPE"),
+        Column::Left("UNIT"),
+        Column::Left("SUMMED"),
+    ]);
+    for column in &schema.columns {
+        let summed = match column.meaning.summing {
+            Summing::Always => "always",
+            Summing::WithinPeriods => "within a period",
+            _ if column.kind == Some(Kind::Number) => "never",
+            _ => "",
+        };
+        let unit = column.unit.clone().unwrap_or_default();
+        table.row([column.name.clone(), column_type(column), unit, summed.to_owned()]);
+    }
+    output.table(&table)
+}
+
+fn dialect(dialect: &Dialect, output: &mut Output) -> io::Result<()> {
+    output.field("encoding", &clean(dialect.encoding.as_deref().unwrap_or_default()))?;
+    let delimiter = dialect.delimiter.map(|delimiter| match delimiter {
+        '\t' => "tab".to_owned(),
+        '\0' => "none".to_owned(),
+        other => other.to_string(),
+    });
+    output.field("delimiter", &clean(&delimiter.unwrap_or_default()))?;
+    let header = dialect.header_rows.as_ref().map(|rows| {
+        let rows: Vec<String> = rows.iter().map(|row| format!("row {row}")).collect();
+        if rows.is_empty() { "none".to_owned() } else { rows.join(" and ") }
+    });
+    output.field("header", &header.unwrap_or_default())?;
+    output.field("units", &dialect.unit_row.map(|row| format!("row {row}")).unwrap_or_default())?;
+    let footer = dialect.footer_rows.filter(|rows| *rows > 0);
+    let footer = footer.map(|rows| count(rows as u64, "row", "rows"));
+    output.field("notes below", &footer.unwrap_or_default())
+}
+
+fn column_type(column: &ColumnSchema) -> String {
+    let detail = match (column.kind, column.decimal_comma, column.month_first) {
+        (Some(Kind::Number), Some(true), _) => ", decimal comma",
+        (Some(Kind::Date), _, Some(true)) => ", month first",
+        _ => "",
+    };
+    format!("{}{detail}", column.kind.map_or("undecided", kind))
+}
+
+/// Returns the name of a column type.
+pub(super) const fn kind(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Text => "text",
+        Kind::Number => "number",
+        Kind::Date => "date",
+        Kind::Boolean => "yes or no",
+        Kind::Code => "code",
+        Kind::Geometry => "place",
+    }
+}

@@ -1,0 +1,218 @@
+//! API endpoints that list a dataset's files and compare their editions.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use dela_catalogue::language::Language;
+use dela_core::files::cache::DatasetRef;
+use dela_core::publish::{in_language, table_warning};
+use dela_files::{Changes, EditionSchema};
+use dela_protocol::api::{DatasetView, Finding};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::FileId;
+use dela_protocol::time::Timestamp;
+use dela_tables::diff::{Counts, Difference};
+use dela_tables::schema::Status;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::check::language_of;
+use super::files::Shared;
+use super::rows::Question;
+use super::{datasets, tables};
+use crate::app::App;
+use crate::error::{ApiError, Problems};
+use crate::public_url::PublicAddress;
+use crate::request::{Parameters, Segment, blocking};
+use crate::response::conditional::Preconditions;
+
+/// How many warnings are listed for one file. The response for a table has all of its own.
+const WARNINGS_MAX: usize = 30;
+
+/// The files of a dataset.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct FileList {
+    /// The files, in the order in which they were first shared.
+    files: Vec<ListedFile>,
+}
+
+/// A file, with what is known about the tables of its newest edition.
+#[derive(Debug, Serialize, ToSchema)]
+struct ListedFile {
+    /// The file name.
+    name: String,
+    /// Who answers for the way its main table is read: `confirmed` (the publisher), `declared`
+    /// (the file) or `inferred` (nobody).
+    #[schema(value_type = Option<String>)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    schema_status: Option<Status>,
+    /// Reasons to doubt its tables.
+    warnings: Vec<Finding>,
+    /// Why it has no table, if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    no_table: Option<String>,
+    /// Its editions, newest first.
+    editions: Vec<ListedEdition>,
+}
+
+/// An edition of a file.
+#[derive(Debug, Serialize, ToSchema)]
+struct ListedEdition {
+    /// The BLAKE3 hash of the content.
+    file: FileId,
+    /// When it was published.
+    issued_at: Timestamp,
+    /// How to cite it.
+    citation: String,
+    /// How its main table differs from that of the edition before it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<RowCounts>,
+}
+
+/// How many rows of a table differ from an earlier edition.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub(crate) struct RowCounts {
+    /// The hash of the earlier edition.
+    since: FileId,
+    /// The number of new rows.
+    added: usize,
+    /// The number of rows that are gone.
+    removed: usize,
+    /// The number of rows with other values.
+    changed: usize,
+    /// The number of other rows.
+    unchanged: usize,
+}
+
+impl From<Changes> for RowCounts {
+    fn from(changes: Changes) -> Self {
+        let Counts { added, removed, changed, unchanged, .. } = changes.counts;
+        Self { since: changes.since, added, removed, changed, unchanged }
+    }
+}
+
+/// List a dataset's files
+///
+/// Returns each file with the warnings about its tables, and each edition with a citation and the
+/// numbers of rows that it changed.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/files",
+    operation_id = "list_files",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("language" = Option<String>, Query,
+            description = "The language of warnings and citations: sv or en"),
+    ),
+    responses((status = 200, body = FileList, description = "The files"), Problems)
+)]
+pub(crate) async fn list(
+    State(app): State<App>,
+    Segment(id): Segment,
+    here: PublicAddress,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<FileList>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let (finder, dataset) = (app.clone(), datasets::name(&id)?);
+    let (view, mut files) = blocking(move || {
+        let view = finder.index.dataset(&dataset)?;
+        let files = view.files.iter().map(|file| listed(&finder, &here, &view, file, language));
+        let files = files.collect::<Result<Vec<_>, ApiError>>()?;
+        Ok::<_, ApiError>((view, files))
+    })
+    .await?;
+    // Release 0.1.0 signed no warnings. They are found by reading, which is done for one file.
+    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+    let mut pairs = files.iter_mut().zip(view.files);
+    if let Some((listed, file)) = pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
+        && let Some(edition) = file.editions.into_iter().next()
+        && let Some(table) = app.small_table(Shared { named, name: file.name, edition }).await
+    {
+        let warnings = table.warnings().iter();
+        listed.warnings = warnings.map(|it| table_warning(&listed.name, "", it, language)).collect();
+        listed.schema_status = Some(table.status());
+    }
+    Ok(Json(FileList { files }))
+}
+
+fn listed(
+    app: &App,
+    here: &PublicAddress,
+    view: &DatasetView,
+    file: &DataFile,
+    language: Language,
+) -> Result<ListedFile, ApiError> {
+    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+    let signed = dela_core::files::tables::file_schemas(&app.index, named, &file.name)?;
+    let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
+    let editions = file.editions.iter().map(|edition| ListedEdition {
+        file: edition.file,
+        issued_at: edition.issued_at,
+        citation: tables::citation(&here.of(""), view, file, edition, language),
+        changes: schema_of(&edition.file).and_then(|schema| schema.changes).map(RowCounts::from),
+    });
+    let newest = file.newest().and_then(|newest| schema_of(&newest.file)).unwrap_or_default();
+    let warnings = newest.tables.iter().flat_map(|table| {
+        let source = if newest.tables.len() > 1 { table.source.as_str() } else { "" };
+        table.warnings.iter().map(move |one| table_warning(&file.name, source, one, language))
+    });
+    Ok(ListedFile {
+        name: file.name.clone(),
+        schema_status: newest.tables.first().map(|table| table.status),
+        warnings: warnings.take(WARNINGS_MAX).collect(),
+        no_table: newest.no_table.as_ref().map(|refusal| in_language(&refusal.message, language)),
+        editions: editions.collect(),
+    })
+}
+
+/// The difference between two editions of a table.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct TableChanges {
+    /// The file name.
+    name: String,
+    /// The hash of the later edition.
+    edition: FileId,
+    /// The hash of the earlier edition.
+    since: FileId,
+    /// `counts` has the numbers of rows added, removed, changed and unchanged, and `rows` the old
+    /// and new values of the first 200 that differ, in the order of `columns`. Rows are matched by
+    /// the columns in `key`, or whole if it is empty.
+    #[schema(value_type = Object)]
+    difference: Difference,
+}
+
+/// Compare two editions of a table
+///
+/// By default the newest edition is compared with the one before it.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/changes",
+    operation_id = "table_changes",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table in the file, starting at 0"),
+        ("_edition" = Option<String>, Query, description = "The BLAKE3 hash of the later edition"),
+        ("_since" = Option<String>, Query, description = "The BLAKE3 hash of the earlier edition"),
+    ),
+    responses((status = 200, body = TableChanges, description = "The difference"), Problems)
+)]
+pub(crate) async fn changes(
+    State(app): State<App>,
+    Segment(id): Segment,
+    asked: Preconditions,
+) -> Result<Json<TableChanges>, ApiError> {
+    let question = Question::read(&asked.query)?;
+    question.allow_only(&["_edition", "_since"])?;
+    let tables::Compared { name, old, new, difference } =
+        Box::pin(tables::difference(&app, datasets::name(&id)?, &question)).await?;
+    Ok(Json(TableChanges { name, edition: new.file, since: old.file, difference }))
+}

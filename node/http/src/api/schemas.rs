@@ -1,0 +1,294 @@
+//! API endpoints for table schemas: reading one, correcting one, and previewing a file.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use dela_catalogue::language::Language;
+use dela_core::files::uploads::{UploadError, UploadId};
+use dela_core::publish::{FileOptions, ReadFile, UploadReport, in_language};
+use dela_protocol::api::{EditionReport, Extended, Finding, Severity};
+use dela_protocol::edition::Edition;
+use dela_tables::diff::Difference;
+use dela_tables::exchange::{self, Imported, SCHEMA_BYTES_MAX};
+use dela_tables::schema::TableSchema;
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::check::language_of;
+use super::rows::{self, Question};
+use super::{datasets, files, uploads};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::limits::IMPORT_TIMEOUT;
+use crate::request::{Parameters, Segment, blocking, blocking_large, body, in_time, to_the_end};
+use crate::response::conditional::Preconditions;
+
+/// How many tables of a file have their schema in a report.
+const REPORTED_MAX: usize = 8;
+
+/// How the tables of a file are read.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub(crate) struct TableNotices {
+    /// The Table Schemas of the first eight tables in the file.
+    #[schema(value_type = Vec<Object>)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    schemas: Vec<Value>,
+    /// How the main table differs from that of the previous edition, as in
+    /// `GET /api/v1/datasets/{id}/changes`.
+    #[schema(value_type = Option<Object>)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    difference: Option<Difference>,
+}
+
+/// The report of an upload or of a corrected schema.
+pub(crate) type FileReport = Extended<UploadReport, TableNotices>;
+
+/// Describes the tables of a file that was read, and gives the file back.
+pub(crate) async fn describe(file: ReadFile) -> Result<(ReadFile, TableNotices), ApiError> {
+    blocking_large(move || {
+        // A table that is too large to load ends the list.
+        let tables = (0..REPORTED_MAX).map_while(|index| file.table(index).ok().flatten());
+        let schemas = tables.map(|table| exchange::export(&table)).collect();
+        let notices = TableNotices { schemas, difference: file.difference.clone() };
+        Ok::<_, ApiError>((file, notices))
+    })
+    .await
+}
+
+/// Schemas that a publisher has supplied.
+#[derive(Debug, Default)]
+pub(crate) struct Supplied {
+    tables: Option<Vec<TableSchema>>,
+    /// A warning for each part that is not honoured.
+    pub(crate) ignored: Vec<Finding>,
+}
+
+impl Supplied {
+    fn read(bytes: &[u8], language: Language) -> Result<Self, ApiError> {
+        let Imported { tables, ignored, .. } =
+            exchange::import(bytes).map_err(|refusal| rows::refused(&refusal))?;
+        let remedy = match language {
+            Language::Swedish => "ingen: resten av schemat används",
+            Language::English => "none: the rest of the schema is used",
+        };
+        let ignored = ignored.iter().map(|sentence| Finding {
+            severity: Severity::Warning,
+            rule: "schema-part-ignored".to_owned(),
+            subject: "schema".to_owned(),
+            path: None,
+            line: None,
+            message: in_language(sentence, language),
+            why: String::new(),
+            remedy: remedy.to_owned(),
+        });
+        Ok(Self { tables: Some(tables), ignored: ignored.collect() })
+    }
+
+    /// Returns the id of the upload that the parameter `schema` names.
+    pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
+        parameters.parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
+    }
+
+    /// Reads the schemas in a completed upload. It stays for a repeated request.
+    pub(crate) async fn uploaded(
+        app: &App,
+        upload: Option<UploadId>,
+        language: Language,
+    ) -> Result<Self, ApiError> {
+        let Some(upload) = upload else { return Ok(Self::default()) };
+        let received = uploads::whole(app, upload).await?;
+        if received.bytes > SCHEMA_BYTES_MAX as u64 {
+            let detail = format!("the schema is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
+            return Err(ApiError::new(Kind::BadRequest, detail, "is it the data file?"));
+        }
+        blocking(move || {
+            Self::read(&std::fs::read(received.draft.path()).map_err(UploadError::Disk)?, language)
+        })
+        .await
+    }
+
+    /// Returns the options for reading a file by these schemas.
+    pub(crate) fn options(&self, replaces: Option<String>) -> FileOptions {
+        FileOptions { schemas: self.tables.clone(), replaces }
+    }
+
+    /// Refuses a file that does not fit these schemas.
+    pub(crate) fn demand_fit(&self, file: &ReadFile) -> Result<(), ApiError> {
+        Ok(self.tables.as_ref().map_or(Ok(()), |tables| file.demand_fit(tables.len()))?)
+    }
+}
+
+/// Get the schema of a dataset's table
+///
+/// Returns a Frictionless Table Schema that describes the table's CSV download. Properties that
+/// begin with `dela:` say how the file is read, whether the publisher has confirmed that, and what
+/// may be summed.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/schema",
+    operation_id = "table_schema",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table in the file, starting at 0"),
+        ("_edition" = Option<String>, Query, description = "The BLAKE3 hash of an older edition"),
+    ),
+    responses((status = 200, body = Object, description = "The Table Schema"), Problems)
+)]
+pub(crate) async fn get(
+    State(app): State<App>,
+    Segment(id): Segment,
+    asked: Preconditions,
+) -> Result<Json<Value>, ApiError> {
+    let question = Question::read(&asked.query)?;
+    question.allow_only(&["_edition"])?;
+    let shared = question.find(&app, datasets::name(&id)?).await?;
+    let table = Box::pin(app.table(&shared, question.table)).await?;
+    blocking(move || Ok::<_, ApiError>(Json(exchange::export(&table)))).await
+}
+
+/// Confirm or correct the schema of a dataset's table
+///
+/// Signs a schema for the newest edition of a file, without a new upload. Every node then reads
+/// the file by it, and it carries over to later editions. A schema that does not fit the file is
+/// rejected. The tables that it describes come first in the file, unless `_table` is given.
+#[utoipa::path(
+    put,
+    path = "/api/v1/datasets/{id}/schema",
+    operation_id = "set_table_schema",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table that the schema is for, starting at 0"),
+        ("dry_run" = Option<bool>, Query, description = "Show the result without signing it"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+    ),
+    request_body(content = Object, description = "A Table Schema or CSVW document"),
+    responses((status = 200, body = EditionReport, description = "The edition"), Problems)
+)]
+pub(crate) async fn set(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<FileReport>, ApiError> {
+    let question = Question { file: parameters.one("_file")?, ..Question::default() };
+    let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
+    let (dry_run, language) = (parameters.flag("dry_run")?, language_of(&mut parameters, &headers)?);
+    parameters.finish()?;
+    let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
+    let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
+    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let shared = question.find(&app, dela_core::query::DatasetName::Id(dataset)).await?;
+    let work = async move {
+        let publisher = &app.publisher;
+        let current = publisher.read_shared(dataset, &shared.name, None).await?;
+        let current = blocking_large(move || Ok::<_, ApiError>(current.schemas_in_use())).await?;
+        let schemas = merge(current, supplied.tables.clone().unwrap_or_default(), place)?;
+        let file = publisher.read_shared(dataset, &shared.name, Some(schemas)).await?;
+        supplied.demand_fit(&file)?;
+        let (file, more) = describe(file).await?;
+        let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
+        base.more.warnings.extend(supplied.ignored);
+        Ok::<_, ApiError>(Extended { base, more })
+    };
+    in_time(IMPORT_TIMEOUT, to_the_end(Box::pin(work))).await.map(Json)
+}
+
+/// Puts supplied schemas among the current ones of a file: at `place`, or else first.
+fn merge(
+    mut current: Vec<TableSchema>,
+    mut supplied: Vec<TableSchema>,
+    place: Option<usize>,
+) -> Result<Vec<TableSchema>, ApiError> {
+    let (count, place) = (current.len(), place.unwrap_or_default());
+    if place > 0 && place >= count {
+        let hint = format!("the file has {count} tables, and the first is _table=0");
+        return Err(ApiError::new(Kind::BadRequest, "the file has no such table", hint));
+    }
+    for (schema, table) in supplied.iter_mut().zip(current.iter().skip(place)) {
+        if schema.source.is_empty() {
+            schema.source.clone_from(&table.source);
+        }
+    }
+    current.retain(|table| supplied.iter().all(|schema| schema.source != table.source));
+    let place = place.min(current.len());
+    current.splice(place..place, supplied);
+    Ok(current)
+}
+
+/// How a file would be read.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct FilePreview {
+    /// The file name.
+    name: String,
+    /// The edition that would be published.
+    edition: Edition,
+    /// The reason that the file cannot be shown as a table, if it cannot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    no_table: Option<String>,
+    /// Warnings about the file and its tables.
+    warnings: Vec<Finding>,
+    #[serde(flatten)]
+    tables: TableNotices,
+}
+
+/// Preview a file that has no dataset yet
+///
+/// Reads an uploaded file, and returns its proposed schemas and all warnings. Nothing is shared.
+#[utoipa::path(
+    post,
+    path = "/api/v1/previews",
+    operation_id = "preview_file",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("name" = String, Query, description = "The name of the file"),
+        ("upload" = Option<String>, Query,
+            description = "The id of a completed upload at `/api/v1/uploads`, instead of a request \
+            body"),
+        ("schema" = Option<String>, Query,
+            description = "The id of a completed upload with a Table Schema or CSVW document"),
+        ("anyway" = Option<bool>, Query, description = "Preview the file despite privacy findings"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+    ),
+    request_body(content = Vec<u8>, content_type = "application/octet-stream",
+        description = "The file"),
+    responses((status = 200, body = FilePreview, description = "The preview"), Problems)
+)]
+pub(crate) async fn preview(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> Result<Json<FilePreview>, ApiError> {
+    let (name, upload) = (files::named(&mut parameters)?, uploads::named(&mut parameters)?);
+    let (schema, anyway) = (Supplied::named(&mut parameters)?, parameters.flag("anyway")?);
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let work = async {
+        let supplied = Supplied::uploaded(&app, schema, language).await?;
+        let received = files::receive(&app, upload, &headers, stream).await?;
+        let options = supplied.options(None);
+        let file = app.publisher.read_for(received, (&name, None), None, &options).await?;
+        let file = file.meant(anyway, language)?;
+        supplied.demand_fit(&file)?;
+        let (file, tables) = describe(file).await?;
+        let warnings = file.warnings(language).into_iter().chain(supplied.ignored).collect();
+        let no_table = file.contents.refusal.map(|refusal| in_language(&refusal.message, language));
+        Ok(FilePreview { name: name.clone(), edition: file.edition, no_table, warnings, tables })
+    };
+    in_time(IMPORT_TIMEOUT, Box::pin(work)).await.map(Json)
+}
