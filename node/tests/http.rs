@@ -12,6 +12,7 @@ use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
 use tower::ServiceExt as _;
 
+mod charts;
 mod ckan;
 mod council;
 mod counts;
@@ -42,6 +43,7 @@ mod shares;
 mod site;
 mod sources;
 mod strict;
+mod table_schemas;
 mod tables;
 mod uploads;
 
