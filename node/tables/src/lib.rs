@@ -14,7 +14,7 @@
 //! distinct values in order and each row holds only indices. [`write_csv`] and [`write_json`] write
 //! the result.
 //!
-//! [`Table::summary`] aggregates rows for a chart, and [`Table::places`] locates them for a map.
+//! [`Table::chart`] computes a chart of some rows, and [`Table::places`] locates them for a map.
 //! Both select suitable columns automatically.
 //!
 //! [`pxweb`] builds queries for the official statistics API and converts the responses to files.
@@ -57,6 +57,7 @@
 #![cfg_attr(not(test), warn(clippy::indexing_slicing))]
 
 mod about;
+mod chart;
 mod column;
 mod date;
 mod findings;
@@ -64,6 +65,7 @@ mod formula;
 mod grid;
 mod kind;
 pub mod limits;
+mod marks;
 mod number;
 mod order;
 mod packed;
@@ -84,6 +86,7 @@ mod warning;
 mod write;
 
 pub use about::{About, about};
+pub use chart::{Chart, ChartSeries};
 pub use column::Column;
 pub use findings::{Finding, findings};
 pub use formula::spreadsheet_field;

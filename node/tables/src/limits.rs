@@ -73,6 +73,45 @@ pub const NOTES_MAX: usize = 30;
 /// The most characters of a file that are repeated in a note.
 pub const EXCERPT_CHARS: usize = 200;
 
+/// The most lines of a chart: more cannot be told apart.
+pub const CHART_LINES_MAX: usize = 6;
+
+/// The most bars of a chart: they fit a screen.
+pub const CHART_BARS_MAX: usize = 20;
+
+/// The most positions with rows on a line, which is about one for each pixel. Earlier ones are
+/// left out.
+pub const CHART_STEPS_MAX: usize = 1_000;
+
+/// The most points on all lines of a chart, which keeps a page below 100 kB.
+pub const CHART_POINTS_MAX: usize = 2_400;
+
+/// The most positions of a [`Summary`](crate::Summary), which lists empty ones too: the days of
+/// 27 years.
+pub const SUMMARY_STEPS_MAX: usize = 10_000;
+
+/// The longest label of a position on a line. A date with a time has 16 bytes.
+pub const CHART_STEP_BYTES_MAX: usize = 32;
+
+/// The longest name, unit or value in a chart: an excerpt of four-byte characters fits.
+pub const CHART_TEXT_BYTES_MAX: usize = 1_024;
+
+/// The most columns that a chart fixes, and the most totals that it names. Official statistics
+/// rarely have more than six variables.
+pub const CHART_FIXED_MAX: usize = 16;
+
+/// The most columns that are examined for a chart. The first ones show a table's subject.
+pub const CHART_COLUMNS_EXAMINED: usize = 200;
+
+/// The most cells that are examined for one axis of a chart, which takes a tenth of a second.
+pub const CHART_CELLS_EXAMINED: usize = 40_000_000;
+
+/// The most columns that are tried as the axis of a default chart.
+pub const CHART_AXES_TRIED: usize = 4;
+
+/// The most distinct values of a column that are searched for totals: all districts of Sweden.
+pub const TOTALS_SEARCHED_MAX: u32 = 10_000;
+
 /// The most conditions of one question, each of which looks at all rows: two for every
 /// column that a page can filter by, and some.
 pub const FILTERS_MAX: usize = 64;

@@ -1,282 +1,284 @@
-//! Decides which role a column can have in a chart.
+//! Proposes the role of a column, and finds values that look like totals.
 //!
-//! Invariants: identifiers such as codes, years, row numbers and coordinates are never measures,
-//! even if they are numeric. Non-additive values are summed only on request.
+//! Invariants: a stated role always wins. Names and values are only evidence of a role; they never
+//! permit arithmetic. Codes, years, row numbers and coordinates are not proposed as measures.
 
 use crate::column::Column;
 use crate::kind::Kind;
+use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::place;
+use crate::schema::ColumnRole;
 
-/// What a column can be in a chart.
+/// The part that a column can play in a chart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     /// Days, months or years.
     Time,
-    /// Whole numbers in an order, such as ages.
+    /// Ordered whole numbers, such as ages.
     Scale,
     /// Groups of rows.
     Category,
-    /// Amounts.
+    /// Quantities.
     Measure,
-    /// Nothing: prose, names of rows, coordinates.
+    /// None: prose, row numbers, coordinates.
     Other,
 }
 
-/// Of which rows the sum of amounts says something.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Adds {
-    /// Of all.
-    Always,
-    /// Of one period: trips per day at each stop, and not over two months.
-    WithinPeriods,
-    /// Of none: shares, and what is measured at a moment.
-    Never,
-}
-
-/// The longest value of a category in bytes, on average: others are prose.
+/// Text whose values are longer than this on average, in bytes, is prose.
 const CATEGORY_BYTES_MAX: usize = 80;
 
-/// Beyond this a number with a fraction has none left, and nobody has so much of anything: it
-/// names something, or was made to go wrong.
+/// Larger numbers lose digits as floats, and are identifiers rather than quantities.
 const DRAWN_MAX: f64 = 1e15;
 
-/// Words for whole numbers along which others are measured.
-const SCALES: [&str; 12] = [
-    "ålder", "age", "månad", "month", "vecka", "week", "dag", "day", "timme", "hour", "årskurs",
-    "kvartal",
+/// Names of periods.
+const PERIODS: &str = "år läsår termin kvartal månad vecka dag timme tid period \
+    year quarter month week day hour time";
+
+/// Names of ordered whole numbers along which other things are measured.
+const SCALES: &str = "ålder age årskurs";
+
+/// Words for amounts, which are usually the subject of a table.
+const AMOUNTS: &str = "tot antal count number summa sum total totalt belopp amount kostnad \
+    kostnader cost kr sek tkr mkr mnkr eur intäkter utgifter utfall budget omsättning befolkning \
+    folkmängd invånare population personer persons resor trips passager påstigande besök visits \
+    fall cases döda deaths ton tonnes kg kwh mwh gwh ha värde value";
+
+/// Words for other quantities.
+const QUANTITIES: &str = "radius diameter avstånd distance per andel procent percent share medel \
+    snitt mean average median index kvot ratio rate temp temperature halt nivå level höjd height \
+    djup depth tjocklek thickness längd length bredd width hastighet speed tryck pressure price \
+    poäng score betyg ph grader kw mm cm m km inkomst income lön salary yta area";
+
+/// Swedish words for quantities that the spelling check would reject in the list above.
+const SWEDISH_QUANTITIES: &str = "temperatur pris"; // typos: svenska
+
+/// Names of things that are often written as a number.
+const CODED: &str = "konto account projekt project ansvar verksamhet kommun län region linje";
+
+/// Words in the names of row numbers.
+const ROW_NUMBERS: &str = "id nr no rad row index fid objectid";
+
+/// Names of columns whose values state what the number in each row measures.
+const CONTENTS: &str = "tabellinnehåll contents variable indikator indicator nyckeltal parameter \
+    mått enhet unit variabel parameeter"; // typos: svenska
+
+/// Words that mark a total at either end of a value.
+const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesamt gesamt riket";
+
+/// Words that mark a total at the beginning of a value.
+const TOTAL_BEGINNINGS: &str = "alla all hela whole båda bägge both";
+
+/// Whole values that usually are totals.
+const TOTAL_VALUES: [&str; 7] = [
+    "sverige",
+    "sweden",
+    "hela sverige",
+    "kvinnor och män",
+    "män och kvinnor",
+    "women and men",
+    "men and women",
 ];
 
-/// Words for what can be added up.
-const AMOUNTS: [&str; 45] = [
-    "tot",
-    "antal",
-    "count",
-    "number",
-    "summa",
-    "sum",
-    "total",
-    "totalt",
-    "belopp",
-    "amount",
-    "kostnad",
-    "kostnader",
-    "cost",
-    "kr",
-    "sek",
-    "tkr",
-    "mkr",
-    "mnkr",
-    "eur",
-    "intäkter",
-    "utgifter",
-    "omsättning",
-    "befolkning",
-    "folkmängd",
-    "invånare",
-    "population",
-    "personer",
-    "persons",
-    "resor",
-    "trips",
-    "passager",
-    "påstigande",
-    "besök",
-    "visits",
-    "fall",
-    "cases",
-    "döda",
-    "deaths",
-    "ton",
-    "tonnes",
-    "kg",
-    "kwh",
-    "mwh",
-    "gwh",
-    "ha",
-];
-
-/// Words for what does not add up: shares, and what is measured at a moment or a place.
-const STATES: [&str; 54] = [
-    "radius",
-    "diameter",
-    "avstånd",
-    "distance",
-    "per",
-    "andel",
-    "procent",
-    "percent",
-    "share",
-    "medel",
-    "medelvärde",
-    "genomsnitt",
-    "snitt",
-    "mean",
-    "average",
-    "median",
-    "index",
-    "kvot",
-    "ratio",
-    "rate",
-    "temperatur", // typos: svenska
-    "temp",
-    "temperature",
-    "halt",
-    "nivå",
-    "level",
-    "höjd",
-    "height",
-    "djup",
-    "depth",
-    "tjocklek",
-    "thickness",
-    "längd",
-    "length",
-    "bredd",
-    "width",
-    "hastighet",
-    "speed",
-    "tryck",
-    "pressure",
-    "ålder",
-    "age",
-    "pris", // typos: svenska
-    "price",
-    "poäng",
-    "score",
-    "betyg",
-    "ph",
-    "grader",
-    "kw",
-    "mm",
-    "cm",
-    "m",
-    "km",
-];
-
-/// Words in the names of numbers that count rows.
-const ROW_NUMBERS: [&str; 8] = ["id", "nr", "no", "rad", "row", "index", "fid", "objectid"];
-
-/// Returns the words of a column's name and unit, in small letters.
-fn words(column: &Column) -> Vec<String> {
-    let text = format!("{} {}", column.name(), column.unit().unwrap_or_default()).to_lowercase();
-    let words = text.split(|character: char| !character.is_alphanumeric());
-    words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
+fn split_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty())
 }
 
-fn is_one_of(words: &[String], known: &[&str]) -> bool {
-    words.iter().any(|word| known.contains(&word.as_str()))
+fn is_listed(word: &str, list: &str) -> bool {
+    list.split(' ').any(|known| known == word)
 }
 
 impl Column {
-    /// Returns what it can be in a chart.
+    /// Returns the part that it can play in a chart.
     pub fn role(&self) -> Role {
-        let different = self.ranked as usize;
-        if different < 2 {
-            return Role::Other;
+        let is_stated = self.meaning().role.is_some();
+        let is_number = self.kind == Kind::Number;
+        match self.proposed_role() {
+            ColumnRole::Measure if is_stated && self.is_drawable() => Role::Measure,
+            _ if self.ranked < 2 => Role::Other,
+            ColumnRole::Measure if self.is_drawable() => Role::Measure,
+            // The evidence is too weak to stop a reader from choosing it.
+            ColumnRole::Code if !is_stated && self.may_be_code() => Role::Measure,
+            ColumnRole::Time if is_number && !self.has_years() => Role::Scale,
+            ColumnRole::Time => Role::Time,
+            ColumnRole::Category if is_number && self.is_scale() => Role::Scale,
+            ColumnRole::Identifier if is_number => Role::Other,
+            ColumnRole::Category | ColumnRole::Code | ColumnRole::Identifier => Role::Category,
+            _ => Role::Other,
         }
-        match self.kind {
-            Kind::Date => Role::Time,
+    }
+
+    /// Returns the role that the file or a schema states, or else the inferred role.
+    pub fn proposed_role(&self) -> ColumnRole {
+        self.meaning().role.unwrap_or_else(|| match self.kind {
+            _ if self.ranked == 0 => ColumnRole::Other,
+            Kind::Date => ColumnRole::Time,
+            Kind::Geometry => ColumnRole::Coordinate,
             Kind::Number => self.role_of_numbers(),
-            Kind::Text | Kind::Code | Kind::Boolean => {
-                let is_prose = self.values.text.len() > different * CATEGORY_BYTES_MAX;
-                if is_prose { Role::Other } else { Role::Category }
-            }
-            Kind::Geometry => Role::Other,
-        }
+            Kind::Boolean => ColumnRole::Category,
+            Kind::Text | Kind::Code => self.role_of_text(),
+        })
     }
 
-    fn role_of_numbers(&self) -> Role {
-        let words = words(self);
-        let (rows, different) = (self.codes.len(), self.ranked as usize);
-        let is_beyond = |(least, greatest): (f64, f64)| -least > DRAWN_MAX || greatest > DRAWN_MAX;
-        if place::is_coordinate(self) || self.extent().is_some_and(is_beyond) {
-            return Role::Other;
-        }
-        let Some((least, greatest)) = self.extent().filter(|_| self.is_whole()) else {
-            return Role::Measure;
-        };
-        #[expect(clippy::cast_precision_loss, reason = "columns have far fewer than 2^52 values")]
-        let (rows_with_each, is_gapless) =
-            (rows / different, greatest - least + 1.0 <= different as f64);
-        let is_amount = is_one_of(&words, &AMOUNTS) || self.has_unit();
-        if least >= 1500.0 && greatest <= 2200.0 && !words.iter().any(|word| word == "per") {
-            let says_so = words
-                .iter()
-                .any(|word| ["år", "year", "jahr", "anno"].iter().any(|end| word.ends_with(end)));
-            if says_so || (is_gapless && different > 2 && !is_amount) {
-                return Role::Time;
-            }
-        }
-        if is_one_of(&words, &SCALES) && different <= 150 {
-            return Role::Scale;
-        }
-        if is_amount || is_one_of(&words, &STATES) {
-            return Role::Measure;
-        }
-        let counts_rows = is_gapless || is_one_of(&words, &ROW_NUMBERS);
-        if rows_with_each == 1 && rows > 5 && different == rows && counts_rows {
-            return Role::Other;
-        }
-        // Lines 1, 2 and 4 of a bus, or accounts 4010 to 7990: few, and many rows of each.
-        let digits = |value: f64| value.log10().floor();
-        let is_short_list = different <= 12 && rows_with_each >= 20;
-        let has_one_length = least >= 100.0
-            && digits(least).total_cmp(&digits(greatest)).is_eq()
-            && rows_with_each >= 10;
-        if least >= 1.0 && (is_short_list || has_one_length) {
-            Role::Category
-        } else {
-            Role::Measure
-        }
+    /// Returns the values that look like totals of other values, such as `Kommunen totalt`,
+    /// `Riket` or `00+`. This is a suggestion for the publisher, and permits no arithmetic.
+    pub fn likely_totals(&self) -> Vec<&str> {
+        self.likely_total_codes().into_iter().map(|code| self.values.text(code)).collect()
     }
 
-    /// Returns of which rows the sum of its numbers says something.
-    pub(crate) fn adds(&self) -> Adds {
-        const PERIODS: [&str; 14] = [
-            "dygn",
-            "vardagsdygn",
-            "dag",
-            "vardag",
-            "vecka",
-            "månad",
-            "år",
-            "timme",
-            "day",
-            "weekday",
-            "week",
-            "month",
-            "year",
-            "hour",
-        ];
-        let words = words(self);
-        let per = words.iter().position(|word| word == "per");
-        if per
-            .and_then(|per| words.get(per + 1))
-            .is_some_and(|word| PERIODS.contains(&word.as_str()))
+    pub(crate) fn likely_total_codes(&self) -> Vec<u32> {
+        if !(2..=TOTALS_SEARCHED_MAX).contains(&self.values.len()) {
+            return Vec::new();
+        }
+        // In a column of numbers or dates, a total is one of the odd cells.
+        let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
+        (first..self.values.len()).filter(|code| is_total(self.values.text(*code))).collect()
+    }
+
+    fn role_of_text(&self) -> ColumnRole {
+        let different = self.ranked as usize;
+        if self.values.text.len() > different * CATEGORY_BYTES_MAX {
+            ColumnRole::Other
+        } else if self.is_called(PERIODS)
+            || (0..self.ranked).all(|code| is_year_span(self.values.text(code)))
         {
-            return Adds::WithinPeriods;
+            ColumnRole::Time
+        } else if self.kind == Kind::Code {
+            ColumnRole::Code
+        } else if self.is_unique() {
+            ColumnRole::Identifier
+        } else {
+            ColumnRole::Category
         }
-        let is_state = is_one_of(&words, &STATES)
-            || self.name().contains(['%', '°', '/'])
-            || self.unit().is_some_and(|unit| unit.contains(['%', '°', '/']));
-        let is_count = || self.extent().is_some_and(|(least, _)| least >= 0.0) && self.is_whole();
-        let adds_up = is_one_of(&words, &AMOUNTS) || (!self.has_unit() && is_count());
-        if adds_up && !is_state { Adds::Always } else { Adds::Never }
     }
 
-    /// Returns its greatest number if it is called a total: of several the greatest has all.
+    fn role_of_numbers(&self) -> ColumnRole {
+        if place::is_coordinate(self) {
+            return ColumnRole::Coordinate;
+        }
+        let Some((least, greatest)) = self.extent().filter(|_| self.is_drawable()) else {
+            return ColumnRole::Other;
+        };
+        if !self.is_whole() {
+            return ColumnRole::Measure;
+        }
+        let is_gapless = greatest - least + 1.0 <= f64::from(self.ranked);
+        let is_amount = self.is_named_amount() || self.mentions("per");
+        let names_year = self
+            .words()
+            .iter()
+            .any(|word| ["år", "year", "jahr", "anno"].iter().any(|end| word.ends_with(end)));
+        let are_years = names_year || self.is_called(PERIODS) || (is_gapless && self.ranked > 2);
+        let is_period = self.is_called(PERIODS) && least >= 0.0;
+        let rows_with_each = self.codes.len() / self.ranked as usize;
+        if !is_amount && ((self.has_years() && are_years && !self.has_unit()) || is_period) {
+            ColumnRole::Time
+        } else if !is_amount && self.is_scale() {
+            ColumnRole::Category
+        } else if self.is_named_quantity() {
+            ColumnRole::Measure
+        } else if self.is_unique() && (is_gapless || self.mentions(ROW_NUMBERS)) {
+            ColumnRole::Identifier
+        } else if least >= 1.0 && (2..=12).contains(&self.ranked) && rows_with_each >= 20 {
+            // Bus lines 1, 2 and 4: few values, and many rows with each.
+            ColumnRole::Category
+        } else if self.is_called(CODED)
+            || self.may_be_code()
+            || (self.common_length() >= Some(3) && rows_with_each >= 10)
+        {
+            ColumnRole::Code
+        } else {
+            ColumnRole::Measure
+        }
+    }
+
+    /// Returns whether all its values are long whole numbers of one length, as project numbers
+    /// and postcodes are.
+    fn may_be_code(&self) -> bool {
+        self.kind == Kind::Number
+            && self.ranked > 3
+            && !self.is_called(CODED)
+            && self.common_length() >= Some(5)
+    }
+
+    /// Returns the length of its values, if all are plain digits of the same length.
+    fn common_length(&self) -> Option<usize> {
+        let length = self.values.text(0).trim().len();
+        let mut values = (0..self.ranked).map(|code| self.values.text(code).trim());
+        values
+            .all(|text| text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit()))
+            .then_some(length)
+    }
+
+    /// Returns the words of its name and unit, in lower case.
+    fn words(&self) -> Vec<String> {
+        let text = format!("{} {}", self.name(), self.unit().unwrap_or_default()).to_lowercase();
+        split_words(&text).map(str::to_owned).collect()
+    }
+
+    /// Returns whether its whole name is in a list.
+    fn is_called(&self, list: &str) -> bool {
+        is_listed(&self.name().trim().to_lowercase(), list)
+    }
+
+    /// Returns whether its name or unit has a listed word, alone or as the end of a compound.
+    fn mentions(&self, list: &str) -> bool {
+        let is_match = |word: &str, known: &str| {
+            // An account is not a count.
+            word == known || (known.len() > 3 && word.ends_with(known) && !is_listed(word, CODED))
+        };
+        self.words().iter().any(|word| list.split(' ').any(|known| is_match(word, known)))
+    }
+
+    pub(crate) fn is_named_amount(&self) -> bool {
+        self.mentions(AMOUNTS)
+    }
+
+    fn is_named_quantity(&self) -> bool {
+        self.has_unit()
+            || self.named_period().is_some()
+            || [AMOUNTS, QUANTITIES, SWEDISH_QUANTITIES].iter().any(|list| self.mentions(list))
+    }
+
+    /// Returns whether its name suggests that its values state what each row measures.
+    pub(crate) fn is_named_contents(&self) -> bool {
+        self.is_called(CONTENTS)
+    }
+
+    /// Returns the start of the period that is its name, in seconds since 1970.
+    pub(crate) fn named_period(&self) -> Option<i64> {
+        let name = self.name().trim();
+        let year = leading_year(name).filter(|_| name.len() == 4 || is_year_span(name));
+        let start = year.and_then(|year| crate::date::days(year, 1, 1)).map(|days| days * 86_400);
+        start.or_else(|| crate::date::value(name, false))
+    }
+
+    /// Returns its greatest number if it is called a total. Of several totals, the greatest
+    /// usually includes the others.
     pub(crate) fn greatest_if_total(&self) -> f64 {
-        let is_total =
-            is_one_of(&words(self), &["total", "totalt", "totala", "tot", "summa", "all"]);
+        let is_total = self.words().iter().any(|word| is_listed(word, TOTALS));
         self.extent().filter(|_| is_total).map_or(0.0, |(_, greatest)| greatest)
     }
 
-    /// Returns whether its name says that it is an amount.
-    pub(crate) fn is_named_amount(&self) -> bool {
-        is_one_of(&words(self), &AMOUNTS) && self.adds() != Adds::Never
+    fn is_scale(&self) -> bool {
+        self.ranked <= 150 && self.words().iter().any(|word| is_listed(word, SCALES))
     }
 
-    /// Returns whether it says in what it is measured: `Längd (m)`.
+    fn is_unique(&self) -> bool {
+        self.codes.len() > 5 && self.ranked as usize == self.codes.len()
+    }
+
+    /// Returns whether all its numbers can be years.
+    pub(crate) fn has_years(&self) -> bool {
+        self.extent().is_some_and(|(least, greatest)| least >= 1500.0 && greatest <= 2200.0)
+    }
+
+    fn is_drawable(&self) -> bool {
+        let is_within =
+            |(least, greatest): (f64, f64)| -least <= DRAWN_MAX && greatest <= DRAWN_MAX;
+        self.kind == Kind::Number && self.extent().is_some_and(is_within)
+    }
+
+    /// Returns whether it has a unit, also in its name: `Längd (m)`.
     fn has_unit(&self) -> bool {
         self.unit().is_some() || self.name().trim_end().ends_with([')', ']'])
     }
@@ -286,7 +288,43 @@ impl Column {
         self.number(0).zip(self.number(self.ranked.checked_sub(1)?))
     }
 
-    fn is_whole(&self) -> bool {
+    pub(crate) fn is_whole(&self) -> bool {
         (0..self.ranked).all(|code| self.number(code).is_some_and(|number| number.fract() == 0.0))
     }
+}
+
+/// Returns the year with which a text such as `2023/24` begins.
+pub(crate) fn leading_year(text: &str) -> Option<i64> {
+    text.trim_start().get(..4)?.parse().ok().filter(|year| (1800..=2200).contains(year))
+}
+
+/// Returns whether a text is a school year or another span of years: `2023/24`, `2020–2024`.
+fn is_year_span(text: &str) -> bool {
+    let Some((first, last)) = text.trim().split_once(['/', '-', '–']) else { return false };
+    let Some(year) = leading_year(first).filter(|_| first.len() == 4) else { return false };
+    match (last.len(), last.parse::<i64>()) {
+        (2, Ok(last)) => last == (year + 1) % 100,
+        (4, Ok(last)) => (year + 1..year + 50).contains(&last),
+        _ => false,
+    }
+}
+
+/// Returns whether a value looks like a total: `Totalt`, `00 Riket`, `Båda könen`, `00+`.
+fn is_total(text: &str) -> bool {
+    let text = text.trim();
+    let after_zeros = text.trim_start_matches('0');
+    let zeros = text.len() - after_zeros.len();
+    let is_open_range = zeros > 0 && after_zeros.starts_with('+');
+    let has_zero_code = zeros > 1
+        && after_zeros.strip_prefix(' ').is_some_and(|name| name.starts_with(char::is_alphabetic));
+    let lower = text.to_lowercase();
+    let mut words = split_words(&lower);
+    let first = words.next().unwrap_or_default();
+    // Capitals after the first word suggest a name, such as `Total Måleri`.
+    let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
+    is_open_range
+        || has_zero_code
+        || TOTAL_VALUES.contains(&lower.as_str())
+        || is_listed(words.last().unwrap_or(first), TOTALS)
+        || (!is_name && (is_listed(first, TOTALS) || is_listed(first, TOTAL_BEGINNINGS)))
 }

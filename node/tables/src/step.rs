@@ -1,26 +1,40 @@
 //! The x-axis of a line chart, in steps of hours, days, months, years or whole numbers.
 //!
-//! Invariants: positions are evenly spaced, so slopes are not distorted. A step without data keeps
-//! its position and is shown as a gap.
+//! Invariants: positions are proportional to time, so slopes are not distorted. Different moments
+//! share a position only if the caller allows longer steps.
 
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::column::Column;
 use crate::date;
+use crate::kind::Kind;
+use crate::limits::CHART_STEP_BYTES_MAX;
+use crate::plan::Counts;
+use crate::role::leading_year;
 
-/// How many of a hundred places must have something: tests of bathing water are of four
-/// months a year, and are compared by year.
+/// Steps are made longer, where allowed, until this many in a hundred have rows. Bathing water is
+/// tested four months a year, and is compared by year.
 const FILLED_PERCENT: usize = 70;
 
-/// What a place of a line is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A series with rows for fewer steps than this in a hundred is irregular, such as a survey every
+/// second or third year. Its empty steps are not missing values.
+const REGULAR_PERCENT: usize = 80;
+
+/// The unit of the axis of a line chart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Step {
-    /// An hour.
+    /// A time of day.
     Hour,
-    /// A day, or so many days.
+    /// A day, or a fixed number of days.
     Day,
-    /// A month, or a quarter.
+    /// A month or a quarter.
     Month,
     /// A year.
     Year,
-    /// A whole number, such as an age, or a year that stands alone.
+    /// A whole number, such as an age, or a year that is written as a number.
     Number,
 }
 
@@ -53,32 +67,127 @@ impl Step {
     }
 }
 
-/// Evenly spaced places from the first moment to the last.
+/// The positions of a column's values on a line.
+pub(crate) struct Axis<'t> {
+    pub(crate) steps: Steps,
+    /// The position of each value that has one.
+    places: Vec<Option<u32>>,
+    /// Labels as the file writes them, for weeks and school years.
+    written: BTreeMap<u32, &'t str>,
+}
+
+impl<'t> Axis<'t> {
+    /// Places the values that are in use; `None` if they have no order in time or number. With
+    /// `steps_max`, dates are joined into longer steps until there are at most that many.
+    pub(crate) fn new(column: &'t Column, used: &Counts, steps_max: Option<usize>) -> Option<Self> {
+        let text = |code: u32| column.values.text(code);
+        let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
+        // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
+        let is_scale = || {
+            column.is_whole()
+                && column.extent().is_some_and(|(_, greatest)| greatest <= 2200.0)
+                && (column.has_years() || used.codes().all(|code| code < column.ranked))
+        };
+        if column.kind() == Kind::Number && !is_scale() {
+            return None;
+        }
+        #[expect(clippy::cast_possible_truncation, reason = "seconds, years and ages")]
+        let moment = |code: u32| match text(code) {
+            text if is_text => leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX),
+            _ => column.number(code).map(|number| number as i64),
+        };
+        let dated: Vec<(u32, i64)> =
+            used.codes().filter_map(|code| Some((code, moment(code)?))).collect();
+        let moments: Vec<i64> = dated.iter().map(|(_, moment)| *moment).collect();
+        if is_text && (moments.len() < used.used || !moments.is_sorted_by(|one, next| one < next)) {
+            return None;
+        }
+        let mut steps = match steps_max {
+            _ if column.kind() != Kind::Date => Steps::by(Step::Number, 1, &moments)?.0,
+            Some(steps_max) => Steps::through(&moments, steps_max)?,
+            None => Steps::exact(&moments)?,
+        };
+        let has_letter = |letters: [char; 4]| {
+            let has = |text: &str| text.len() <= 8 && text.contains(letters);
+            !steps.is_coarser && dated.iter().all(|(code, _)| has(text(*code)))
+        };
+        let keeps_text = is_text || (steps.step == Step::Day && has_letter(['W', 'w', 'V', 'v']));
+        steps.is_quarterly = has_letter(['K', 'k', 'Q', 'q']);
+        let mut places = vec![None; column.values.len() as usize];
+        let mut written = BTreeMap::new();
+        for (code, moment) in dated {
+            let place = u32::try_from(steps.place(moment)).ok()?;
+            *places.get_mut(code as usize)? = Some(place);
+            written.extend(keeps_text.then(|| (place, text(code))));
+        }
+        Some(Self { steps, places, written })
+    }
+
+    pub(crate) fn place(&self, code: u32) -> Option<u32> {
+        self.places.get(code as usize).copied().flatten()
+    }
+
+    pub(crate) fn label(&self, place: u32) -> String {
+        let written = self.written.get(&place);
+        written.map_or_else(|| self.steps.label(place as usize), |text| (*text).to_owned())
+    }
+
+    /// Returns whether a series with rows at so many of the positions is irregular.
+    pub(crate) const fn is_irregular(&self, filled: usize) -> bool {
+        is_irregular(filled, self.steps.places)
+    }
+}
+
+/// Returns whether a series with rows at `filled` of so many positions is irregular.
+pub(crate) const fn is_irregular(filled: usize, places: usize) -> bool {
+    filled.saturating_mul(100) < places.saturating_mul(REGULAR_PERCENT)
+}
+
+/// Evenly spaced positions from the first moment to the last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Steps {
     pub(crate) step: Step,
+    /// The number of parts of a step: 60 for the minutes of an hour, or else 1.
+    parts: i64,
     first: i64,
-    /// How many steps one place is from the next.
+    /// The number of parts from one position to the next.
     stride: i64,
-    pub(crate) places: usize,
-    /// Whether a place may have several of the moments.
+    places: usize,
+    /// Whether a position may have several of the moments.
     pub(crate) is_coarser: bool,
+    is_quarterly: bool,
 }
 
+/// The steps of dates, shortest first.
+const DATE_STEPS: [Step; 4] = [Step::Hour, Step::Day, Step::Month, Step::Year];
+
 impl Steps {
-    /// Finds the places of moments in their order: the finest that are not too many and not
-    /// mostly empty.
-    pub(crate) fn through(moments: &[i64], places_max: usize) -> Option<Self> {
-        let steps = [Step::Hour, Step::Day, Step::Month, Step::Year];
-        let begins =
-            |step: Step| moments.iter().all(|moment| step.begin(step.of(*moment)) == *moment);
-        let own = steps.iter().rposition(|step| begins(*step));
-        let from = own.unwrap_or_default();
+    /// Returns the index of the longest step at whose beginnings all moments lie.
+    fn own_step(moments: &[i64]) -> Option<usize> {
+        let begins = |step: Step| moments.iter().all(|one| step.begin(step.of(*one)) == *one);
+        DATE_STEPS.iter().rposition(|step| begins(*step))
+    }
+
+    /// Gives each of the ascending moments its own position, to the minute.
+    fn exact(moments: &[i64]) -> Option<Self> {
+        let own = Self::own_step(moments).and_then(|index| DATE_STEPS.get(index));
+        let (step, parts) = own.map_or((Step::Hour, 60), |step| (*step, 1));
+        Self::by(step, parts, moments).map(|(steps, _)| steps)
+    }
+
+    /// Finds the shortest steps for ascending moments that are neither too many nor mostly empty.
+    fn through(moments: &[i64], places_max: usize) -> Option<Self> {
+        let own = Self::own_step(moments);
         let mut found = None;
-        for (index, step) in steps.into_iter().enumerate().skip(from) {
-            let Some((mut steps, filled)) = Self::by(step, moments, places_max) else { continue };
-            steps.is_coarser = own != Some(index);
-            found = Some(steps);
+        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(own.unwrap_or_default()) {
+            let (steps, filled) = Self::by(step, 1, moments)?;
+            if steps.places > places_max && step != Step::Year {
+                continue;
+            }
+            if steps.places < 2 && found.is_some() {
+                break;
+            }
+            found = Some(Self { is_coarser: own != Some(index), ..steps });
             if filled * 100 >= steps.places * FILLED_PERCENT {
                 break;
             }
@@ -86,17 +195,12 @@ impl Steps {
         found
     }
 
-    /// Finds the places of whole numbers in their order.
-    pub(crate) fn of_numbers(numbers: &[i64], places_max: usize) -> Option<Self> {
-        Self::by(Step::Number, numbers, places_max).map(|(steps, _)| steps)
-    }
-
-    /// Finds places by a step, and how many of them have something.
-    fn by(step: Step, moments: &[i64], places_max: usize) -> Option<(Self, usize)> {
-        let first = step.of(*moments.first()?);
+    /// Finds the positions for a step, and how many of them have a moment.
+    fn by(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
+        let first = step.of(moments.first()?.checked_mul(parts)?);
         let (mut stride, mut last, mut filled) = (0, first, 1);
         for moment in moments {
-            let number = step.of(*moment);
+            let number = step.of(moment.checked_mul(parts)?);
             if number != last {
                 stride = common(stride, number.checked_sub(last)?);
                 filled += 1;
@@ -104,40 +208,40 @@ impl Steps {
             }
         }
         let stride = stride.max(1);
-        let places = (last.checked_sub(first)? / stride).checked_add(1)?;
-        let places = usize::try_from(places).ok().filter(|places| *places <= places_max)?;
-        Some((Self { step, first, stride, places, is_coarser: false }, filled))
+        let places = usize::try_from((last.checked_sub(first)? / stride).checked_add(1)?).ok()?;
+        let (is_coarser, is_quarterly) = (false, false);
+        Some((Self { step, parts, first, stride, places, is_coarser, is_quarterly }, filled))
     }
 
-    /// Returns the place of a moment, which is one of those it was made for.
-    pub(crate) fn place(&self, moment: i64) -> usize {
-        usize::try_from((self.step.of(moment) - self.first) / self.stride).unwrap_or_default()
+    /// Returns the position of one of the moments that the steps were made for.
+    fn place(&self, moment: i64) -> usize {
+        let number = self.step.of(moment * self.parts);
+        usize::try_from((number - self.first) / self.stride).unwrap_or_default()
     }
 
-    /// Names a place by the moment in which it begins: `2024`, `2024-03`, `2024-K1`,
+    /// Names a position by the moment in which it begins: `2024`, `2024-03`, `2024-K1`,
     /// `2024-03-05`, `2024-03-05 14:00`.
-    pub(crate) fn label(&self, place: usize) -> String {
+    fn label(&self, place: usize) -> String {
         let place = i64::try_from(place).unwrap_or_default();
         let number = self.first + place * self.stride;
-        let moment = self.step.begin(number);
-        let days = moment.div_euclid(86_400);
-        let (year, month, day) = date::year_month_day(days);
+        let moment = self.step.begin(number) / self.parts;
+        let (year, month, day) = date::year_month_day(moment.div_euclid(86_400));
         match self.step {
-            Step::Number | Step::Year => number.to_string(),
-            Step::Month if self.stride == 3 && month % 3 == 1 => {
+            Step::Month | Step::Year if self.is_quarterly => {
                 format!("{year:04}-K{}", month / 3 + 1)
             }
+            Step::Number | Step::Year => number.to_string(),
             Step::Month => format!("{year:04}-{month:02}"),
             Step::Day => format!("{year:04}-{month:02}-{day:02}"),
             Step::Hour => {
-                let hour = moment.rem_euclid(86_400) / 3_600;
-                format!("{year:04}-{month:02}-{day:02} {hour:02}:00")
+                let minutes = moment.rem_euclid(86_400) / 60;
+                format!("{year:04}-{month:02}-{day:02} {:02}:{:02}", minutes / 60, minutes % 60)
             }
         }
     }
 }
 
-/// Returns the greatest number by which both can be divided.
+/// Returns the greatest common divisor.
 const fn common(mut one: i64, mut other: i64) -> i64 {
     while other != 0 {
         (one, other) = (other, one % other);
@@ -165,7 +269,7 @@ mod tests {
             labels(&["2024M01", "2024M02", "2024M04"]),
             ["2024-01", "2024-02", "2024-03", "2024-04"]
         );
-        assert_eq!(labels(&["2023K4", "2024K1", "2024K2"]), ["2023-K4", "2024-K1", "2024-K2"]);
+        assert_eq!(labels(&["2023-10", "2024-01", "2024-04"]), ["2023-10", "2024-01", "2024-04"]);
         assert_eq!(labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
         assert_eq!(
             labels(&["2014-01-01", "2018-01-01", "2026-01-01"]),
@@ -189,11 +293,12 @@ mod tests {
             })
             .collect();
         assert_eq!(labels(&summers.iter().map(String::as_str).collect::<Vec<_>>()).len(), 10);
-        let moments = [0, 400 * 86_400, date::value("9999-12-31", false).unwrap()];
-        assert_eq!(
-            Steps::through(&moments, 400).map(|steps| steps.places),
-            None,
-            "nothing between"
-        );
+    }
+
+    #[test]
+    fn exact_steps_keep_minutes_apart() {
+        let steps = Steps::exact(&[600, 1_200, 4_200]).unwrap();
+        assert_eq!((steps.places, steps.place(4_200), steps.is_coarser), (7, 6, false));
+        assert_eq!(steps.label(6), "1970-01-01 01:10");
     }
 }

@@ -1,1 +1,423 @@
-//! Tests.
+//! Tests of the rule for charts: no arithmetic unless somebody chose or allowed it.
+
+use std::fmt::Write as _;
+
+use dela_tables::schema::{ChartChoice, ColumnRole, Operation, TableSchema};
+use dela_tables::{Chart, Hint, How, Query, Step, Table, Wish, read_with};
+use serde_json::{Value, json};
+
+use super::tables;
+
+fn inferred(text: &str) -> Table {
+    tables(text.as_bytes()).remove(0)
+}
+
+/// Reads a file by a schema in its JSON form.
+fn read_by(text: &str, schema: Value) -> Table {
+    let schema: TableSchema = serde_json::from_value(schema).unwrap();
+    read_with(text.as_bytes(), Hint::default(), &[schema]).unwrap().remove(0)
+}
+
+fn confirmed(text: &str, columns: &[Value]) -> Table {
+    read_by(text, json!({ "status": "confirmed", "columns": columns }))
+}
+
+fn summed(name: &str, summing: &str) -> Value {
+    json!({ "name": name, "role": "measure", "summing": summing })
+}
+
+/// Describes a chart: its operation, measure, axis, fixed columns and values.
+fn describe(chart: Option<Chart>) -> String {
+    let Some(chart) = chart else { return "nothing".to_owned() };
+    let measure = chart.measure.as_deref().unwrap_or("rows");
+    let mut text = format!("{:?} of {measure} along {}", chart.operation, chart.along);
+    for (column, value) in &chart.only {
+        write!(text, ", {column} is {value}").unwrap();
+    }
+    for series in &chart.series {
+        let value = |value: &Option<f64>| value.map_or("–".to_owned(), |value| value.to_string());
+        let values: Vec<String> = series.values.iter().map(value).collect();
+        write!(text, "; {}: {}", series.name.as_deref().unwrap_or("all"), values.join(" "))
+            .unwrap();
+    }
+    text
+}
+
+fn default(table: &Table) -> String {
+    describe(table.default_chart())
+}
+
+fn chart(table: &Table, filters: &[(&str, &str)], wish: &Wish<'_>) -> Option<Chart> {
+    let query = Query::parse(filters.iter().copied()).unwrap();
+    table.chart(&table.matching(&query).unwrap(), wish)
+}
+
+fn along(column: &str) -> Wish<'_> {
+    Wish { along: Some(column), ..Wish::default() }
+}
+
+/// Eight districts with 10 to 17 inhabitants in 2022, and one more in each following year.
+fn districts(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
+    let mut text = "År;Område;Antal\n".to_owned();
+    for year in 2022..2025 {
+        for district in 0..8 {
+            let count = (10 + district + year - 2022).to_string();
+            let count = cell(year, district).unwrap_or(&count);
+            writeln!(text, "{year};Del {district};{count}").unwrap();
+        }
+    }
+    text
+}
+
+/// Twelve invoices of 100 in each of three months, from seven suppliers.
+fn ledger(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
+    let mut text = "Datum;Leverantör;Belopp\n".to_owned();
+    for month in 1..4 {
+        for invoice in 0..12 {
+            let (day, supplier) = (2 + invoice / 8 * 7 * month, invoice % 7);
+            let amount = cell(month, invoice).unwrap_or("100");
+            writeln!(text, "2024-{month:02}-{day:02};Firma {supplier};{amount}").unwrap();
+        }
+    }
+    text
+}
+
+#[test]
+fn an_inferred_table_shows_single_cells_whatever_its_columns_are_called() {
+    for name in ["Antal", "Vattentemperatur", "Belopp (kr)", "Valdeltagande"] {
+        let table = inferred(&districts(|_, _| None).replace("Antal", name));
+        let chart = table.default_chart().unwrap();
+        assert_eq!((chart.operation, chart.by.as_deref()), (Operation::Each, Some("Område")));
+        assert_eq!((chart.series.len(), chart.found, chart.rows), (6, 8, 18), "{name}");
+        assert_eq!(chart.series[0].values, [Some(17.0), Some(18.0), Some(19.0)]);
+    }
+}
+
+#[test]
+fn a_meaning_allows_no_sum_until_it_is_confirmed() {
+    let text = districts(|_, _| None);
+    let columns = [summed("Antal", "within_periods")];
+    let unconfirmed = read_by(&text, json!({ "columns": columns }));
+    assert!(default(&unconfirmed).starts_with("Each of"));
+    assert!(default(&confirmed(&text, &[summed("Antal", "never")])).starts_with("Each of"));
+    assert_eq!(default(&confirmed(&text, &columns)), "Sum of Antal along År; all: 108 116 124");
+}
+
+#[test]
+fn lists_and_ledgers_have_no_default_chart() {
+    assert_eq!(default(&inferred(&ledger(|_, _| None).replacen("100", "90", 1))), "nothing");
+    let list = inferred("Namn;Typ\nA;bad\nB;bad\nC;park\nD;park\nE;bad\n");
+    assert_eq!(default(&list), "nothing");
+    assert_eq!(describe(chart(&list, &[], &along("Typ"))), "Count of rows along Typ; all: 3 2");
+}
+
+#[test]
+fn periods_are_added_only_if_the_measure_allows_it() {
+    let mut text = "Skola;Kön;Läsår;Elever\n".to_owned();
+    for year in ["2023/24", "2024/25"] {
+        for (school, pupils) in [("Ek", 10), ("Al", 20)] {
+            writeln!(text, "{school};flickor;{year};{pupils}\n{school};pojkar;{year};1").unwrap();
+        }
+    }
+    let within = confirmed(&text, &[summed("Elever", "within_periods")]);
+    assert_eq!(default(&within), "Sum of Elever along Skola, Läsår is 2024/25; all: 21 11");
+    let always = confirmed(&text, &[summed("Elever", "always")]);
+    assert_eq!(default(&always), "Sum of Elever along Skola; all: 42 22");
+    let years = chart(&within, &[], &along("Läsår")).unwrap();
+    assert_eq!(
+        (years.labels.join(" "), years.step),
+        ("2023/24 2024/25".into(), Some(Step::Number))
+    );
+}
+
+#[test]
+fn months_in_a_column_of_their_own_are_periods_too() {
+    let mut text = "Månad;År;Plats;Antal\n".to_owned();
+    for (year, month, count) in [(2023, 11, 1), (2023, 12, 2), (2024, 1, 3), (2024, 2, 4)] {
+        writeln!(text, "{month};{year};A;{count}\n{month};{year};B;{}", count * 10).unwrap();
+    }
+    let table = confirmed(&text, &[summed("Antal", "within_periods")]);
+    let places = describe(chart(&table, &[], &along("Plats")));
+    assert_eq!(places, "Each of Antal along Plats, År is 2024, Månad is 2; all: 40 4");
+}
+
+#[test]
+fn days_are_joined_into_months_only_if_the_measure_allows_it() {
+    let text = ledger(|_, _| None);
+    let months = confirmed(&text, &[summed("Belopp", "always")]).default_chart().unwrap();
+    assert_eq!(months.joined_dates, Some(("2024-01-02".into(), "2024-03-23".into())));
+    assert_eq!(describe(Some(months)), "Sum of Belopp along Datum; all: 1200 1200 1200");
+    let days = confirmed(&text, &[summed("Belopp", "within_periods")]).default_chart().unwrap();
+    assert_eq!((days.step, days.labels.len(), days.joined_dates), (Some(Step::Day), 6, None));
+}
+
+#[test]
+fn a_long_series_shows_its_latest_cells_and_counts_the_earlier_ones() {
+    let mut text = "Tid;Totalt antal fall\n".to_owned();
+    for step in 0..1_100 {
+        let (day, hour, minute) = (1 + step / 144, step / 6 % 24, step % 6 * 10);
+        writeln!(text, "2024-03-{day:02} {hour:02}:{minute:02};{step}").unwrap();
+    }
+    let chart = inferred(&text).default_chart().unwrap();
+    assert_eq!((chart.operation, chart.earlier_steps, chart.rows), (Operation::Each, 100, 1_000));
+    assert_eq!((&*chart.labels[0], chart.series[0].values[0]), ("2024-03-01 16:40", Some(100.0)));
+}
+
+#[test]
+fn a_total_is_preferred_and_never_added_to_its_parts() {
+    let mut text = districts(|_, _| None);
+    text.push_str("2022;Provby;108\n2023;Provby;116\n2024;Provby;124\n");
+    let measure = summed("Antal", "always");
+    let table =
+        confirmed(&text, &[measure.clone(), json!({"name": "Område", "totals": ["Provby"]})]);
+    assert_eq!(default(&table), "Each of Antal along År, Område is Provby; all: 108 116 124");
+    let bars = chart(&table, &[], &along("Område")).unwrap();
+    assert_eq!((bars.labels.len(), bars.total_names), (8, vec!["Provby".to_owned()]));
+    let parts = chart(&table, &[("Område__differs", "Provby")], &Wish::default());
+    assert_eq!(describe(parts), "Sum of Antal along År; all: 108 116 124");
+
+    // The publisher forgot to mark it, or nobody has looked.
+    let text = text.replace("Provby", "Kommunen totalt");
+    let expected = "Each of Antal along År, Område is Kommunen totalt; all: 108 116 124";
+    assert_eq!(default(&confirmed(&text, &[measure])), expected);
+    assert_eq!(default(&inferred(&text)), expected);
+}
+
+#[test]
+fn the_total_row_of_a_ledger_is_left_out_of_its_sums() {
+    let text = ledger(|_, _| None).replacen('\n', "\n2024-03-23;Årsbelopp;3600\n", 1);
+    let columns =
+        [summed("Belopp", "always"), json!({"name": "Leverantör", "totals": ["Årsbelopp"]})];
+    let chart = confirmed(&text, &columns).default_chart().unwrap();
+    assert_eq!(chart.totals_left_out, 1);
+    assert_eq!(describe(Some(chart)), "Sum of Belopp along Datum; all: 1200 1200 1200");
+}
+
+#[test]
+fn overlapping_categories_are_fixed() {
+    let columns = [summed("Antal", "always"), json!({ "name": "Område", "never_added": true })];
+    let table = confirmed(&districts(|_, _| None), &columns);
+    assert_eq!(default(&table), "Each of Antal along År, Område is Del 0; all: 10 11 12");
+    let lines = chart(&table, &[], &Wish { by: Some("Område"), ..Wish::default() }).unwrap();
+    assert!(lines.series.iter().all(|line| line.name.is_some()), "no line adds the others");
+}
+
+#[test]
+fn a_declared_total_does_not_allow_adding_the_other_values() {
+    let mut text = "År;Region;Antal\n".to_owned();
+    for year in 2022..2025 {
+        for region in 0..8 {
+            writeln!(text, "{year};R{region};{}", 80 - region).unwrap();
+        }
+    }
+    let columns = [summed("Antal", "within_periods"), json!({"name": "Region", "totals": ["R0"]})];
+    let table = read_by(&text, json!({ "status": "declared", "columns": columns }));
+    let rest = chart(&table, &[("Region__differs", "R0")], &Wish::default());
+    assert_eq!(describe(rest), "Each of Antal along År, Region is R1; all: 79 79 79");
+}
+
+#[test]
+fn each_content_has_its_unit() {
+    let mut text = "År;Innehåll;Värde\n".to_owned();
+    for year in 2022..2025 {
+        writeln!(text, "{year};Folkmängd;{}\n{year};Andel;{}", year - 1000, year - 2000).unwrap();
+    }
+    let units = json!({ "Folkmängd": "personer", "Andel": "procent" });
+    let table = confirmed(&text, &[json!({ "name": "Innehåll", "units": units })]);
+    assert_eq!(table.default_chart().unwrap().unit.as_deref(), Some("personer"));
+    let share = chart(&table, &[("Innehåll", "Andel")], &Wish::default()).unwrap();
+    assert_eq!(share.unit.as_deref(), Some("procent"));
+    let both = chart(&table, &[], &Wish { by: Some("Innehåll"), ..Wish::default() }).unwrap();
+    assert_eq!((both.unit, json!(both.units)), (None, units));
+}
+
+#[test]
+fn a_sum_with_a_missing_part_is_a_gap() {
+    for missing in ["..", ""] {
+        let text = districts(|year, district| (year == 2023 && district == 5).then_some(missing));
+        let chart = confirmed(&text, &[summed("Antal", "within_periods")]).default_chart().unwrap();
+        assert_eq!((chart.rows, chart.rows_without_number, chart.incomplete_sums), (16, 1, 1));
+        assert_eq!(chart.series[0].gaps, [1]);
+        assert_eq!(describe(Some(chart)), "Sum of Antal along År; all: 108 – 124");
+    }
+}
+
+#[test]
+fn a_ledger_skips_a_few_blank_amounts_and_counts_them() {
+    let months = |cell: &'static str, count: u32| {
+        let text = ledger(|month, invoice| (month == 2 && invoice < count).then_some(cell));
+        let chart = confirmed(&text, &[summed("Belopp", "always")]).default_chart().unwrap();
+        (chart.series[0].values[1], chart.rows_without_number)
+    };
+    assert_eq!(months("", 1), (Some(1_100.0), 1));
+    assert_eq!(months("", 2), (None, 2));
+    assert_eq!(months("..", 1), (None, 1));
+}
+
+#[test]
+fn codes_are_not_drawn_as_measures() {
+    let rows = "Ek;410071;12,5\nAl;410233;8,5\nBok;520019;30,5\nLind;527104;2,5\n";
+    for name in ["Projekt", "Objekt"] {
+        let table = inferred(&format!("Skola;{name};Resultat\n{rows}"));
+        assert_eq!(table.columns()[1].proposed_role(), ColumnRole::Code);
+        assert_eq!(default(&table), "Each of Resultat along Skola; all: 30.5 12.5 8.5 2.5");
+    }
+    let code = json!({ "name": "Antal", "role": "code", "summing": "always" });
+    assert_eq!(default(&confirmed(&districts(|_, _| None), &[code])), "nothing");
+}
+
+#[test]
+fn irregular_years_keep_their_distances() {
+    let table = inferred("År;Index\n2008;1,5\n2010;2,5\n2013;..\n2015;3,5\n2018;4,5\n");
+    let chart = table.default_chart().unwrap();
+    assert_eq!((chart.step, &chart.positions), (Some(Step::Year), &vec![0, 2, 5, 7, 10]));
+    assert_eq!((&*chart.labels[2], &chart.series[0].gaps), ("2013", &vec![2]));
+}
+
+#[test]
+fn periods_are_labelled_as_the_file_means_them() {
+    for (periods, labels) in [
+        (["2023K4", "2024K1", "2024K2"], "2023-K4 2024-K1 2024-K2"),
+        (["2023-10", "2024-01", "2024-04"], "2023-10 2024-01 2024-04"),
+        (["2024-W01", "2024-W02", "2024-W03"], "2024-W01 2024-W02 2024-W03"),
+    ] {
+        let [first, second, third] = periods;
+        let table = inferred(&format!("Tid;Antal\n{first};1\n{second};2\n{third};3\n"));
+        assert_eq!(table.default_chart().unwrap().labels.join(" "), labels);
+    }
+}
+
+#[test]
+fn a_line_does_not_join_different_things() {
+    let schools = "Skola;Invigd;Elever\nEk;1961-08-20;310\nAl;1974-08-19;95\nBok;2003-01-07;540\n";
+    assert_eq!(default(&inferred(schools)), "Each of Elever along Skola; all: 540 310 95");
+}
+
+#[test]
+fn a_long_list_shows_its_twenty_largest() {
+    let mut text = "Namn;Antal\n".to_owned();
+    for number in 0..3_000 {
+        writeln!(text, "Namn {number};{}", number * 7 % 3_000).unwrap();
+    }
+    let chart = inferred(&text).default_chart().unwrap();
+    assert_eq!((chart.labels.len(), chart.found), (20, 3_000));
+    assert_eq!(
+        (chart.series[0].values[0], chart.series[0].values[19]),
+        (Some(2999.0), Some(2980.0))
+    );
+}
+
+#[test]
+fn a_reader_may_choose_any_operation() {
+    let table = inferred(&districts(|_, _| None));
+    for (how, expected) in [
+        (How::Sum, "Sum of Antal along År; all: 108 116 124"),
+        (How::Mean, "Mean of Antal along År; all: 13.5 14.5 15.5"),
+        (How::Median, "Median of Antal along År; all: 13.5 14.5 15.5"),
+        (How::Count, "Count of rows along År; all: 8 8 8"),
+    ] {
+        let wish = Wish { how: Some(how), ..Wish::default() };
+        assert_eq!(describe(chart(&table, &[], &wish)), expected);
+    }
+}
+
+#[test]
+fn the_publisher_chooses_the_default_chart_or_none() {
+    let text = districts(|_, _| None);
+    let with = |chart: Value| read_by(&text, json!({ "status": "confirmed", "chart": chart }));
+    let none = with(json!({ "show": "none" }));
+    assert_eq!(default(&none), "nothing");
+    assert!(chart(&none, &[], &along("År")).is_some());
+
+    let mean = json!({ "show": "chosen", "along": "År", "measure": "Antal", "operation": "mean" });
+    assert_eq!(default(&with(mean.clone())), "Mean of Antal along År; all: 13.5 14.5 15.5");
+    let filtered = chart(&with(mean.clone()), &[("Område__in", "Del 0,Del 1")], &Wish::default());
+    assert_eq!(describe(filtered), "Mean of Antal along År; all: 10.5 11.5 12.5");
+    assert_eq!(default(&read_by(&text, json!({ "chart": mean }))), "nothing", "not confirmed");
+
+    let district = |measure: &str, name: &str| {
+        with(json!({"show": "chosen", "along": "År", "measure": measure, "only": {"Område": name}}))
+    };
+    let third = district("Antal", "Del 3");
+    assert_eq!(default(&third), "Each of Antal along År, Område is Del 3; all: 13 14 15");
+    let other = chart(&third, &[("Område", "Del 1")], &Wish::default());
+    assert_eq!(describe(other), "Each of Antal along År, Område is Del 1; all: 11 12 13");
+    assert_eq!(default(&district("Antal", "Del 9")), "nothing");
+    assert_eq!(default(&district("Borta", "Del 3")), "nothing");
+}
+
+#[test]
+fn the_spec_of_a_chart_gives_the_same_chart() {
+    let text = districts(|_, _| None);
+    let table = inferred(&text);
+    let sum = Wish { how: Some(How::Sum), ..Wish::default() };
+    for wish in [Wish::default(), along("Område"), sum, Wish { by: Some("Område"), ..sum }] {
+        let wished = chart(&table, &[], &wish).unwrap();
+        let choice = ChartChoice::Chosen(wished.spec());
+        let chosen = read_by(&text, json!({ "status": "confirmed", "chart": choice }));
+        assert_eq!(chosen.default_chart(), Some(wished));
+    }
+}
+
+#[test]
+fn a_chart_from_another_node_is_checked() {
+    let chart = inferred(&districts(|_, _| None)).default_chart().unwrap();
+    let with = |field: &str, value: Value| {
+        let mut changed = json!(chart);
+        changed[field] = value;
+        serde_json::from_value::<Chart>(changed).unwrap()
+    };
+    assert_eq!(with("from_a_later_version", json!([1])), chart);
+    assert!(chart.is_sound() && !Chart::default().is_sound());
+    for (field, value) in [
+        ("labels", json!(["2022", "2023"])),
+        ("labels", json!(["2022", "2023", "4".repeat(33)])),
+        ("positions", json!([0, 2, 2])),
+        ("step", Value::Null),
+        ("unit", json!("m".repeat(2_000))),
+        ("only", json!(vec![["a", "b"]; 17])),
+        ("measure", Value::Null),
+        ("rows", json!(24)),
+    ] {
+        assert!(!with(field, value).is_sound(), "{field}");
+    }
+    for value in [f64::NAN, f64::INFINITY, f64::MIN] {
+        let mut broken = chart.clone();
+        broken.series[0].values[0] = Some(value);
+        assert!(!broken.is_sound(), "{value}");
+    }
+}
+
+#[test]
+fn roles_are_proposed_unless_they_are_stated() {
+    let mut text = "Nr;Namn;Typ;Kommunkod;Läsår;lat;Medelinkomst\n".to_owned();
+    for row in 1..8 {
+        let (kind, income) = (["grund", "gymnasium"][row % 2], 310_000 + row * 137);
+        writeln!(text, "{row};Skola {row};{kind};0114;2023/24;57,{row};{income}").unwrap();
+    }
+    let roles = |table: &Table| -> Vec<String> {
+        table.columns().iter().map(|column| format!("{:?}", column.proposed_role())).collect()
+    };
+    let expected = "Code Identifier Category Code Time Coordinate Measure";
+    assert_eq!(roles(&inferred(&text)).join(" "), expected);
+    assert_eq!(roles(&confirmed(&text, &[json!({ "name": "Typ", "role": "other" })]))[2], "Other");
+}
+
+#[test]
+fn likely_totals_are_offered() {
+    let totals = [
+        "00 Provland",
+        "00+",
+        "Båda könen",
+        "Kommunen totalt",
+        "Kvinnor och män",
+        "Riket",
+        "Sverige",
+    ];
+    let parts = ["00-04", "80+", "Total Måleri", "Alla Bröd", "Provtele Sverige", "0114 Provby"];
+    let table =
+        inferred(&format!("Grupp;Antal\n{};1\n", [&totals[..], &parts].concat().join(";1\n")));
+    let mut offered = table.columns()[0].likely_totals();
+    offered.sort_unstable();
+    assert_eq!(offered, totals);
+}

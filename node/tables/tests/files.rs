@@ -26,9 +26,9 @@ const FIXTURES: [Expected; 5] = [
 ];
 
 const FIXTURE_PICTURES: [Picture; 4] = [
-    ("andelar.txt", "Count of - along Plats", 0),
+    ("andelar.txt", "nothing", 0),
     ("badplatser.geojson", "nothing", 3),
-    ("befolkning.csv", "Sum of Antal along År", 0),
+    ("befolkning.csv", "Each of Antal along År", 0),
     (
         "flyttningar.px",
         "Each of Flyttningar along period, region is Hela kommunen, typ is Inflyttade",

@@ -1,4 +1,4 @@
-//! Tests of the default chart for typical agency tables.
+//! Tests of summaries and maps of typical agency tables.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ fn table(text: &str) -> (Table, Vec<u32>) {
     (table, rows)
 }
 
-/// Says what a chart shows: how it was counted, of what, along what, and its values.
+/// Describes a summary: its operation, measure, axis, fixed columns and values.
 pub(super) fn told(summary: &Summary<'_>) -> String {
     let name =
         |column: Option<&dela_tables::Column>| column.map_or("-", |one| one.key()).to_owned();
@@ -40,7 +40,7 @@ fn codes_and_years_are_never_measured() {
     // The codes would be the greater numbers.
     let text = "Kommunkod;År;Antal\n1480;2022;5\n1480;2023;6\n1480;2024;7\n\
                 1490;2022;1\n1490;2023;1\n1490;2024;2\n";
-    assert_eq!(shown(text), "Sum of Antal along År; all: 6 7 9");
+    assert_eq!(shown(text), "Each of Antal along År; 1480: 5 6 7; 1490: 1 1 2");
     let (table, rows) = table(text);
     for measure in ["Kommunkod", "År"] {
         let wish = Wish { measure: Some(measure), how: Some(How::Sum), ..Wish::default() };
@@ -62,7 +62,7 @@ fn a_total_is_not_added_to_its_parts() {
     let national =
         "Each of Folkmängd along År, Region is 00 Riket, Kön is Båda könen; all: 100 100 100";
     assert_eq!(shown(&text), national);
-    // Where the reader has filtered the total away, the parts are added.
+    // Where the reader has filtered the total away, each part has its line.
     let (table, rows) = table(&text);
     let rows: Vec<u32> = rows
         .into_iter()
@@ -78,34 +78,31 @@ fn a_total_is_not_added_to_its_parts() {
 }
 
 #[test]
-fn what_does_not_add_up_has_its_middle() {
+fn a_reader_can_choose_the_median() {
     let text = "Plats;Dag;Temp (°C)\nA;2024-06-01;10\nB;2024-06-01;11\nC;2024-06-01;90\n\
                 A;2024-06-02;12\nB;2024-06-02;\nC;2024-06-02;14\nA;2024-06-04;1\nB;2024-06-04;1\nC;2024-06-04;1\n";
     let (table, rows) = table(text);
-    let wish = Wish { by: Some("-"), ..Wish::default() };
+    let wish = Wish { by: Some("-"), how: Some(How::Median), ..Wish::default() };
     let summary = table.summary(&rows, &wish).unwrap();
     // The third is a gap, and no zero.
     assert_eq!(told(&summary), "Median of Temp (°C) along Dag; all: 11 13 – 1");
     assert_eq!((summary.step, summary.rows), (Some(Step::Day), 8));
-    // A mean of each place says little: there are none of these to compare.
-    assert_eq!(
-        shown("Plats;Andel (%)\nA;10\nA;20\nB;30\nB;40\n"),
-        "Count of - along Plats; all: 2 2"
-    );
+    // No column tells the rows of one place apart, and nobody chose an operation.
+    assert_eq!(shown("Plats;Andel (%)\nA;10\nA;20\nB;30\nB;40\n"), "nothing");
 }
 
 #[test]
-fn trips_per_day_are_added_over_stops_and_not_over_months() {
+fn a_readers_sum_of_statistics_stays_within_one_period() {
     let mut text = "Hållplats;Månad;Resor per dygn\n".to_owned();
     for (month, trips) in [("2024-01", 10), ("2024-02", 20), ("2024-03", 30)] {
         writeln!(text, "Torget;{month};{trips}\nHamnen;{month};{}", trips * 2).unwrap();
     }
     assert!(shown(&text).starts_with("Each of Resor per dygn along Månad"));
     let (table, rows) = table(&text);
-    let all = table.summary(&rows, &Wish { by: Some("-"), ..Wish::default() }).unwrap();
+    let sum = Wish { how: Some(How::Sum), ..Wish::default() };
+    let all = table.summary(&rows, &Wish { by: Some("-"), ..sum }).unwrap();
     assert_eq!(told(&all), "Sum of Resor per dygn along Månad; all: 30 60 90");
-    let stops =
-        table.summary(&rows, &Wish { along: Some("Hållplats"), ..Wish::default() }).unwrap();
+    let stops = table.summary(&rows, &Wish { along: Some("Hållplats"), ..sum }).unwrap();
     assert_eq!(
         told(&stops),
         "Each of Resor per dygn along Hållplats, Månad is 2024-03; all: 60 30"

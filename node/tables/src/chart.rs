@@ -1,0 +1,254 @@
+//! A computed chart that can be drawn and captioned without its table.
+//!
+//! Invariants: the JSON form is signed and exchanged between versions, so fields are only added and
+//! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::column::Column;
+use crate::limits::{
+    CHART_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
+    CHART_TEXT_BYTES_MAX,
+};
+use crate::marks::Marks;
+use crate::plan::Counts;
+use crate::schema::{ChartSpec, Operation};
+use crate::sentence::excerpt;
+use crate::step::Step;
+use crate::summary::{How, Wish};
+use crate::table::Table;
+
+/// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
+const VALUE_MAX: f64 = 1e30;
+
+/// A line or bar chart, with everything that its caption must state.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Chart {
+    /// The key of the column along the axis.
+    pub along: String,
+    /// The unit of the axis; `None` for bars.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<Step>,
+    /// The first and the last date in the file, if each step joins several dates. The first and
+    /// the last step may then be incomplete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub joined_dates: Option<(String, String)>,
+    /// The key of the measure; `None` if rows are counted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measure: Option<String>,
+    /// The unit of all values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit: Option<String>,
+    /// The unit of each bar or line by its name, if their units differ.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub units: BTreeMap<String, String>,
+    /// How the rows of one mark became its value.
+    pub operation: Operation,
+    /// The key of the column that has one line for each value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// The keys and values of the columns that are fixed at one value.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub only: Vec<(String, String)>,
+    /// The name of each bar or position: a value of the column, or a period such as `2024-03`.
+    pub labels: Vec<String>,
+    /// The distance of each label from the first, if the dates are irregular. A line then passes
+    /// over labels without a value, except at its gaps. Empty if the labels are evenly spaced.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub positions: Vec<u32>,
+    /// The lines, or the one series of bars.
+    pub series: Vec<ChartSeries>,
+    /// The number of rows that the values come from.
+    pub rows: usize,
+    /// The number of bars or lines that could be shown, which may be more than are.
+    pub found: usize,
+    /// The number of earlier periods that are left out.
+    pub earlier_steps: usize,
+    /// The number of rows that are left out because their measure is missing or odd.
+    pub rows_without_number: usize,
+    /// The number of rows that are left out because they belong to no bar, period or line.
+    pub rows_without_label: usize,
+    /// The number of sums that are gaps because some of their parts are missing.
+    pub incomplete_sums: usize,
+    /// The number of totals that are left out.
+    pub totals_left_out: usize,
+    /// The names of the first of those totals.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub total_names: Vec<String>,
+}
+
+/// A line, or the one series of bars.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ChartSeries {
+    /// Its name; `None` for the only series, and for the line of all others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The value at each label.
+    pub values: Vec<Option<f64>>,
+    /// The indices of the labels that have rows but no value, in ascending order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<usize>,
+}
+
+impl Table {
+    /// Computes a chart of some rows. Returns `None` if there is nothing to compare, if the table
+    /// is not whole, or if the chart would need arithmetic that nobody has chosen or allowed.
+    pub fn chart(&self, rows: &[u32], wish: &Wish<'_>) -> Option<Chart> {
+        Some(Chart::from_marks(&Marks::new(self, rows, wish)?)).filter(Chart::is_sound)
+    }
+
+    /// Computes the default chart of all rows.
+    pub fn default_chart(&self) -> Option<Chart> {
+        let rows: Vec<u32> = (0..u32::try_from(self.rows).ok()?).collect();
+        self.chart(&rows, &Wish::default())
+    }
+}
+
+impl Chart {
+    fn from_marks(marks: &Marks<'_>) -> Self {
+        let plan = &marks.plan;
+        let steps = plan.axis.as_ref().map(|axis| axis.steps);
+        let first = marks.places.first().copied().unwrap_or_default();
+        let positions = marks.places.iter().filter(|_| marks.plan.axis.is_some());
+        let series = marks.names.iter().enumerate().map(|(line, name)| ChartSeries {
+            name: name.map(excerpt),
+            values: marks.values(line),
+            gaps: marks.gaps(line),
+        });
+        let only = plan.only.iter();
+        let (unit, units) = units(marks);
+        Self {
+            along: plan.along.key.clone(),
+            step: steps.map(|steps| match steps.step {
+                Step::Number if plan.is_time && plan.along.has_years() => Step::Year,
+                step => step,
+            }),
+            joined_dates: steps.filter(|steps| steps.is_coarser).and_then(|_| date_range(marks)),
+            measure: marks.measure.map(|measure| measure.key.clone()),
+            unit,
+            units,
+            operation: match marks.how {
+                How::Each => Operation::Each,
+                How::Count => Operation::Count,
+                How::Sum => Operation::Sum,
+                How::Mean => Operation::Mean,
+                How::Median => Operation::Median,
+            },
+            by: plan.by.map(|by| by.key.clone()),
+            only: only
+                .map(|(one, code)| (one.key.clone(), one.values.text(*code).into()))
+                .collect(),
+            labels: marks.labels().iter().map(|label| excerpt(label)).collect(),
+            positions: if marks.is_irregular() {
+                positions.map(|place| place - first).collect()
+            } else {
+                Vec::new()
+            },
+            series: series.collect(),
+            rows: marks.rows(),
+            found: marks.found,
+            earlier_steps: marks.earlier_steps,
+            rows_without_number: marks.rows_without_number(),
+            rows_without_label: marks.rows_without_label,
+            incomplete_sums: marks.incomplete_sums(),
+            totals_left_out: plan.totals.len(),
+            total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(excerpt).collect(),
+        }
+    }
+
+    /// Returns the choice that gives this chart, for a schema.
+    pub fn spec(&self) -> ChartSpec {
+        ChartSpec {
+            along: self.along.clone(),
+            measure: self.measure.clone(),
+            operation: self.operation,
+            by: self.by.clone(),
+            only: self.only.iter().cloned().collect(),
+        }
+    }
+
+    /// Returns whether it is safe to draw: its sizes are within the limits, its parts agree, and
+    /// its numbers are finite. Check this for every chart that comes from another node.
+    pub fn is_sound(&self) -> bool {
+        let labels = self.labels.len();
+        let (labels_max, label_bytes_max, series_max) = match self.step {
+            // A regular line also has labels for its few empty steps.
+            Some(_) => (CHART_STEPS_MAX * 5 / 4, CHART_STEP_BYTES_MAX, CHART_LINES_MAX),
+            None => (CHART_BARS_MAX, CHART_TEXT_BYTES_MAX, 1),
+        };
+        let has_sound_sizes = (2..=labels_max).contains(&labels)
+            && (1..=series_max).contains(&self.series.len())
+            && self.only.len().max(self.total_names.len()) <= CHART_FIXED_MAX
+            && self.units.len() <= CHART_BARS_MAX
+            && self.labels.iter().all(|label| label.len() <= label_bytes_max)
+            && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
+        let has_sound_positions = self.positions.is_empty()
+            || (self.step.is_some()
+                && self.positions.len() == labels
+                && self.positions.is_sorted_by(|one, next| one < next));
+        let has_sound_series = self.series.iter().all(|series| {
+            series.values.len() == labels
+                && series.gaps.is_sorted_by(|one, next| one < next)
+                && series.gaps.iter().all(|gap| series.values.get(*gap) == Some(&None))
+        });
+        let values = || self.series.iter().flat_map(|series| series.values.iter().flatten());
+        // An operation from a later version is read as `Each`, and must not be captioned as one.
+        let has_sound_operation = self.measure.is_none() == (self.operation == Operation::Count)
+            && (self.operation != Operation::Each || self.rows == values().count());
+        has_sound_sizes
+            && has_sound_positions
+            && has_sound_series
+            && has_sound_operation
+            && values().count() > 1
+            && values().all(|value| value.abs() <= VALUE_MAX)
+    }
+
+    /// Returns all its texts but the labels.
+    fn texts(&self) -> impl Iterator<Item = &String> {
+        let pairs = self.only.iter().chain(&self.joined_dates).map(|(one, other)| (one, other));
+        let pairs = pairs.chain(&self.units).flat_map(<[&String; 2]>::from);
+        let names = self.series.iter().filter_map(|series| series.name.as_ref());
+        let columns = [&self.measure, &self.unit, &self.by].into_iter().flatten();
+        columns.chain([&self.along]).chain(pairs).chain(names).chain(&self.total_names)
+    }
+}
+
+/// Returns the unit of all values, or else the unit of each bar or line.
+fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
+    let Some(measure) = marks.measure else { return (None, BTreeMap::new()) };
+    let plan = &marks.plan;
+    let bars = marks.places.iter().filter(|_| plan.axis.is_none());
+    let bars = bars.map(|code| (plan.along, plan.along.values.text(*code)));
+    let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
+    let fixed = plan.only.iter().map(|(column, code)| (*column, column.values.text(*code)));
+    let unit_of = |(column, value): (&Column, &str)| {
+        let units = &column.meaning().units;
+        let unit = units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
+        (!units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
+    };
+    let mut units: BTreeMap<_, _> = bars.chain(lines).filter_map(unit_of).collect();
+    if units.is_empty() {
+        units.extend(fixed.filter_map(unit_of).take(1));
+    }
+    let common = units.values().next().cloned().or_else(|| measure.unit().map(excerpt));
+    if units.values().all(|unit| Some(unit) == common.as_ref()) {
+        return (common.filter(|unit| !unit.is_empty()), BTreeMap::new());
+    }
+    units.retain(|_, unit| !unit.is_empty());
+    (None, units)
+}
+
+/// Returns the first and the last date of the rows of a chart, as the file writes them.
+fn date_range(marks: &Marks<'_>) -> Option<(String, String)> {
+    let along = marks.plan.along;
+    let counts = Counts::new(along, &marks.plan.rows);
+    let dates = || counts.codes().filter(|code| *code < along.ranked);
+    let text = |code: u32| excerpt(along.values.text(code));
+    Some((text(dates().min()?), text(dates().max()?)))
+}

@@ -1,0 +1,270 @@
+//! The columns that group rows in a chart, and how a set of rows is spread over their values.
+
+use core::cmp::Reverse;
+
+use crate::column::Column;
+use crate::kind::Kind;
+use crate::role::leading_year;
+use crate::schema::{ColumnRole, Status};
+use crate::sentence::is_blank;
+
+/// A column whose values group rows.
+pub(super) struct Dimension<'t> {
+    pub(super) index: usize,
+    pub(super) column: &'t Column,
+    pub(super) role: ColumnRole,
+    pub(super) is_time: bool,
+    /// Whether its values state what is measured, so that they cannot be compared.
+    pub(super) is_contents: bool,
+    /// Whether rows with different values may be added, totals aside.
+    pub(super) is_addable: bool,
+    stated_totals: Vec<u32>,
+    likely_totals: Vec<u32>,
+}
+
+impl<'t> Dimension<'t> {
+    /// Describes a column, if it groups rows. `trusts_names` lets a name such as `Indikator` mark
+    /// it as contents.
+    pub(super) fn new(
+        index: usize,
+        column: &'t Column,
+        status: Status,
+        trusts_names: bool,
+    ) -> Option<Self> {
+        let (role, meaning) = (column.proposed_role(), column.meaning());
+        let groups =
+            !matches!(role, ColumnRole::Measure | ColumnRole::Coordinate | ColumnRole::Other);
+        if !groups && !restricts_sums(column) {
+            return None;
+        }
+        let stated: std::collections::BTreeSet<&str> =
+            meaning.totals.iter().map(|total| total.trim()).collect();
+        let codes = 0..if stated.is_empty() { 0 } else { column.values.len() };
+        let is_stated = |code: &u32| stated.contains(column.values.text(*code).trim());
+        // A statistics file that names a total does not promise that the other values are disjoint.
+        let may_overlap = status == Status::Declared && !stated.is_empty();
+        Some(Self {
+            index,
+            column,
+            role,
+            is_time: role == ColumnRole::Time
+                || (role == ColumnRole::Category && column.kind() == Kind::Date),
+            is_contents: !meaning.units.is_empty() || (trusts_names && column.is_named_contents()),
+            is_addable: !meaning.never_added && !may_overlap,
+            stated_totals: codes.filter(is_stated).collect(),
+            likely_totals: column.likely_total_codes(),
+        })
+    }
+
+    pub(super) fn is_text(&self) -> bool {
+        self.column.kind() == Kind::Text
+    }
+
+    /// Returns the totals among some rows: those that are stated, and those that look like a total
+    /// and also equal the sum of the other values.
+    pub(super) fn totals(&self, rows: &[u32], amounts: &Amounts<'_>) -> Vec<u32> {
+        if self.stated_totals.is_empty() && self.likely_totals.is_empty() {
+            return Vec::new();
+        }
+        let counts = Counts::new(self.column, rows);
+        let sums = amounts.sums(self.column, rows);
+        let all: f64 = sums.iter().sum();
+        let adds_up = |code: &u32| {
+            let own = sums.get(*code as usize).copied().unwrap_or_default();
+            // Counties beside their municipalities make the others add up to the total twice, and
+            // withheld parts make them fall short.
+            let ratio = (all - own) / own;
+            let levels = ratio.round();
+            (0.7..=1.0).contains(&ratio)
+                || ((1.0..=3.0).contains(&levels) && (ratio - levels).abs() <= 0.02)
+        };
+        let likely = self.likely_totals.iter().copied().filter(|_| counts.used > 2).filter(adds_up);
+        let totals = self.stated_totals.iter().copied().chain(likely);
+        let mut totals: Vec<u32> = totals.filter(|code| counts.of(*code) > 0).collect();
+        totals.sort_unstable();
+        totals.dedup();
+        totals
+    }
+
+    /// Returns the greatest stated or likely total that has about as many rows as any part.
+    pub(super) fn main_total(&self, rows: &[u32], amounts: &Amounts<'_>) -> Option<u32> {
+        if self.stated_totals.is_empty() && self.likely_totals.is_empty() {
+            return None;
+        }
+        let (counts, sums) = (Counts::new(self.column, rows), amounts.sums(self.column, rows));
+        let size = |code: &u32| sums.get(*code as usize).map_or(0.0, |sum| sum.abs());
+        [&self.stated_totals, &self.likely_totals].into_iter().find_map(|totals| {
+            let common = totals.iter().copied().filter(|code| counts.of(*code) * 2 > counts.most);
+            common.max_by(|one, other| size(one).total_cmp(&size(other)))
+        })
+    }
+
+    /// Chooses the value to fix it at: a total, the latest period, or else the first of the values
+    /// that have the most numbers.
+    pub(super) fn preferred(&self, rows: &[u32], amounts: &Amounts<'_>) -> Option<u32> {
+        let column = self.column;
+        if let Some(total) = self.main_total(rows, amounts) {
+            return Some(total);
+        }
+        let rows: Vec<u32> = rows.iter().copied().filter(|row| amounts.has_number(*row)).collect();
+        let counts = Counts::new(column, &rows);
+        let codes = rows.iter().map(|row| column.code(*row as usize));
+        let mut codes = codes.filter(|code| counts.of(*code) > 0);
+        if !self.is_time {
+            return codes.min_by_key(|code| Reverse(counts.of(*code)));
+        }
+        let is_sorted = matches!(column.kind(), Kind::Date | Kind::Number)
+            || (0..column.ranked).all(|code| leading_year(column.values.text(code)).is_some());
+        if is_sorted { codes.filter(|code| *code < column.ranked).max() } else { codes.next_back() }
+    }
+}
+
+/// Returns whether the stated meaning of a column limits how its rows may be added.
+pub(super) fn restricts_sums(column: &Column) -> bool {
+    let meaning = column.meaning();
+    meaning.never_added
+        || !meaning.totals.is_empty()
+        || !meaning.units.is_empty()
+        || meaning.role.map_or(column.kind() == Kind::Date, |role| role == ColumnRole::Time)
+}
+
+/// The number in each row of a measure. Without a measure, each row counts as one.
+pub(crate) struct Amounts<'t> {
+    pub(crate) measure: Option<&'t Column>,
+    numbers: Vec<f64>,
+}
+
+impl<'t> Amounts<'t> {
+    pub(super) fn new(measure: Option<&'t Column>) -> Self {
+        Self { measure, numbers: measure.map(Column::numbers).unwrap_or_default() }
+    }
+
+    /// Returns the number in a row, or `None` for a missing or odd cell.
+    pub(crate) fn of(&self, row: u32) -> Option<f64> {
+        let Some(measure) = self.measure else { return Some(1.0) };
+        self.numbers.get(measure.code(row as usize) as usize).copied().filter(|one| !one.is_nan())
+    }
+
+    fn has_number(&self, row: u32) -> bool {
+        self.of(row).is_some()
+    }
+
+    /// Returns the sum for each value of a column. These sums guide choices and are never shown.
+    pub(crate) fn sums(&self, column: &Column, rows: &[u32]) -> Vec<f64> {
+        let mut sums = vec![0.0; column.values.len() as usize];
+        for row in rows {
+            if let Some(sum) = sums.get_mut(column.code(*row as usize) as usize) {
+                *sum += self.of(*row).unwrap_or_default();
+            }
+        }
+        sums
+    }
+}
+
+/// The number of rows with each non-blank value of a column.
+pub(crate) struct Counts {
+    rows_with: Vec<usize>,
+    /// The number of values that some row has.
+    pub(crate) used: usize,
+    /// The number of rows with the most common value.
+    pub(crate) most: usize,
+}
+
+impl Counts {
+    pub(crate) fn new(column: &Column, rows: &[u32]) -> Self {
+        let mut rows_with = vec![0; column.values.len() as usize];
+        for row in rows {
+            let code = column.code(*row as usize);
+            if let Some(count) = rows_with.get_mut(code as usize).filter(|_| column.has_label(code))
+            {
+                *count += 1;
+            }
+        }
+        let used = rows_with.iter().filter(|rows| **rows > 0).count();
+        let most = rows_with.iter().copied().max().unwrap_or_default();
+        Self { rows_with, used, most }
+    }
+
+    pub(crate) fn of(&self, code: u32) -> usize {
+        self.rows_with.get(code as usize).copied().unwrap_or_default()
+    }
+
+    /// Returns the values that some row has, in the order of the column.
+    pub(crate) fn codes(&self) -> impl Iterator<Item = u32> {
+        (0..).zip(&self.rows_with).filter(|(_, rows)| **rows > 0).map(|(code, _)| code)
+    }
+
+    /// Returns whether each value has about as many rows, as in a table of statistics.
+    pub(super) fn is_even(&self) -> bool {
+        let least = self.rows_with.iter().copied().filter(|rows| *rows > 0).min();
+        least.is_some_and(|least| self.most * 2 <= least * 3)
+    }
+}
+
+/// Rows, grouped by their values in up to two columns. Rows with a blank there are left out.
+pub(super) struct Groups(Vec<([u32; 2], u32)>);
+
+impl Groups {
+    pub(super) fn new(rows: &[u32], columns: [Option<&Column>; 2]) -> Self {
+        let code = |column: Option<&Column>, row: u32| {
+            let Some(column) = column else { return Some(0) };
+            Some(column.code(row as usize)).filter(|code| column.has_label(*code))
+        };
+        let [first, second] = columns;
+        let keyed =
+            rows.iter().filter_map(|row| Some(([code(first, *row)?, code(second, *row)?], *row)));
+        let mut keyed: Vec<_> = keyed.collect();
+        keyed.sort_unstable();
+        Self(keyed)
+    }
+
+    fn each(&self) -> impl Iterator<Item = &[([u32; 2], u32)]> {
+        self.0.chunk_by(|(one, _), (other, _)| one == other)
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.each().count()
+    }
+
+    pub(super) const fn rows(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns how many groups there would be if they were also grouped by a column.
+    pub(super) fn count_with(&self, column: &Column) -> usize {
+        let values = column.values.len();
+        let mut last_group = vec![usize::MAX; values as usize + 1];
+        let mut count = 0;
+        for (group, rows) in self.each().enumerate() {
+            for (_, row) in rows {
+                let code = column.code(*row as usize).min(values);
+                if let Some(last) = last_group.get_mut(code as usize).filter(|last| **last != group)
+                {
+                    *last = group;
+                    count += 1;
+                }
+            }
+        }
+        count
+    }
+
+    /// Returns whether the rows of some group differ in a column.
+    pub(super) fn differ_in(&self, column: &Column) -> bool {
+        let code = |row: u32| column.code(row as usize);
+        self.0.windows(2).any(|pair| {
+            matches!(pair, [(one, row), (other, next)] if one == other && code(*row) != code(*next))
+        })
+    }
+}
+
+impl Column {
+    /// Returns each ranked value as a number, or as NaN if it is not one.
+    pub(crate) fn numbers(&self) -> Vec<f64> {
+        (0..self.ranked).map(|code| self.number(code).unwrap_or(f64::NAN)).collect()
+    }
+
+    /// Returns whether a value can name a mark, which any value but a blank can.
+    pub(crate) fn has_label(&self, code: u32) -> bool {
+        code < self.ranked || !is_blank(self.values.text(code))
+    }
+}
