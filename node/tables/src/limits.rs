@@ -67,6 +67,10 @@ pub const FOOT_ROWS: usize = 60;
 /// that was never closed.
 pub const CELL_LINES_MAX: usize = 2_000;
 
+/// The most holes of one shape whose outer ring is searched for. Each search visits every point of
+/// the shape. Further holes belong to the preceding outer ring, as most programs write them.
+pub const HOLE_SEARCHES_MAX: usize = 64;
+
 /// The most notes about one table, and findings of one kind: more are not read.
 pub const NOTES_MAX: usize = 30;
 

@@ -5,10 +5,12 @@
 
 mod archive;
 pub(crate) mod delimited;
+mod geometry;
 pub(crate) mod json;
 pub(crate) mod layout;
 pub(crate) mod px;
 mod separated;
+mod shape;
 pub(crate) mod text;
 pub(crate) mod workbook;
 pub(crate) mod zip;

@@ -1,0 +1,154 @@
+//! Writes geometries as GeoJSON, and reports the coordinate system of a table.
+//!
+//! Invariant: coordinates are never converted to another system.
+
+use core::fmt::Write as _;
+use core::ops::Range;
+
+use crate::column::Column;
+use crate::kind::Kind;
+use crate::sentence::{excerpt, say};
+use crate::table::Table;
+use crate::warning::Warning;
+
+/// The name of the column with geometries.
+pub(super) const COLUMN: &str = "geometry";
+
+/// The name of that column if an attribute is called [`COLUMN`].
+pub(super) const OTHER_COLUMN: &str = "geometry_2";
+
+/// Formats a geometry whose coordinates are already JSON.
+pub(super) fn object(kind: &str, coordinates: &str) -> String {
+    format!(r#"{{"type":"{kind}","coordinates":{coordinates}}}"#)
+}
+
+/// Formats a position. Returns `None` if a coordinate is not a finite number.
+pub(super) fn position(x: f64, y: f64, z: Option<f64>) -> Option<String> {
+    let mut text = String::from("[");
+    for number in [x, y].into_iter().chain(z.filter(|z| z.is_finite())) {
+        let comma = if text.len() > 1 { "," } else { "" };
+        // Plain notation can take 300 digits.
+        if number == 0.0 || (1e-7..1e15).contains(&number.abs()) {
+            write!(text, "{comma}{number}").ok()?;
+        } else {
+            write!(text, "{comma}{number:e}").ok()?;
+        }
+    }
+    (x.is_finite() && y.is_finite()).then(|| text + "]")
+}
+
+/// Formats a JSON array. Returns `None` if an item is missing.
+pub(super) fn list(items: impl Iterator<Item = Option<String>>) -> Option<String> {
+    let mut text = String::from("[");
+    for item in items {
+        if text.len() > 1 {
+            text.push(',');
+        }
+        text.push_str(&item?);
+    }
+    Some(text + "]")
+}
+
+/// The coordinate system that a file states.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum System {
+    /// Degrees in WGS 84 or a system within a metre of it. This is also the default.
+    Degrees,
+    /// SWEREF 99 TM or another name for that projection, which maps can show.
+    Mappable(String),
+    Other(String),
+}
+
+impl System {
+    /// Parses a name such as `EPSG:3006`, `urn:ogc:def:crs:EPSG:6.9:3006` or its OGC URL.
+    pub(super) fn from_name(name: &str) -> Self {
+        let code = name.trim_end_matches('/').rsplit([':', '/', '#']).next().unwrap_or(name).trim();
+        let is_epsg = code == name || name.to_ascii_lowercase().contains("epsg");
+        match code.parse::<u32>() {
+            _ if code.eq_ignore_ascii_case("CRS84") || code == "CRS84h" => Self::Degrees,
+            Ok(4326 | 4979 | 4619 | 4258) if is_epsg => Self::Degrees,
+            Ok(code @ (3006 | 5845 | 25833 | 32633)) if is_epsg => {
+                Self::Mappable(format!("EPSG {code}"))
+            }
+            Ok(code) if is_epsg => Self::Other(format!("EPSG {code}")),
+            _ => Self::Other(excerpt(name)),
+        }
+    }
+
+    /// Parses well-known text, as in the `.prj` file of a shapefile.
+    pub(super) fn from_wkt(wkt: &str) -> Self {
+        let name = wkt.split('"').nth(1).unwrap_or(wkt);
+        let key = name.replace(|mark: char| !mark.is_alphanumeric(), "").to_uppercase();
+        let is_usual = ["WGS84", "WGS1984", "SWEREF99", "ETRS89", "ETRS1989", "EUREF89"]
+            .iter()
+            .any(|datum| key.contains(datum));
+        let name = excerpt(&name.replace('_', " "));
+        if is_usual && wkt.trim_start().starts_with("GEOG") {
+            Self::Degrees
+        } else if is_usual && (key.contains("SWEREF99TM") || key.contains("UTMZONE33N")) {
+            Self::Mappable(name)
+        } else {
+            Self::Other(name)
+        }
+    }
+
+    /// Adds a remark or a warning to a table unless its coordinates are ordinary degrees.
+    pub(super) fn record_in(&self, table: &mut Table) {
+        match self {
+            Self::Degrees => check_degrees(table),
+            Self::Mappable(name) => table.note(say(
+                format!("Koordinaterna är i ett annat system än WGS 84: {name}."),
+                format!("The coordinates use {name}, not WGS 84."),
+            )),
+            Self::Other(name) => table.warn(Warning::new(
+                "coordinate-system",
+                say(
+                    format!(
+                        "Koordinaterna är i systemet {name}. Kartan kan bara visa WGS 84 och \
+                         SWEREF 99 TM, så platserna kan saknas eller hamna fel på den."
+                    ),
+                    format!(
+                        "The coordinates use {name}. The map supports only WGS 84 and SWEREF 99 \
+                         TM, so places may be missing from it or misplaced."
+                    ),
+                ),
+            )),
+        }
+    }
+}
+
+/// Warns if coordinates are not degrees with the longitude first.
+fn check_degrees(table: &mut Table) {
+    /// The latitudes and longitudes of northern Europe.
+    const NORTH: [Range<f64>; 2] = [54.0..72.0, 4.0..35.0];
+    let is_geometry = |column: &&Column| column.kind() == Kind::Geometry;
+    let Some(column) = table.columns().iter().find(is_geometry) else { return };
+    let (mut places, mut swapped, mut others) = (0, 0, 0);
+    for (x, y) in column.different().filter_map(first_position) {
+        places += 1;
+        let [latitudes, longitudes] = &NORTH;
+        swapped += usize::from(latitudes.contains(&x) && longitudes.contains(&y));
+        others += usize::from(x.abs() > 180.0 || y.abs() > 90.0);
+    }
+    if others > 0 {
+        let message = say(
+            "Koordinaterna är inte i grader, och filen säger inte i vilket system de är.",
+            "The coordinates are not in degrees, and the file does not specify their coordinate \
+             system.",
+        );
+        table.warn(Warning::new("coordinate-system", message));
+    } else if places > 0 && swapped == places {
+        let message = say(
+            "Koordinaterna verkar stå i fel ordning: longitud ska stå före latitud.",
+            "The coordinates seem to be in the wrong order: longitude must come before latitude.",
+        );
+        table.warn(Warning::new("coordinate-order", message));
+    }
+}
+
+fn first_position(geometry: &str) -> Option<(f64, f64)> {
+    let (_, numbers) = geometry.split_once("\"coordinates\"")?;
+    let numbers = numbers.trim_start_matches(|mark: char| !(mark.is_ascii_digit() || mark == '-'));
+    let mut numbers = numbers.split([',', ']']).map(|number| number.trim().parse().ok());
+    Some((numbers.next()??, numbers.next()??))
+}

@@ -1,0 +1,240 @@
+//! Reads a shapefile as a table: its attributes, and its shapes as GeoJSON.
+//!
+//! Invariant: the shape and the attributes in a row have the same record number.
+
+mod dbf;
+
+use std::io::Cursor;
+
+use shapefile::record::traits::HasXY;
+use shapefile::{Point, PointM, PointZ, PolygonRing, ReadableShape as _, Shape};
+
+use super::geometry::{self, System, list, object};
+use crate::column::Heading;
+use crate::grid::{Grid, Left, Marks};
+use crate::limits::HOLE_SEARCHES_MAX;
+use crate::schema::Status;
+use crate::sentence::{Refusal, is_blank, say};
+use crate::table::Table;
+use crate::warning::Warning;
+
+/// The first bytes of a `.shp` file.
+pub(super) const SIGNATURE: &[u8] = b"\0\0\x27\x0a";
+
+const HEADER_BYTES: usize = 100;
+
+/// How many bytes of GeoJSON one byte of a shape can become.
+const GEOJSON_GROWTH: usize = 4;
+
+/// Reads a `.shp` file with the files of the same name: attributes, projection and encoding.
+pub(crate) fn read(
+    shp: &[u8],
+    dbf: Option<&[u8]>,
+    prj: Option<&[u8]>,
+    cpg: Option<&[u8]>,
+) -> Result<Table, Refusal> {
+    let shapes = records(shp).ok_or_else(|| damaged("shp"))?;
+    let attributes = dbf.map(|dbf| dbf::File::open(dbf).ok_or_else(|| damaged("dbf")));
+    let attributes = attributes.transpose()?.unwrap_or_default();
+    if dbf.is_some() && attributes.records.len() != shapes.len() {
+        return Err(mismatch(shapes.len(), attributes.records.len()));
+    }
+    let foreign = attributes.non_ascii_text();
+    let (text, detected) = attributes.decode(&foreign, cpg);
+    let mut lines = text.split('\n');
+    let mut headings = attributes.headings(&mut lines);
+    let is_taken = headings.iter().any(|heading| heading.name == geometry::COLUMN);
+    let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
+    headings.push(Heading { name: name.to_owned(), ..Heading::default() });
+
+    let bytes = shp.len().saturating_add(dbf.map_or(0, <[u8]>::len));
+    let mut grid = Grid::new(Left::of(bytes.saturating_mul(GEOJSON_GROWTH)));
+    let mut unwritten = 0;
+    for (index, record) in shapes.into_iter().enumerate() {
+        let Some(mut cells) = attributes.cells(index, &mut lines) else { continue };
+        let geometry = geojson(&parse(record).ok_or_else(|| damaged("shp"))?);
+        unwritten += usize::from(geometry.is_none());
+        cells.push(geometry.unwrap_or_default());
+        if !grid.add(cells.iter().map(String::as_str).enumerate()) {
+            break;
+        }
+    }
+    let rows: Vec<usize> = (0..grid.rows).collect();
+    let mut table = Table::new(grid, headings, &rows, Marks::Typed);
+    table.status = Status::Declared;
+    if let Some(detected) = detected {
+        detected.record_in(&mut table);
+    }
+    let prj = prj.map(String::from_utf8_lossy).filter(|prj| !is_blank(prj));
+    let system = prj.map(|prj| System::from_wkt(prj.trim_start_matches('\u{feff}')));
+    system.unwrap_or(System::Degrees).record_in(&mut table);
+    warn_of_gaps(&mut table, dbf.is_some(), unwritten);
+    attributes.warn_of_unread_fields(&mut table);
+    Ok(table)
+}
+
+fn warn_of_gaps(table: &mut Table, has_attributes: bool, unwritten: usize) {
+    if !has_attributes {
+        let message = say(
+            "Filen med attribut (.dbf) saknas, så bara geometrierna visas.",
+            "The attribute file (.dbf) is missing, so only the geometries are shown.",
+        );
+        table.warn(Warning::new("values-left-out", message));
+    }
+    if unwritten > 0 {
+        let message = say(
+            format!("{unwritten} av geometrierna är 3D-ytor eller ogiltiga och visas inte."),
+            format!("{unwritten} of the geometries are 3D surfaces or invalid, and are not shown."),
+        );
+        table.warn(Warning::new("values-left-out", message));
+    }
+}
+
+/// Splits a `.shp` file into the contents of its records.
+fn records(shp: &[u8]) -> Option<Vec<&[u8]>> {
+    let length_at = |bytes: &[u8], at: usize| {
+        let words = u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?);
+        usize::try_from(words).ok()?.checked_mul(2)
+    };
+    let mut rest = shp.get(HEADER_BYTES..length_at(shp, 24)?)?;
+    let mut records = Vec::new();
+    while !rest.is_empty() {
+        let (record, after) = rest.get(8..)?.split_at_checked(length_at(rest, 4)?)?;
+        records.push(record);
+        rest = after;
+    }
+    shp.starts_with(SIGNATURE).then_some(records)
+}
+
+/// Parses one record. Its counts are checked first, because the crate reserves memory by them.
+fn parse(record: &[u8]) -> Option<Shape> {
+    let count = |at: usize| {
+        let count = u32::from_le_bytes(*record.get(at..)?.first_chunk()?);
+        usize::try_from(count).ok().filter(|count| *count <= record.len())
+    };
+    match record.first()? {
+        8 | 18 | 28 => _ = count(36)?,
+        3 | 5 | 13 | 15 | 23 | 25 | 31 => {
+            for index in 0..=count(36)? {
+                count(40 + 4 * index)?;
+            }
+        }
+        _ => {}
+    }
+    Shape::read_from(&mut Cursor::new(record), i32::try_from(record.len()).ok()?).ok()
+}
+
+/// A point of any shape type. Measures are left out, because GeoJSON has no place for them.
+trait Vertex: HasXY {
+    fn height(&self) -> Option<f64> {
+        None
+    }
+
+    fn json(&self) -> Option<String> {
+        geometry::position(self.x(), self.y(), self.height())
+    }
+}
+
+impl Vertex for Point {}
+impl Vertex for PointM {}
+impl Vertex for PointZ {
+    fn height(&self) -> Option<f64> {
+        Some(self.z)
+    }
+}
+
+/// Formats a shape. Returns `None` if GeoJSON cannot express it.
+fn geojson(shape: &Shape) -> Option<String> {
+    match shape {
+        Shape::NullShape => Some(String::new()),
+        Shape::Point(point) => Some(object("Point", &point.json()?)),
+        Shape::PointM(point) => Some(object("Point", &point.json()?)),
+        Shape::PointZ(point) => Some(object("Point", &point.json()?)),
+        Shape::Multipoint(shape) => Some(object("MultiPoint", &path(shape.points())?)),
+        Shape::MultipointM(shape) => Some(object("MultiPoint", &path(shape.points())?)),
+        Shape::MultipointZ(shape) => Some(object("MultiPoint", &path(shape.points())?)),
+        Shape::Polyline(shape) => lines(shape.parts()),
+        Shape::PolylineM(shape) => lines(shape.parts()),
+        Shape::PolylineZ(shape) => lines(shape.parts()),
+        Shape::Polygon(shape) => polygons(shape.rings()),
+        Shape::PolygonM(shape) => polygons(shape.rings()),
+        Shape::PolygonZ(shape) => polygons(shape.rings()),
+        Shape::Multipatch(_) => None,
+    }
+}
+
+fn path(points: &[impl Vertex]) -> Option<String> {
+    list(points.iter().map(Vertex::json))
+}
+
+fn lines(parts: &[Vec<impl Vertex>]) -> Option<String> {
+    Some(match parts {
+        [line] => object("LineString", &path(line)?),
+        _ => object("MultiLineString", &list(parts.iter().map(|line| path(line)))?),
+    })
+}
+
+fn polygons(rings: &[PolygonRing<impl Vertex>]) -> Option<String> {
+    let polygons = group_rings(rings);
+    let mut texts = polygons.iter().map(|rings| list(rings.iter().map(|ring| path(ring))));
+    Some(match polygons.len() {
+        1 => object("Polygon", &texts.next()??),
+        _ => object("MultiPolygon", &list(texts)?),
+    })
+}
+
+/// Puts each hole after the innermost outer ring that contains it. A shapefile may have its rings
+/// in any order. If the search finds none or takes too long, the preceding outer ring is used.
+fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
+    let (mut polygons, mut holes) = (Vec::new(), Vec::new());
+    for ring in rings {
+        match ring {
+            PolygonRing::Outer(points) => polygons.push(vec![points.as_slice()]),
+            PolygonRing::Inner(points) => holes.push((polygons.len().saturating_sub(1), points)),
+        }
+    }
+    let outers: Vec<&[P]> = polygons.iter().flatten().copied().collect();
+    let searches = if outers.len() > 1 { HOLE_SEARCHES_MAX } else { 0 };
+    for (number, (preceding, hole)) in holes.into_iter().enumerate() {
+        let around = outers.iter().enumerate().take(if number < searches { usize::MAX } else { 0 });
+        let around = around.filter(|(_, outer)| contains(outer, hole));
+        let innermost =
+            around.reduce(|best, next| if contains(best.1, next.1) { next } else { best });
+        match polygons.get_mut(innermost.map_or(preceding, |(index, _)| index)) {
+            Some(polygon) if !outers.is_empty() => polygon.push(hole),
+            // Some programs write outer rings anticlockwise.
+            _ => polygons.push(vec![hole]),
+        }
+    }
+    polygons
+}
+
+/// Returns whether a ring contains the middle of another ring's first edge.
+fn contains<P: Vertex>(ring: &[P], other: &[P]) -> bool {
+    let [first, second, ..] = other else { return false };
+    let (x, y) = (first.x().midpoint(second.x()), first.y().midpoint(second.y()));
+    let crosses = |(a, b): &(&P, &P)| {
+        (a.y() > y) != (b.y() > y) && x < a.x() + (y - a.y()) / (b.y() - a.y()) * (b.x() - a.x())
+    };
+    ring.iter().zip(ring.iter().skip(1)).filter(crosses).count() % 2 == 1
+}
+
+fn export_again() -> crate::Sentence {
+    say("Exportera kartlagret på nytt.", "export the layer again")
+}
+
+fn damaged(extension: &str) -> Refusal {
+    let message = say(
+        format!("Shapefilens .{extension}-fil är skadad eller avkortad."),
+        format!("the .{extension} file of the shapefile is damaged or cut off"),
+    );
+    Refusal::with_hint(message, export_again())
+}
+
+fn mismatch(shapes: usize, records: usize) -> Refusal {
+    let message = say(
+        format!("Shapefilen har {shapes} geometrier men {records} rader med attribut."),
+        format!("the shapefile has {shapes} geometries but {records} rows of attributes"),
+    );
+    Refusal::with_hint(message, export_again())
+}
