@@ -60,6 +60,8 @@ mod about;
 mod chart;
 mod column;
 mod date;
+pub mod diff;
+pub mod exchange;
 mod findings;
 mod formula;
 mod grid;

@@ -116,6 +116,22 @@ pub const CHART_AXES_TRIED: usize = 4;
 /// The most distinct values of a column that are searched for totals: all districts of Sweden.
 pub const TOTALS_SEARCHED_MAX: u32 = 10_000;
 
+/// The longest schema file that is imported. A described column takes some 300 bytes, so this
+/// holds thousands.
+pub const SCHEMA_BYTES_MAX: usize = 1024 * 1024;
+
+/// The most bytes that the tables and columns of a schema file may inherit in all. A property at
+/// the top of the file is copied to each column, which would otherwise multiply its size.
+pub const SCHEMA_INHERITED_BYTES_MAX: usize = 4 * SCHEMA_BYTES_MAX;
+
+/// The most rows that are listed in the difference between two editions: more are not read by a
+/// person. The counts cover all rows.
+pub const DIFFERENCE_ROWS_MAX: usize = 200;
+
+/// The most bytes of the cells that are listed in a difference, so that it fits on a page however
+/// wide the table is.
+pub const DIFFERENCE_BYTES_MAX: usize = 256 * 1024;
+
 /// The most conditions of one question, each of which looks at all rows: two for every
 /// column that a page can filter by, and some.
 pub const FILTERS_MAX: usize = 64;

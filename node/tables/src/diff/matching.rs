@@ -1,0 +1,185 @@
+//! Chooses a key, and pairs the rows of two editions by it.
+
+use core::hash::{BuildHasher as _, Hash as _, Hasher as _};
+use std::hash::RandomState;
+
+use hashbrown::HashTable;
+
+use super::Counts;
+use super::cells::{SharedColumn, Side};
+use crate::column::Column;
+use crate::kind::Kind;
+use crate::role::Role;
+use crate::schema::ColumnRole;
+use crate::table::Table;
+
+/// Some of the columns that both editions have.
+type Key<'a> = Vec<&'a SharedColumn<'a>>;
+
+/// How the rows of two editions correspond. Rows are numbered from 0.
+#[derive(Debug, Default)]
+pub(super) struct Matching {
+    /// The names of the key's columns; empty if whole rows were matched.
+    pub(super) key: Vec<String>,
+    /// The old and the new number of each changed row.
+    pub(super) changed: Vec<(usize, usize)>,
+    pub(super) added: Vec<usize>,
+    pub(super) removed: Vec<usize>,
+    unchanged: usize,
+}
+
+impl Matching {
+    /// Matches rows by the best key that is unique in both editions.
+    pub(super) fn find(old: &Table, new: &Table, shared: &[SharedColumn<'_>]) -> Self {
+        if shared.is_empty() {
+            let (added, removed) = ((0..new.rows()).collect(), (0..old.rows()).collect());
+            return Self { added, removed, ..Self::default() };
+        }
+        let by_key = |key: Key<'_>| {
+            let groups = Groups::new(old.rows(), new.rows(), &key);
+            groups.are_unique().then(|| Self {
+                key: key.iter().map(|column| column.new.key().to_owned()).collect(),
+                ..groups.pair(shared)
+            })
+        };
+        let mut declared = [new, old].into_iter().filter_map(|table| primary_key(table, shared));
+        let differences = |one: &Self| one.changed.len() + one.added.len() + one.removed.len();
+        declared
+            .find_map(by_key)
+            .or_else(|| inferred_keys(shared).filter_map(by_key).min_by_key(differences))
+            .unwrap_or_else(|| {
+                let all: Key<'_> = shared.iter().collect();
+                Groups::new(old.rows(), new.rows(), &all).pair(&[])
+            })
+    }
+
+    pub(super) fn counts(&self) -> Counts {
+        Counts {
+            added: self.added.len(),
+            removed: self.removed.len(),
+            changed: self.changed.len(),
+            unchanged: self.unchanged,
+        }
+    }
+}
+
+/// Returns a table's primary key, if it has one and both editions have all its columns.
+fn primary_key<'a>(table: &Table, shared: &'a [SharedColumn<'a>]) -> Option<Key<'a>> {
+    let find = |name: &String| shared.iter().find(|column| column.new.key() == name);
+    table.primary_key.iter().map(find).collect::<Option<Key<'a>>>().filter(|key| !key.is_empty())
+}
+
+/// Proposes keys: all columns that are not measures, and the identifier with the time columns.
+/// The second key finds corrected texts, which the first takes for a removed and an added row.
+fn inferred_keys<'a>(shared: &'a [SharedColumn<'a>]) -> impl Iterator<Item = Key<'a>> {
+    let roles: Vec<_> = shared.iter().map(|column| (column, role(column))).collect();
+    let identifier = roles
+        .iter()
+        .position(|(_, role)| *role == ColumnRole::Identifier)
+        .or_else(|| roles.iter().position(|(_, role)| *role != ColumnRole::Measure));
+    let (mut wide, mut narrow) = (Key::new(), Key::new());
+    for (index, (column, role)) in roles.into_iter().enumerate() {
+        if role != ColumnRole::Measure {
+            wide.push(column);
+        }
+        if role == ColumnRole::Time || identifier == Some(index) {
+            narrow.push(column);
+        }
+    }
+    if narrow.len() == wide.len() {
+        narrow.clear();
+    }
+    [wide, narrow].into_iter().filter(|key| (1..shared.len()).contains(&key.len()))
+}
+
+/// Returns the part that a column has in a key. Coordinates count as measures.
+fn role(column: &SharedColumn<'_>) -> ColumnRole {
+    let editions = [column.new, column.old];
+    match editions.iter().find_map(|column| column.meaning().role) {
+        Some(ColumnRole::Coordinate) => return ColumnRole::Measure,
+        Some(role) => return role,
+        None => {}
+    }
+    let roles = editions.map(Column::role);
+    let both = |kind: Kind| editions.iter().all(|column| column.kind() == kind);
+    if roles.contains(&Role::Time) || both(Kind::Date) {
+        ColumnRole::Time
+    } else if roles.contains(&Role::Measure) || (both(Kind::Number) && roles == [Role::Other; 2]) {
+        ColumnRole::Measure
+    } else {
+        ColumnRole::Other
+    }
+}
+
+/// The rows of both editions, grouped by their values in some columns.
+struct Groups {
+    /// The group of each old row.
+    old: Vec<usize>,
+    new: Vec<usize>,
+    count: usize,
+}
+
+impl Groups {
+    fn new(old_rows: usize, new_rows: usize, key: &[&SharedColumn<'_>]) -> Self {
+        let state = RandomState::new();
+        // The hash, the first row and the number of each group.
+        let mut known = HashTable::<(u64, (Side, usize), usize)>::with_capacity(old_rows);
+        let mut group = |side: Side, row: usize| {
+            let mut hasher = state.build_hasher();
+            for column in key {
+                column.id(side, row).hash(&mut hasher);
+            }
+            let (hash, next) = (hasher.finish(), known.len());
+            let is_same = |(other, first, _): &(u64, (Side, usize), usize)| {
+                *other == hash
+                    && key.iter().all(|column| column.id(first.0, first.1) == column.id(side, row))
+            };
+            let entry = known.entry(hash, is_same, |(hash, _, _)| *hash);
+            entry.or_insert((hash, (side, row), next)).get().2
+        };
+        let old = (0..old_rows).map(|row| group(Side::Old, row)).collect();
+        let new = (0..new_rows).map(|row| group(Side::New, row)).collect();
+        Self { old, new, count: known.len() }
+    }
+
+    /// Returns whether no group has two rows of the same edition.
+    fn are_unique(&self) -> bool {
+        [&self.old, &self.new].iter().all(|groups| {
+            let mut seen = vec![false; self.count];
+            let mut first =
+                |group: &usize| seen.get_mut(*group).map(|seen| !core::mem::replace(seen, true));
+            groups.iter().all(|group| first(group) == Some(true))
+        })
+    }
+
+    /// Pairs the rows of each group in order, and compares each pair in the given columns.
+    fn pair(&self, compared: &[SharedColumn<'_>]) -> Matching {
+        // A linked list of the unpaired old rows of each group.
+        let mut first = vec![None; self.count];
+        let mut next = vec![None; self.old.len()];
+        for (row, (group, next)) in self.old.iter().zip(&mut next).enumerate().rev() {
+            *next = first.get_mut(*group).and_then(|first| first.replace(row));
+        }
+        let mut matching = Matching::default();
+        for (new, group) in self.new.iter().enumerate() {
+            let Some(first) = first.get_mut(*group) else { continue };
+            let Some(old) = *first else {
+                matching.added.push(new);
+                continue;
+            };
+            *first = next.get(old).copied().flatten();
+            if compared.iter().all(|column| column.id(Side::Old, old) == column.id(Side::New, new))
+            {
+                matching.unchanged += 1;
+            } else {
+                matching.changed.push((old, new));
+            }
+        }
+        let is_unpaired = |(row, group): &(usize, &usize)| {
+            first.get(**group).copied().flatten().is_some_and(|first| *row >= first)
+        };
+        matching.removed =
+            self.old.iter().enumerate().filter(is_unpaired).map(|(row, _)| row).collect();
+        matching
+    }
+}

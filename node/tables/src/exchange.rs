@@ -1,0 +1,218 @@
+//! Exports and imports table schemas in standard formats.
+//!
+//! [`export`](fn@export) writes a [Table Schema]. [`import`] reads that, a data resource or
+//! package with a [Table Dialect], and [CSVW].
+//!
+//! Invariants:
+//! - The standard properties of an exported schema describe the table's plain CSV export. Those
+//!   that begin with `dela:` describe the source file and the meaning of the columns.
+//! - Where the two disagree, the standard property applies, and the other is reported.
+//! - A property that affects the data is applied, reported in [`Imported::ignored`], or refused.
+//!
+//! [Table Schema]: https://datapackage.org/standard/table-schema/
+//! [Table Dialect]: https://datapackage.org/standard/table-dialect/
+//! [CSVW]: https://www.w3.org/TR/tabular-metadata/
+
+mod csvw;
+mod dates;
+mod dialect;
+mod export;
+mod extension;
+mod field;
+mod frictionless;
+mod object;
+mod report;
+mod syntax;
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::limits::TABLES_MAX;
+use crate::schema::{ChartChoice, Status, TableSchema};
+use crate::sentence::{Refusal, Sentence, excerpt, say};
+use object::Object;
+use report::Report;
+
+pub use export::export;
+
+/// The contents of a schema file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Imported {
+    /// One confirmed schema for each table, for [`read_with`](crate::read_with).
+    pub tables: Vec<TableSchema>,
+    /// The parts of the file that are not applied, such as constraints and foreign keys.
+    pub ignored: Vec<Sentence>,
+}
+
+/// Reads a Table Schema, a list of them, a data resource or package, or CSVW metadata.
+///
+/// If the file describes several data files, their paths are taken as members of a zip archive.
+pub fn import(bytes: &[u8]) -> Result<Imported, Refusal> {
+    let json = syntax::parse(bytes)?;
+    let mut report = Report::default();
+    let described = describe(&json, &mut report)?;
+    let has_one_file =
+        described.iter().all(|one| Some(&one.path) == described.first().map(|first| &first.path));
+    let mut sources = BTreeSet::new();
+    let mut tables = Vec::new();
+    for table in described {
+        let schema = table.into_schema(has_one_file, &mut report);
+        if !sources.insert(schema.source.clone()) {
+            return Err(same_source(&schema.source));
+        }
+        tables.push(schema);
+    }
+    if tables.is_empty() {
+        return Err(no_schema());
+    }
+    Ok(Imported { tables, ignored: report.into_sentences() })
+}
+
+/// A table in a schema file.
+#[derive(Debug)]
+struct Described {
+    schema: TableSchema,
+    /// The data file that it is in, if that is stated.
+    path: String,
+    /// Its sheet, list or member in that file, if a standard property states it.
+    part: String,
+    place: Sentence,
+}
+
+impl Described {
+    fn new(object: &Object<'_>, schema: TableSchema) -> Self {
+        Self { schema, path: String::new(), part: String::new(), place: object.place.clone() }
+    }
+
+    fn into_schema(self, has_one_file: bool, report: &mut Report) -> TableSchema {
+        let mut schema = TableSchema { status: Status::Confirmed, ..self.schema };
+        let path = if has_one_file { "" } else { self.path.trim_start_matches("./") };
+        let names: Vec<&str> =
+            [path, &self.part].into_iter().filter(|name| !name.is_empty()).collect();
+        if !names.is_empty() {
+            let source = names.join("/");
+            if !schema.source.is_empty() && schema.source != source {
+                report.overridden(&self.place, extension::SOURCE, &excerpt(&source));
+            }
+            schema.source = source;
+        }
+        schema
+    }
+}
+
+/// Detects the format, and reads its tables.
+fn describe(json: &Value, report: &mut Report) -> Result<Vec<Described>, Refusal> {
+    if let Value::Array(list) = json {
+        let tables = tables(list)?;
+        return tables.iter().map(|table| frictionless::table(table, report)).collect();
+    }
+    let root = Object::new(json, say("schemat", "the schema")).map_err(|_| no_schema())?;
+    if root.has("resources") {
+        frictionless::package(&root, report)
+    } else if root.has("tables") || root.has("tableSchema") {
+        csvw::tables(&root, report)
+    } else if root.has("fields") || root.has("schema") || root.has("dialect") {
+        Ok(vec![frictionless::table(&root, report)?])
+    } else {
+        Err(no_schema())
+    }
+}
+
+/// Returns the objects in a list of tables.
+fn tables(list: &[Value]) -> Result<Vec<Object<'_>>, Refusal> {
+    if list.len() > TABLES_MAX {
+        return Err(Refusal::with_hint(
+            say(
+                format!("Schemat beskriver fler än {TABLES_MAX} tabeller."),
+                format!("the schema describes more than {TABLES_MAX} tables"),
+            ),
+            say("Ta bara med filens tabeller.", "keep only the tables of this data file"),
+        ));
+    }
+    let table = |(value, number)| {
+        Object::new(value, say(format!("tabell {number}"), format!("table {number}")))
+    };
+    list.iter().zip(1_usize..).map(table).collect()
+}
+
+/// Checks that the columns have distinct names, and that the key and the chart use them.
+fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal> {
+    let (mut names, mut headers) = (BTreeSet::new(), BTreeSet::new());
+    for column in &schema.columns {
+        let header = column.header.as_ref().unwrap_or(&column.name);
+        if !names.insert(&column.name) {
+            let name = excerpt(&column.name);
+            return Err(object.refuse(
+                &say(
+                    format!("flera kolumner heter ”{name}”"),
+                    format!("several columns are named “{name}”"),
+                ),
+                say("Ge varje kolumn ett eget namn.", "give each column its own name"),
+            ));
+        }
+        if !headers.insert(header) {
+            let header = excerpt(header);
+            return Err(object.refuse(
+                &say(
+                    format!("flera kolumner har rubriken ”{header}”"),
+                    format!("several columns have the header “{header}”"),
+                ),
+                say(
+                    "Beskriv varje kolumn i filen en gång.",
+                    "describe each column of the file once",
+                ),
+            ));
+        }
+    }
+    let mut used: Vec<_> = schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
+    if let ChartChoice::Chosen(chart) = &schema.chart {
+        let columns = [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by);
+        used.extend(columns.chain(chart.only.keys()).map(|name| (extension::CHART, name)));
+    }
+    let Some((property, name)) = used.into_iter().find(|(_, name)| !names.contains(name)) else {
+        return Ok(());
+    };
+    let name = excerpt(name);
+    let known: Vec<&str> = schema.columns.iter().map(|column| column.name.as_str()).collect();
+    let known = excerpt(&known.join(", "));
+    Err(object.refuse(
+        &say(
+            format!("”{property}” nämner ”{name}”, som inte är en kolumn"),
+            format!("“{property}” names “{name}”, which is not a column"),
+        ),
+        say(format!("Kolumnerna är: {known}."), format!("the columns are: {known}")),
+    ))
+}
+
+fn no_schema() -> Refusal {
+    Refusal::with_hint(
+        say("Filen beskriver ingen tabell.", "the file describes no table"),
+        say(
+            "Ett Table Schema har ”fields”, ett datapaket ”resources” och CSVW ”tableSchema”.",
+            "a Table Schema has “fields”, a data package has “resources”, and CSVW has \
+             “tableSchema”",
+        ),
+    )
+}
+
+fn same_source(source: &str) -> Refusal {
+    let source = excerpt(source);
+    let message = if source.is_empty() {
+        say(
+            "Flera scheman anger inte vilken tabell de gäller.",
+            "several schemas do not state which table they describe",
+        )
+    } else {
+        say(
+            format!("Flera scheman gäller tabellen ”{source}”."),
+            format!("several schemas describe the table “{source}”"),
+        )
+    };
+    let hint = say(
+        "Ange varje tabells blad eller fil i ”dela:source”.",
+        "name the sheet or zip member of each table in “dela:source”",
+    );
+    Refusal::with_hint(message, hint)
+}

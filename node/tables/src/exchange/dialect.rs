@@ -1,0 +1,191 @@
+//! Applies a standard dialect, of Table Dialect or CSVW, over the one in `dela:dialect`.
+//!
+//! A property that a file leaves out is inferred, although the standards have defaults.
+
+use encoding_rs::Encoding;
+
+use super::extension::DIALECT;
+use super::object::Object;
+use super::report::Report;
+use crate::limits::HEAD_ROWS;
+use crate::schema::{Dialect, TableSchema};
+use crate::sentence::Refusal;
+
+const INFERRED: (&str, &str) = ("det avgörs av filen", "it is inferred from the file");
+const KEPT: (&str, &str) = ("filen läses utan det", "the file is read without it");
+
+/// The properties that [`apply`] handles in both standards, or that need no handling.
+pub(super) const SHARED: &[&str] = &[
+    "delimiter",
+    "doubleQuote",
+    "escapeChar",
+    "quoteChar",
+    "header",
+    "skipInitialSpace",
+    "skipBlankRows",
+    "lineTerminator",
+    "lineTerminators",
+];
+
+/// Returns the name of an encoding, if the reader supports it.
+pub(super) fn encoding(name: &str) -> Option<String> {
+    /// Names beside those of the WHATWG Encoding Standard, mostly from Python.
+    const OTHERS: [&str; 7] =
+        ["ibm850", "cp850", "mac-roman", "macroman", "latin-1", "utf-8-sig", "utf-32"];
+    let name = name.trim().to_ascii_lowercase().replace("utf-16-", "utf-16");
+    let is_known = Encoding::for_label_no_replacement(name.as_bytes()).is_some()
+        || OTHERS.contains(&name.replace('_', "-").as_str());
+    is_known.then_some(name)
+}
+
+pub(super) fn delimiter(text: &str) -> Option<char> {
+    match text.as_bytes() {
+        b"\\t" => Some('\t'),
+        [b'"' | b'\r' | b'\n'] => None,
+        [byte] => Some(char::from(*byte)),
+        _ => None,
+    }
+}
+
+/// Sets one property, and reports if `dela:dialect` had another value.
+fn set<T: PartialEq>(
+    slot: &mut Option<T>,
+    value: T,
+    object: &Object<'_>,
+    key: &str,
+    report: &mut Report,
+) {
+    if slot.as_ref().is_some_and(|before| *before != value) {
+        report.overridden(&object.place, DIALECT, key);
+    }
+    *slot = Some(value);
+}
+
+/// Applies the property `encoding`.
+pub(super) fn apply_encoding(
+    object: &Object<'_>,
+    dialect: &mut Dialect,
+    report: &mut Report,
+) -> Result<(), Refusal> {
+    match object.text("encoding")?.map(encoding) {
+        Some(Some(name)) => set(&mut dialect.encoding, name, object, "encoding", report),
+        Some(None) => report.unsupported(object, "encoding", INFERRED),
+        None => {}
+    }
+    Ok(())
+}
+
+/// Applies the delimiter and the quoting.
+pub(super) fn apply(
+    object: &Object<'_>,
+    dialect: &mut Dialect,
+    report: &mut Report,
+) -> Result<(), Refusal> {
+    match object.text("delimiter")?.map(delimiter) {
+        Some(Some(mark)) => set(&mut dialect.delimiter, mark, object, "delimiter", report),
+        Some(None) => report.unsupported(object, "delimiter", INFERRED),
+        None => {}
+    }
+    if object.text("quoteChar")?.is_some_and(|mark| mark != "\"") {
+        report.unsupported(object, "quoteChar", KEPT);
+    }
+    let escapes = &mut dialect.backslash_escapes;
+    match (object.text("escapeChar")?, object.flag("doubleQuote")?) {
+        (Some("\\"), _) => set(escapes, true, object, "escapeChar", report),
+        (Some(_), _) => report.unsupported(object, "escapeChar", KEPT),
+        (None, Some(doubles)) => set(escapes, !doubles, object, "doubleQuote", report),
+        (None, None) => {}
+    }
+    if object.flag("skipInitialSpace")? == Some(true) {
+        report.unsupported(object, "skipInitialSpace", INFERRED);
+    }
+    for key in ["lineTerminator", "lineTerminators"] {
+        if object.texts(key)?.iter().flatten().any(|end| !["\n", "\r\n", "\r"].contains(end)) {
+            report.unsupported(object, key, KEPT);
+        }
+    }
+    Ok(())
+}
+
+/// Applies the header rows of a Table Dialect, and the comment rows around them.
+pub(super) fn apply_header_rows(
+    object: &Object<'_>,
+    dialect: &mut Dialect,
+    report: &mut Report,
+) -> Result<(), Refusal> {
+    let comments = object.rows("commentRows")?.unwrap_or_default();
+    let next_after = |row: usize| {
+        comments.iter().fold(row + 1, |next, comment| next + usize::from(*comment == next))
+    };
+    let header = match (object.flag("header")?, object.rows("headerRows")?) {
+        (Some(false), _) => Vec::new(),
+        (_, Some(rows)) => rows,
+        // The header follows the comments, whose number is not known here.
+        _ if comments.is_empty() && object.has("commentChar") => return Ok(()),
+        (None, None) if comments.is_empty() => return Ok(()),
+        (_, None) => vec![next_after(0)],
+    };
+    let last = header.last().copied().unwrap_or(0);
+    let first_row = next_after(last);
+    if comments.iter().any(|row| *row > first_row) {
+        let instead = (
+            "bara rader ovanför tabellens data hoppas över",
+            "only rows above the data are skipped",
+        );
+        report.unsupported(object, "commentRows", instead);
+    }
+    set_rows(object, dialect, header, Some(first_row).filter(|row| *row > last + 1), report);
+    Ok(())
+}
+
+/// Applies `skipRows`, `header` and `headerRowCount` of CSVW.
+pub(super) fn apply_row_counts(
+    object: &Object<'_>,
+    dialect: &mut Dialect,
+    report: &mut Report,
+) -> Result<(), Refusal> {
+    let count = object.count("headerRowCount")?.or(object.flag("header")?.map(usize::from));
+    let skipped = object.count("skipRows")?;
+    if count.is_none() && skipped.is_none() {
+        return Ok(());
+    }
+    let (count, skipped) = (count.unwrap_or(1), skipped.unwrap_or(0));
+    if count > HEAD_ROWS {
+        let (swedish, english) =
+            (format!("högst {HEAD_ROWS} rader"), format!("at most {HEAD_ROWS} rows"));
+        return Err(object.expected("headerRowCount", &swedish, &english));
+    }
+    let header = (skipped + 1..=skipped + count).collect();
+    set_rows(object, dialect, header, (count == 0 && skipped > 0).then_some(skipped + 1), report);
+    Ok(())
+}
+
+/// Sets the header. The rows that `dela:dialect` places below another header no longer apply.
+fn set_rows(
+    object: &Object<'_>,
+    dialect: &mut Dialect,
+    header: Vec<usize>,
+    first_row: Option<usize>,
+    report: &mut Report,
+) {
+    if dialect.header_rows.as_ref().is_some_and(|before| *before != header) {
+        (dialect.unit_row, dialect.first_row) = (None, None);
+    }
+    set(&mut dialect.header_rows, header, object, "header", report);
+    if let Some(row) = first_row {
+        set(&mut dialect.first_row, row, object, "commentRows", report);
+    }
+}
+
+/// Matches the columns of a file without a header by position, as both standards do.
+pub(super) fn match_by_position(schema: &mut TableSchema) {
+    if schema.dialect.header_rows.as_ref().is_some_and(Vec::is_empty) {
+        for (column, number) in schema.columns.iter_mut().zip(1_usize..) {
+            let header = format!("column_{number}");
+            let is_positional = |name: &str| name.starts_with("column_");
+            if !is_positional(column.header.as_ref().unwrap_or(&column.name)) {
+                column.header = Some(header);
+            }
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! Writes a table's schema as a Table Schema.
+//!
+//! Invariant: a field gets a standard type only if every cell of the plain CSV export is valid for
+//! it, missing, or marked as odd. Otherwise it is a string with a `dela:kind`.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Map, Value, json};
+
+use super::extension::{self, properties};
+use super::{dates, field};
+use crate::column::Column;
+use crate::kind::Kind;
+use crate::number;
+use crate::schema::ColumnSchema;
+use crate::sentence::trim;
+use crate::table::Table;
+
+/// Returns a Table Schema that validates the table as [`Csv::Comma`](crate::Csv::Comma) writes it.
+///
+/// [`import`](super::import) reads it back. A column with two plausible readings has the type
+/// `any`, which leaves it unsettled.
+pub fn export(table: &Table) -> Value {
+    let schema = table.schema();
+    let mut written = extension::write_table(&schema);
+    let fields = table.columns().iter().zip(schema.columns).map(|(column, one)| field(column, one));
+    written.insert("fields".to_owned(), fields.collect());
+    written.extend(properties([("primaryKey", json!(schema.primary_key))]));
+    written.into()
+}
+
+fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
+    // Missing and odd values are last in the dictionary.
+    let values: Vec<&str> = column.different().take(column.ranked as usize).collect();
+    let standard = match schema.kind {
+        None => Some(properties([("type", json!("any"))])),
+        Some(Kind::Text) => Some(properties([("type", json!("string"))])),
+        Some(Kind::Number) => numbers(&values, column.writing.decimal_comma),
+        Some(Kind::Date) => dates(&values, column.writing.month_first),
+        Some(Kind::Boolean) => Some(booleans(&values)),
+        // Well-known text has no standard type, and `geojson` rejects shapes that a map can draw.
+        Some(Kind::Code | Kind::Geometry) => None,
+    };
+    let mut written = properties([
+        ("name", json!(schema.name)),
+        ("title", json!(schema.title)),
+        ("description", json!(schema.description)),
+        ("type", json!("string")),
+        ("missingValues", json!(missing_values(column, &schema))),
+    ]);
+    // Nothing is stated twice, so that an edit leaves no contradiction behind.
+    if let Some(standard) = standard {
+        schema.kind = None;
+        schema.decimal_comma.take_if(|_| standard.contains_key("decimalChar"));
+        let format = standard.get("format").and_then(Value::as_str);
+        schema.month_first.take_if(|_| format.and_then(dates::month_first).is_some());
+        written.extend(standard);
+    }
+    written.extend(extension::write_column(&schema));
+    written
+}
+
+/// Lists the texts that stand for a missing value in the export, unless only empty cells do.
+fn missing_values(column: &Column, schema: &ColumnSchema) -> Vec<String> {
+    let declared = schema.missing_values.iter().map(String::as_str);
+    let has_usual = matches!(schema.kind, Some(Kind::Number | Kind::Date | Kind::Boolean));
+    let found = column.different().filter(|value| has_usual && crate::kind::is_missing(value));
+    // Some readers skip the spaces after a delimiter.
+    let all = declared.chain(found).flat_map(|value| [value, value.trim_start()]);
+    let mut seen = BTreeSet::new();
+    let values: Vec<String> = [""]
+        .into_iter()
+        .chain(all)
+        .filter(|value| seen.insert(*value))
+        .map(str::to_owned)
+        .collect();
+    if values.len() > 1 { values } else { Vec::new() }
+}
+
+/// Describes numbers. They are exported with a decimal point, but percentages stand as written.
+fn numbers(values: &[&str], decimal_comma: bool) -> Option<Map<String, Value>> {
+    let is_percentage = |value: &&str| value.ends_with('%');
+    let plain = |value: &str| number::plain(value, decimal_comma);
+    let is_whole = |value: &&str| plain(value).is_some_and(|plain| !plain.contains(['.', 'e']));
+    if !values.iter().any(is_percentage) {
+        let is_integer = !values.is_empty() && values.iter().all(is_whole);
+        return Some(properties([("type", json!(if is_integer { "integer" } else { "number" }))]));
+    }
+    let mark = if decimal_comma { "," } else { "." };
+    let is_standard = |value: &&str| match value.strip_suffix('%') {
+        Some(number) => plain(value)
+            .is_some_and(|plain| plain.replace('.', mark) == trim(number).trim_start_matches('+')),
+        None => !decimal_comma || is_whole(value),
+    };
+    values.iter().all(is_standard).then(|| {
+        properties([
+            ("type", json!("number")),
+            ("bareNumber", json!(false)),
+            ("decimalChar", json!(decimal_comma.then_some(mark))),
+        ])
+    })
+}
+
+/// Describes dates, if all have the same pattern.
+fn dates(values: &[&str], month_first: bool) -> Option<Map<String, Value>> {
+    let first = values.first()?;
+    if values.iter().copied().all(dates::is_year_month) {
+        return Some(properties([("type", json!("yearmonth"))]));
+    }
+    let pattern = dates::pattern_of(first, month_first)?;
+    let has_time = pattern.contains("%H");
+    values
+        .iter()
+        .all(|value| dates::pattern_of(value, month_first).as_ref() == Some(&pattern))
+        .then(|| {
+            properties([
+                ("type", json!(if has_time { "datetime" } else { "date" })),
+                ("format", json!(pattern)),
+            ])
+        })
+}
+
+fn booleans(values: &[&str]) -> Map<String, Value> {
+    let words = values.iter().flat_map(|value| [*value, value.trim_start()]);
+    let (yes, no): (BTreeSet<&str>, BTreeSet<&str>) =
+        words.partition(|word| field::boolean(word) == Some(true));
+    properties([("type", json!("boolean")), ("trueValues", json!(yes)), ("falseValues", json!(no))])
+}

@@ -1,0 +1,159 @@
+//! Applies the standard type, format and missing values of a field to a column.
+//!
+//! Table Schema and CSVW share these rules. The column already has its `dela:` properties, which
+//! the standard ones override.
+
+use super::dates;
+use super::extension::{DATE_ORDER, DECIMAL_CHAR, KIND};
+use super::object::{Object, column_key};
+use super::report::Report;
+use crate::kind::{Kind, Writing, is_missing, rank};
+use crate::schema::{ColumnRole, ColumnSchema};
+use crate::sentence::{Refusal, trim};
+
+const READ_AS_TEXT: (&str, &str) = ("kolumnen läses som text", "the column is read as text");
+
+/// The standard types, as far as they differ here.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Type {
+    /// Not stated, so the type is inferred.
+    Any,
+    /// Text, unless `dela:kind` is more precise.
+    String,
+    /// A number with the role of time.
+    Year,
+    Supported(Kind),
+    /// A type without a counterpart, such as a duration.
+    Unsupported,
+}
+
+/// A column that is being read.
+#[derive(Debug)]
+pub(super) struct Field<'a> {
+    pub(super) column: ColumnSchema,
+    pub(super) report: &'a mut Report,
+}
+
+impl Field<'_> {
+    /// Sets the name, and the header if that is another.
+    pub(super) fn set_name(
+        &mut self,
+        object: &Object<'_>,
+        name: Option<&str>,
+    ) -> Result<(), Refusal> {
+        let name = name.map(column_key).filter(|name| !name.is_empty());
+        let name = name
+            .ok_or_else(|| object.expected("name", "kolumnens namn", "the name of the column"))?;
+        self.column.header.take_if(|header| *header == name || header.is_empty());
+        self.column.name = name;
+        Ok(())
+    }
+
+    /// Sets the type that the property `key` states.
+    pub(super) fn set_type(&mut self, object: &Object<'_>, key: &str, stated: Type) {
+        let kind = match stated {
+            Type::Any => return,
+            Type::String => self.column.kind.unwrap_or(Kind::Text),
+            Type::Year => {
+                self.column.meaning.role.get_or_insert(ColumnRole::Time);
+                Kind::Number
+            }
+            Type::Supported(kind) => kind,
+            Type::Unsupported => {
+                self.report.unsupported(object, key, READ_AS_TEXT);
+                Kind::Text
+            }
+        };
+        if self.column.kind.replace(kind).is_some_and(|before| before != kind) {
+            self.report.overridden(&object.place, KIND, key);
+        }
+    }
+
+    /// Returns whether the column has a kind, after giving it that kind if it had none.
+    pub(super) fn settle_as(&mut self, kind: Kind) -> bool {
+        *self.column.kind.get_or_insert(kind) == kind
+    }
+
+    /// Applies `decimalChar` and `groupChar`.
+    pub(super) fn set_marks(&mut self, object: &Object<'_>) -> Result<(), Refusal> {
+        let inferred = ("tecknet avgörs av filen", "the mark is inferred from the file");
+        let (decimal, group) = (object.text("decimalChar")?, object.text("groupChar")?);
+        if decimal.is_some() && decimal == group {
+            let english = "different marks for decimals and thousands";
+            return Err(object.expected(
+                "groupChar",
+                "olika tecken för decimaler och tusental",
+                english,
+            ));
+        }
+        for (key, mark, is_decimal) in [("groupChar", group, false), ("decimalChar", decimal, true)]
+        {
+            let Some(mark) = mark else { continue };
+            if !self.settle_as(Kind::Number) {
+                self.report.property(object, key);
+            } else if mark == "," || mark == "." {
+                let comma = (mark == ",") == is_decimal;
+                if self.column.decimal_comma.replace(comma) == Some(!comma) {
+                    self.report.overridden(&object.place, DECIMAL_CHAR, key);
+                }
+            } else if is_decimal || !["", "'", "’"].contains(&mark.trim()) {
+                self.report.unsupported(object, key, inferred);
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies the `strptime` pattern that the property `format` of a date states.
+    pub(super) fn set_date_pattern(&mut self, object: &Object<'_>, pattern: &str) {
+        if pattern == "%Y" {
+            self.column.kind = None;
+            self.set_type(object, "format", Type::Year);
+        } else if !dates::is_supported(pattern) {
+            self.report.unsupported(object, "format", READ_AS_TEXT);
+            self.column.kind = Some(Kind::Text);
+        } else if let Some(month_first) = dates::month_first(pattern)
+            && self.column.month_first.replace(month_first) == Some(!month_first)
+        {
+            self.report.overridden(&object.place, DATE_ORDER, "format");
+        }
+    }
+
+    /// Checks the words that the property `key` states for true or for false.
+    pub(super) fn check_booleans(
+        &mut self,
+        object: &Object<'_>,
+        key: &str,
+        words: &[&str],
+        value: bool,
+    ) {
+        let is_known = |word: &&&str| boolean(word) == Some(value);
+        let known = words.iter().filter(is_known).count();
+        if known == words.len() || self.column.kind != Some(Kind::Boolean) {
+            return;
+        }
+        if known == 0 {
+            self.report.unsupported(object, key, READ_AS_TEXT);
+            self.column.kind = Some(Kind::Text);
+        } else {
+            let swedish = "bara ord som ja, nej, true och false läses";
+            let english = "only words such as yes, no, true and false are read";
+            self.report.unsupported(object, key, (swedish, english));
+        }
+    }
+
+    /// Sets the missing values, without those that are missing in this kind of column anyway.
+    pub(super) fn set_missing(&mut self, values: &[&str]) {
+        let has_usual = matches!(self.column.kind, Some(Kind::Number | Kind::Date | Kind::Boolean));
+        let mut seen = std::collections::BTreeSet::new();
+        let is_needed = |value: &&str| {
+            !(value.is_empty() || has_usual && is_missing(value)) && seen.insert(value.to_string())
+        };
+        let values = values.iter().map(|value| trim(value)).filter(is_needed);
+        self.column.missing_values = values.map(str::to_owned).collect();
+    }
+}
+
+/// Returns the truth value of a word such as `Ja`.
+pub(super) fn boolean(word: &str) -> Option<bool> {
+    rank(word, Kind::Boolean, Writing::default()).map(|rank| rank > 0.0)
+}
