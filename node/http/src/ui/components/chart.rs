@@ -18,10 +18,17 @@ use crate::ui::i18n::language::{Language, Localised as _};
 const WIDTH: f64 = 2_000.0;
 const HEIGHT: f64 = 1_000.0;
 
-/// How many labels stand below a chart on a telephone, where more would touch each other, and
-/// how many elsewhere.
-const LABELS_NARROW: usize = 5;
+/// The most labels below a chart.
 const LABELS_MAX: usize = 10;
+
+/// The least width, in ems, at which each set of labels is shown. The style sheet has the same.
+const LABEL_WIDTHS: [f64; 4] = [9.0, 19.0, 32.0, 52.0];
+
+/// The width of a digit or an average letter in a wide font, in ems.
+pub(super) const CHAR_EMS: f64 = 0.64;
+
+/// The most points of an irregular line that each get a dot; more would hide the line.
+const DOTS_MAX: usize = 60;
 
 /// How many lines go across a chart, beside its ground.
 const TICKS_MAX: f64 = 4.0;
@@ -50,7 +57,7 @@ pub(crate) type Mark = (usize, String);
 #[derive(Debug)]
 pub(crate) struct Chart<'a> {
     /// A name for it that is its own on the page.
-    pub(crate) id: &'static str,
+    pub(crate) id: &'a str,
     /// What it shows, as its caption.
     pub(crate) title: &'a str,
     /// What one would see in it.
@@ -63,15 +70,57 @@ pub(crate) struct Chart<'a> {
     pub(crate) series: Vec<Series<'a>>,
 }
 
+/// How the places of a line chart are spread from left to right.
+pub(super) enum Spacing<'a> {
+    /// This many places, evenly. A line breaks at each place without a value.
+    Even(usize),
+    /// Places at ascending `positions`. Each line breaks only at its `gaps`.
+    Irregular { positions: &'a [u32], gaps: Vec<&'a [usize]> },
+}
+
+impl Spacing<'_> {
+    /// Returns how far from the left a place is, from 0 to 1.
+    pub(super) fn at(&self, place: usize) -> f64 {
+        match self {
+            Self::Even(places) => part(place, places.saturating_sub(1)),
+            Self::Irregular { positions, .. } => {
+                let position = |found: Option<&u32>| found.map_or(0, |one| *one as usize);
+                part(position(positions.get(place)), position(positions.last()))
+            }
+        }
+    }
+
+    fn breaks(&self, series: usize, place: usize) -> bool {
+        match self {
+            Self::Even(_) => true,
+            Self::Irregular { gaps, .. } => {
+                gaps.get(series).is_some_and(|gaps| gaps.binary_search(&place).is_ok())
+            }
+        }
+    }
+}
+
+/// The SVG paths of one series.
+pub(super) struct Paths {
+    pub(super) line: String,
+    /// Strokes of no length, which round ends turn into dots.
+    pub(super) dots: String,
+}
+
 impl Chart<'_> {
     /// Draws the values as lines, above zero.
     pub(crate) fn lines(&self) -> Markup {
-        self.lines_above(0.0)
+        self.draw_lines(&self.ticks_above(0.0), &Spacing::Even(self.places()), &html! {})
     }
 
-    /// Draws the values as lines, as near to them as round numbers are.
-    pub(crate) fn near_lines(&self) -> Markup {
-        self.lines_above(if self.is_flat() { self.extent().0 } else { 0.0 })
+    /// Draws the values as lines, with `details` in the caption. The axis starts above zero if the
+    /// lines would otherwise be flat.
+    pub(super) fn near_lines(&self, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+        self.draw_lines(&self.near_ticks(), spacing, details)
+    }
+
+    pub(super) fn near_ticks(&self) -> Ticks {
+        self.ticks_above(if self.is_flat() { self.extent().0 } else { 0.0 })
     }
 
     /// Returns whether hardly anything would be seen of its lines above zero.
@@ -85,29 +134,70 @@ impl Chart<'_> {
         (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max))
     }
 
-    fn lines_above(&self, ground: f64) -> Markup {
+    fn ticks_above(&self, ground: f64) -> Ticks {
         let (least, greatest) = self.extent();
-        let ticks = Ticks::around(least.min(ground), greatest.max(ground), self.is_whole());
-        let last = self.places().saturating_sub(1).max(1);
-        let drawn = self.series.iter().map(|series| {
-            let mut path = String::new();
-            let mut is_line = false;
-            for (place, value) in series.values.iter().enumerate() {
-                if let Some(value) = value {
-                    let (x, y) = (WIDTH * part(place, last), ticks.height(*value));
-                    let command = if is_line { 'L' } else { 'M' };
-                    // One value between gaps is a dot: a line of no length, with round ends.
-                    let is_alone =
-                        !is_line && series.values.get(place + 1).is_none_or(Option::is_none);
-                    let end = if is_alone { "h0" } else { "" };
-                    write!(path, "{command}{x:.0} {y:.0}{end}").ok();
+        Ticks::around(least.min(ground), greatest.max(ground), self.is_whole())
+    }
+
+    fn draw_lines(&self, ticks: &Ticks, spacing: &Spacing<'_>, details: &Markup) -> Markup {
+        let drawn = self.paths(spacing, |at, value| (WIDTH * at, ticks.height(value)));
+        let ends = if self.series.len() > 1 { self.ends(ticks) } else { Vec::new() };
+        self.figure("lines", ticks, &drawn, &ends, details, |place| spacing.at(place))
+    }
+
+    /// Returns the paths of each line. `point` converts a distance from the left and a value to
+    /// coordinates. A value between two gaps gets a dot, as does each value of an irregular line.
+    pub(super) fn paths(
+        &self,
+        spacing: &Spacing<'_>,
+        point: impl Fn(f64, f64) -> (f64, f64),
+    ) -> Vec<Paths> {
+        let paths = self.series.iter().enumerate().map(|(index, series)| {
+            let points = series.values.iter().enumerate();
+            let points = points.filter(|(at, value)| value.is_some() || spacing.breaks(index, *at));
+            let points: Vec<_> =
+                points.map(|(at, value)| value.map(|value| point(spacing.at(at), value))).collect();
+            let has_dots = matches!(spacing, Spacing::Irregular { .. }) && points.len() <= DOTS_MAX;
+            let mut paths = Paths { line: String::new(), dots: String::new() };
+            for run in points.split(Option::is_none) {
+                for (step, (x, y)) in run.iter().flatten().enumerate() {
+                    if run.len() > 1 {
+                        let command = if step == 0 { 'M' } else { 'L' };
+                        write!(paths.line, "{command}{x:.0} {y:.0}").ok();
+                    }
+                    if run.len() == 1 || has_dots {
+                        write!(paths.dots, "M{x:.0} {y:.0}h0").ok();
+                    }
                 }
-                is_line = value.is_some();
             }
-            path
+            paths
         });
-        let ends = if self.series.len() > 1 { self.ends(&ticks) } else { Vec::new() };
-        self.figure("lines", &ticks, &drawn.collect::<Vec<_>>(), &ends, |place| part(place, last))
+        paths.collect()
+    }
+
+    /// Returns the marks that fit an axis of `width` ems without touching, each with its distance
+    /// from the left. The last mark is always among them.
+    pub(super) fn fitting_marks(
+        &self,
+        width: f64,
+        across: impl Fn(usize) -> f64,
+    ) -> Vec<(f64, &str)> {
+        let longest = self.marks.iter().map(|(_, label)| label.chars().count()).max();
+        let label = part(longest.unwrap_or_default(), 1) * CHAR_EMS / width;
+        let mut kept: Vec<(f64, &str)> = Vec::new();
+        for (place, text) in self.marks.iter().rev() {
+            let at = across(*place);
+            // A label at an end lies wholly inside the axis. Leaving room for one everywhere keeps
+            // the labels evenly apart.
+            let fits = kept.last().is_none_or(|(next, _)| {
+                let are_ends = anchor(at) == "start" && anchor(*next) == "end";
+                next - at >= label * if are_ends { 2.0 } else { 1.5 } + 0.5 / width
+            });
+            if fits {
+                kept.push((at, text));
+            }
+        }
+        kept
     }
 
     /// Returns how far down the name of each line stands: where the line ends, or beside it
@@ -154,10 +244,10 @@ impl Chart<'_> {
                 let (wide, high) = (WIDTH * 0.76 * part(1, places), ticks.height(to) - y);
                 write!(path, "M{x:.0} {y:.0}v{high:.0}h{wide:.0}v{:.0}z", -high).ok();
             }
-            path
+            Paths { line: path, dots: String::new() }
         });
-        let drawn: Vec<String> = drawn.collect();
-        self.figure("columns", &ticks, &drawn, &[], |place| {
+        let drawn: Vec<Paths> = drawn.collect();
+        self.figure("columns", &ticks, &drawn, &[], &html! {}, |place| {
             part(place, places) + part(1, places) / 2.0
         })
     }
@@ -176,8 +266,9 @@ impl Chart<'_> {
         &self,
         class: &str,
         ticks: &Ticks,
-        drawn: &[String],
+        drawn: &[Paths],
         ends: &[(usize, f64)],
+        details: &Markup,
         across: impl Fn(usize) -> f64,
     ) -> Markup {
         let name = |part: &str| format!("{}-{part}", self.id);
@@ -191,7 +282,7 @@ impl Chart<'_> {
         let of_series = |index: usize| format!("s{}", index + 1);
         html! {
             figure.chart {
-                figcaption { (self.title) }
+                figcaption { (self.title) (details) }
                 @if self.series.len() > 1 {
                     // Where there is room, names stand at the lines.
                     ul.legend.narrow[!ends.is_empty()] {
@@ -215,7 +306,10 @@ impl Chart<'_> {
                         desc id=(name("said")) { (self.said) }
                         path.rule d=(rules) {}
                         @if ticks.lowest <= 0.0 { path.ground d=(format!("M0 {:.0}h{WIDTH}", ticks.height(0.0))) {} }
-                        @for (index, path) in drawn.iter().enumerate() { path class=(of_series(index)) d=(path) {} }
+                        @for (index, paths) in drawn.iter().enumerate() {
+                            path class=(of_series(index)) d=(paths.line) {}
+                            @if !paths.dots.is_empty() { path class={ (of_series(index)) " dots" } d=(paths.dots) {} }
+                        }
                     }
                     @if !ends.is_empty() {
                         @let longest = self.series.iter().map(|series| brief(series.label).chars().count()).max();
@@ -229,12 +323,20 @@ impl Chart<'_> {
                             }
                         }
                     }
-                    svg.across aria-hidden="true" {
-                        @for (index, (place, label)) in self.marks.iter().rev().enumerate() {
-                            @let at = across(*place);
-                            @let anchor = if at < 0.06 { "start" } else if at > 0.94 { "end" } else { "middle" };
-                            @let is_more = self.marks.len() > LABELS_NARROW && !index.is_multiple_of(2);
-                            text.more[is_more] x=(format!("{:.1}%", at * 100.0)) y="1.1em" text-anchor=(anchor) { (label) }
+                    (self.axis_labels(&across))
+                }
+            }
+        }
+    }
+
+    /// Returns one set of labels for each width. The style sheet shows the set that fits.
+    fn axis_labels(&self, across: &impl Fn(usize) -> f64) -> Markup {
+        html! {
+            div.across aria-hidden="true" {
+                @for width in LABEL_WIDTHS {
+                    svg class=(format!("from-{width}")) {
+                        @for (at, label) in self.fitting_marks(width, across) {
+                            text x=(format!("{:.1}%", at * 100.0)) y="1.1em" text-anchor=(anchor(at)) { (label) }
                         }
                     }
                 }
@@ -243,11 +345,25 @@ impl Chart<'_> {
     }
 }
 
-/// Returns a name, or as much of it as stands beside a line.
+/// Returns the `text-anchor` of a label at a distance from the left, from 0 to 1.
+pub(super) fn anchor(at: f64) -> &'static str {
+    match at {
+        ..0.06 => "start",
+        0.94.. => "end",
+        _ => "middle",
+    }
+}
+
+/// Returns a name, or as much of it as fits beside a line.
 fn brief(name: &str) -> String {
-    match name.char_indices().nth(NAME_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", name.get(..end).unwrap_or_default().trim_end()),
-        None => name.to_owned(),
+    shortened(name, NAME_CHARS_MAX)
+}
+
+/// Returns a text, or its first characters and an ellipsis.
+pub(super) fn shortened(text: &str, chars_max: usize) -> String {
+    match text.char_indices().nth(chars_max) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default().trim_end()),
+        None => text.to_owned(),
     }
 }
 
@@ -272,7 +388,7 @@ pub(crate) fn thinned(marks: Vec<Mark>) -> Vec<Mark> {
 
 /// The lines that go across.
 #[derive(Debug, PartialEq)]
-struct Ticks {
+pub(super) struct Ticks {
     lowest: f64,
     highest: f64,
     step: f64,
@@ -292,7 +408,7 @@ impl Ticks {
         Self { lowest, highest: highest.max(lowest + step), step }
     }
 
-    fn places(&self) -> impl DoubleEndedIterator<Item = f64> {
+    pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = f64> {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
@@ -304,10 +420,15 @@ impl Ticks {
 
     /// Returns how far down in the drawing a value is.
     fn height(&self, value: f64) -> f64 {
-        HEIGHT * (self.highest - value) / (self.highest - self.lowest)
+        HEIGHT * self.depth(value)
     }
 
-    fn label(&self, language: Language, value: f64) -> String {
+    /// Returns how far from the top a value is, from 0 to 1.
+    pub(super) fn depth(&self, value: f64) -> f64 {
+        (self.highest - value) / (self.highest - self.lowest)
+    }
+
+    pub(super) fn label(&self, language: Language, value: f64) -> String {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
@@ -472,7 +593,37 @@ mod tests {
     fn where_nobody_counted_there_is_no_line() {
         let values = vec![None, Some(1.0), Some(2.0), None, None, Some(3.0)];
         let drawn = chart(6, vec![Series { label: "alla", values }]).lines().into_string();
-        assert!(drawn.contains("M400 667L800 333M2000 0h0"), "{drawn}");
+        assert!(drawn.contains(r#"class="s1" d="M400 667L800 333""#), "{drawn}");
+        assert!(drawn.contains(r#"class="s1 dots" d="M2000 0h0""#), "{drawn}");
+    }
+
+    #[test]
+    fn an_irregular_line_breaks_only_at_its_gaps() {
+        let values = vec![Some(1.0), None, Some(2.0), None, Some(3.0)];
+        let spacing = Spacing::Irregular { positions: &[0, 2, 5, 7, 10], gaps: vec![&[3]] };
+        let chart = chart(5, vec![Series { label: "alla", values }]);
+        let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
+        assert_eq!((&*paths.line, &*paths.dots), ("M0 1L5 2", "M0 1h0M5 2h0M10 3h0"));
+    }
+
+    #[test]
+    fn labels_do_not_overlap_at_any_width() {
+        for (places, width) in (2..60).flat_map(|places| LABEL_WIDTHS.map(|width| (places, width)))
+        {
+            let chart = chart(places, Vec::new());
+            let marks = chart.fitting_marks(width, |place| Spacing::Even(places).at(place));
+            assert_eq!(marks[0].1, format!("{places} nov"));
+            let extent = |(at, label): (f64, &str)| {
+                let length = part(label.len(), 1) * CHAR_EMS;
+                let before = [("start", 0.0), ("middle", 0.5), ("end", 1.0)];
+                let (_, before) = before.into_iter().find(|(name, _)| *name == anchor(at)).unwrap();
+                (at * width - length * before, at * width + length * (1.0 - before))
+            };
+            assert!(
+                marks.windows(2).all(|pair| extent(pair[1]).1 < extent(pair[0]).0),
+                "{marks:?}"
+            );
+        }
     }
 
     #[test]

@@ -3,50 +3,63 @@
 //! Invariant: a chart or map is based on all the rows it claims to cover, states how many there
 //! are, and comes with its figures as text.
 
-use core::fmt::Write as _;
+pub(crate) mod caption;
+pub(crate) mod image;
 
-use dela_catalogue::calendar::Day;
-use dela_tables::{Column, How, Role, Series, Step, Summary, Table, Wish};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use caption::Caption;
+use dela_tables::{Chart, How, Role, Table, Wish};
 use maud::{Markup, html};
 
-use super::chart::{Chart, Mark, amount, stretch, thinned};
+use super::chart::{Spacing, stretch};
 use super::layout::Frame;
 use super::{chart, map};
 use crate::api::rows::Question;
-use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::picture as say;
+use crate::url;
 
-/// The parameters that say what a chart shows.
+/// The parameters that choose a chart.
 const PARAMETERS: [&str; 4] = ["_along", "_measure", "_how", "_by"];
 
-/// Stands for no column.
+/// The parameters of the table page that have no effect on its chart.
+const PAGING: [&str; 6] = ["lang", "_after", "_limit", "_sort", "_sort_desc", "_columns"];
+
+/// The parameter value for no column.
 const NONE: &str = "-";
 
-/// How many numbers of a chart stand beside it: the page stays below 100 kB.
+/// The most numbers that are listed below a chart, which keeps the page below 100 kB.
 const NUMBERS_MAX: usize = 800;
 
-/// How many columns are offered in each field of the form.
+/// The most columns that each field of the form offers.
 const OFFERED_MAX: usize = 60;
 
-/// What somebody wants to see, as it stands in the address.
+/// A reader's choice of chart, from the parameters of a URL.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ChartOptions(Vec<(&'static str, String)>);
+pub(crate) struct ChartOptions {
+    choices: Vec<(&'static str, String)>,
+    /// The other parameters, which select the table and its rows.
+    question: Question,
+}
 
 impl ChartOptions {
-    /// Takes it out of a question, which is about rows.
+    /// Removes the chart's parameters from a question about rows.
     pub(crate) fn take(question: &mut Question) -> Self {
         let taken = PARAMETERS.iter().filter_map(|name| Some((*name, question.take(name)?)));
-        Self(taken.filter(|(_, value)| !value.is_empty()).collect())
+        let choices = taken.filter(|(_, value)| !value.is_empty()).collect();
+        Self { choices, question: question.clone() }
     }
 
-    /// Returns its parameters.
+    /// Returns the chart's parameters.
     pub(crate) fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().map(|(name, value)| (*name, value.as_str()))
+        self.choices.iter().map(|(name, value)| (*name, value.as_str()))
     }
 
-    fn wish(&self) -> Wish<'_> {
+    pub(crate) fn wish(&self) -> Wish<'_> {
         let given = |name| self.pairs().find(|(one, _)| *one == name).map(|(_, value)| value);
         let how = match given("_how") {
+            Some("each") => Some(How::Each),
+            Some("count") => Some(How::Count),
             Some("sum") => Some(How::Sum),
             Some("mean") => Some(How::Mean),
             Some("median") => Some(How::Median),
@@ -54,23 +67,38 @@ impl ChartOptions {
         };
         Wish { along: given("_along"), measure: given("_measure"), how, by: given("_by") }
     }
+
+    /// Returns the URL of the chart as an image, given that of its table page.
+    fn download(&self, frame: &Frame, table_page: &str) -> Option<String> {
+        let (dataset, _) = table_page.rsplit_once("/table")?;
+        let number = self.question.table.to_string();
+        let mut pairs = vec![("lang", frame.language.tag())];
+        pairs.extend(self.question.file.as_deref().map(|file| ("_file", file)));
+        pairs.extend((self.question.table > 0).then_some(("_table", number.as_str())));
+        pairs.extend(self.question.asked().filter(|(name, _)| !PAGING.contains(name)));
+        pairs.extend(self.pairs());
+        Some(url::with_query(&format!("{dataset}/chart.svg"), pairs))
+    }
 }
 
-/// Draws a small picture of a whole table: where its rows are, or what they come to.
+/// Draws a whole table: a map of its rows, or else its default chart.
 pub(crate) fn small(frame: &Frame, table: &Table) -> Option<Markup> {
-    let rows = all(table);
+    let rows: Vec<u32> = (0..u32::try_from(table.rows()).unwrap_or(u32::MAX)).collect();
     if let Some(places) = table.places(&rows) {
         return Some(map::places(frame, &places, rows.len()));
     }
-    Some(drawn(frame, &table.summary(&rows, &Wish::default())?))
+    Some(figure(frame, &table.default_chart()?, None))
 }
 
-fn all(table: &Table) -> Vec<u32> {
-    (0..u32::try_from(table.rows()).unwrap_or(u32::MAX)).collect()
+/// Draws a chart with its caption and its numbers, and a link to `download` it as an image. A chart
+/// that is not sound is not drawn.
+pub(crate) fn figure(frame: &Frame, chart: &Chart, download: Option<&str>) -> Markup {
+    let caption = Caption::new(frame.language, chart, None);
+    caption.map(|caption| captioned(frame, &caption, download)).unwrap_or_default()
 }
 
-/// Draws the rows of a table that were asked for, with a form to change what is shown. `kept`
-/// are the fields that the form has to pass on.
+/// Draws the selected rows of a table, with a form to change the chart. `action` is the URL of the
+/// table page, and `kept` has the fields that the form passes on.
 pub(crate) fn of_rows(
     frame: &Frame,
     table: &Table,
@@ -80,178 +108,116 @@ pub(crate) fn of_rows(
     kept: &Markup,
 ) -> Markup {
     let places = table.places(rows);
-    let summary = table.summary(rows, &asked.wish());
+    let chart = table.chart(rows, &asked.wish());
+    let query = asked.question.query().ok();
+    let caption = chart.as_ref().and_then(|it| Caption::new(frame.language, it, query.as_ref()));
+    let can_draw = caption.is_some()
+        || (table.is_whole() && rows.len() > 1 && offered(table, is_axis).next().is_some());
+    let controls = html! {
+        @if can_draw {
+            @if caption.is_none() && !asked.choices.is_empty() { p { (frame.text(say::NO_CHART)) } }
+            (form(frame, table, chart.as_ref(), asked, action, kept))
+        }
+    };
     html! {
-        @if places.is_some() || summary.is_some() {
+        @if places.is_some() || can_draw {
             div.pictures #picture {
                 @if let Some(places) = places {
                     section aria-label=(frame.text(say::MAP)) { (map::places(frame, &places, rows.len())) }
                 }
-                @if let Some(summary) = summary {
-                    section aria-label=(frame.text(say::CHART)) {
-                        (drawn(frame, &summary))
-                        (form(frame, table, &summary, asked, action, kept))
-                    }
+                @match caption {
+                    Some(caption) => section aria-label=(frame.text(say::CHART)) {
+                        (captioned(frame, &caption, asked.download(frame, action).as_deref()))
+                        (controls)
+                    },
+                    None => div { (controls) },
                 }
             }
         }
     }
 }
 
-/// Draws a summary, and says what it is of.
-fn drawn(frame: &Frame, summary: &Summary<'_>) -> Markup {
-    let title = title(frame, summary);
+fn captioned(frame: &Frame, caption: &Caption<'_>, download: Option<&str>) -> Markup {
+    let (title, details) = (caption.title(), caption.details());
+    // A page may have several charts.
+    let mut hasher = DefaultHasher::new();
+    (&title, &details, &caption.chart.labels, download).hash(&mut hasher);
+    let id = format!("chart-{:x}", hasher.finish());
+    let details = html! { p.quiet.rests { (details) } };
     html! {
-        @match summary.step {
-            Some(step) => (lines(frame, summary, step, &title)),
-            None => (bars(frame, summary, &title)),
+        @if caption.chart.step.is_some() {
+            (lines(frame, caption, &id, &title, &details))
+        } @else {
+            (bars(caption, &title, &details))
         }
-        p.quiet.rests { (rests_on(frame, summary)) }
+        @if let Some(download) = download {
+            p.rests { a href=(download) download { (frame.text(say::DOWNLOAD)) } }
+        }
     }
 }
 
-/// Says what is shown: the amounts by month.
-fn title(frame: &Frame, summary: &Summary<'_>) -> String {
-    let measured = measured(frame, summary);
-    // Tables with a column for each year say in their title what is in them.
-    if summary.measure.is_some_and(is_year) {
-        return measured;
-    }
-    let is_quarter = summary.labels.first().is_some_and(|label| label.contains("-K"));
-    let by_column = format!("{} {}", frame.text(say::BY), summary.along.key());
-    let along = match summary.step {
-        Some(Step::Hour) => frame.text(say::BY_HOUR),
-        Some(Step::Day) if summary.is_coarser => frame.text(say::BY_DAY),
-        Some(Step::Month) if is_quarter => frame.text(say::BY_QUARTER),
-        Some(Step::Month) => frame.text(say::BY_MONTH),
-        Some(Step::Year) => frame.text(say::BY_YEAR),
-        Some(Step::Number) if summary.along.role() == Role::Time => frame.text(say::BY_YEAR),
-        _ => &by_column,
-    };
-    let by = summary.by.map(|by| format!(" {} {}", frame.text(say::AND), by.key()));
-    // Where only one value counts, as that of the whole country, it is part of what is shown.
-    let only =
-        summary.only.iter().map(|(_, value)| format!(", {}", crate::ui::public::table::cut(value)));
-    format!("{measured} {along}{}{}", by.unwrap_or_default(), only.collect::<Vec<_>>().concat())
-}
-
-fn is_year(column: &Column) -> bool {
-    column.name().trim().parse().is_ok_and(|year: u32| (1900..2200).contains(&year))
-}
-
-/// Names what is measured. That amounts are added up goes without saying.
-fn measured(frame: &Frame, summary: &Summary<'_>) -> String {
-    let Some(column) = summary.measure else { return frame.text(say::NUMBER_OF_ROWS).to_owned() };
-    let is_new = |unit: &&str| !["antal", "number"].contains(unit) && !column.key().contains(*unit);
-    let unit = column.unit().filter(is_new);
-    let unit = unit.map(|unit| format!(" ({unit})")).unwrap_or_default();
-    let name = format!("{}{unit}", column.key());
-    match summary.how {
-        How::Mean => format!("{} {name}", frame.text(say::MEAN_OF)),
-        How::Median => format!("{} {name}", frame.text(say::MEDIAN_OF)),
-        How::Each | How::Sum | How::Count => name,
-    }
-}
-
-/// Says on how many rows a chart rests, and what it leaves out.
-fn rests_on(frame: &Frame, summary: &Summary<'_>) -> String {
-    let language = frame.language;
-    let count = |count: usize| language.number(u64::try_from(count).unwrap_or(u64::MAX));
-    let rows = crate::ui::public::dataset::files::rows(
-        frame,
-        u64::try_from(summary.rows).unwrap_or(u64::MAX),
-    );
-    let mut said = format!("{} {rows}.", frame.text(say::RESTS_ON));
-    let shown = match summary.step {
-        Some(_) => summary.series.iter().filter(|line| line.name.is_some()).count(),
-        None => summary.labels.len(),
-    };
-    let has_others = shown < summary.series.len();
-    if shown < summary.found && !has_others {
-        let (shown, found) = (count(shown), count(summary.found));
-        let (largest, of) = (frame.text(say::LARGEST), frame.text(say::OF));
-        write!(said, " {largest} {shown} {of} {found}.").ok();
-    }
-    said
-}
-
-/// Returns with how many decimals values are written: some three digits, and none for whole
-/// numbers.
-fn decimals<'a>(series: impl IntoIterator<Item = &'a Series<'a>>) -> usize {
-    let values = series.into_iter().flat_map(|one| one.values.iter().copied().flatten());
-    let (mut greatest, mut is_whole) = (0.0_f64, true);
-    for value in values {
-        greatest = greatest.max(value.abs());
-        is_whole &= value.fract() == 0.0;
-    }
-    match greatest {
-        _ if is_whole => 0,
-        1_000.0.. => 0,
-        10.0.. => 1,
-        1.0.. => 2,
-        _ => 4,
-    }
-}
-
-fn lines(frame: &Frame, summary: &Summary<'_>, step: Step, title: &str) -> Markup {
-    let language = frame.language;
-    let labels: Vec<String> =
-        summary.labels.iter().map(|label| named(language, step, label)).collect();
-    let decimals = decimals(&summary.series);
-    let name = |line: &Series<'_>| match line.name {
-        Some(name) => name.to_owned(),
-        None if summary.by.is_some() => frame.text(say::OTHERS).to_owned(),
-        None => frame.text(say::ALL).to_owned(),
-    };
-    let names: Vec<String> = summary.series.iter().map(name).collect();
-    let said = summary.series.iter().zip(&names).filter_map(|(line, name)| {
-        let known = || {
-            labels.iter().zip(&line.values).filter_map(|(label, value)| Some((label, (*value)?)))
-        };
-        let ((first, from), (last, to)) = (known().next()?, known().next_back()?);
-        let said = chart::from_to(
-            (first, amount(language, from, decimals)),
-            (last, amount(language, to, decimals)),
+/// Prepares the lines of a chart for drawing. `names` has the name of each.
+fn line_chart<'a>(
+    caption: &Caption<'_>,
+    id: &'a str,
+    title: &'a str,
+    names: &'a [String],
+) -> chart::Chart<'a> {
+    let chart = caption.chart;
+    let described = chart.series.iter().zip(names).filter_map(|(line, name)| {
+        let points = || chart.labels.iter().zip(&line.values).filter(|(_, value)| value.is_some());
+        let ((first, from), (last, to)) = (points().next()?, points().next_back()?);
+        let ends = chart::from_to(
+            (&caption.label(first), caption.value(*from)),
+            (&caption.label(last), caption.value(*to)),
         );
-        Some(format!("{name}. {said}"))
+        Some(format!("{name}. {ends}"))
     });
-    let series = summary.series.iter().zip(&names);
+    let series = chart.series.iter().zip(names);
     let series = series.map(|(line, label)| chart::Series { label, values: line.values.clone() });
-    let drawing = Chart {
-        id: "picture",
+    chart::Chart {
+        id,
         title,
-        said: said.collect::<Vec<_>>().join(" "),
-        marks: marks(language, step, &summary.labels),
-        language,
+        said: described.collect::<Vec<_>>().join(" "),
+        marks: caption.marks(),
+        language: caption.language,
         series: series.collect(),
-    };
-    let first = labels.len().saturating_sub(NUMBERS_MAX / names.len().max(1));
+    }
+}
+
+fn spacing(chart: &Chart) -> Spacing<'_> {
+    if chart.positions.is_empty() {
+        return Spacing::Even(chart.labels.len());
+    }
+    let gaps = chart.series.iter().map(|series| series.gaps.as_slice()).collect();
+    Spacing::Irregular { positions: &chart.positions, gaps }
+}
+
+fn lines(frame: &Frame, caption: &Caption<'_>, id: &str, title: &str, details: &Markup) -> Markup {
+    let chart = caption.chart;
+    let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
+    let drawing = line_chart(caption, id, title, &names);
+    let listed = NUMBERS_MAX / names.len().max(1);
     html! {
-        (drawing.near_lines())
+        (drawing.near_lines(&spacing(chart), details))
         @if drawing.is_flat() { p.quiet.rests { (frame.text(say::NOT_FROM_ZERO)) } }
         details {
             summary { (frame.text(say::AS_TABLE)) }
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(say::AS_TABLE)) {
+            @if listed < chart.labels.len() { p.quiet.rests { (frame.text(say::LATEST_LISTED)) } }
+            div.scroll tabindex="0" role="region" aria-label=(format!("{}: {title}", frame.text(say::NUMBERS))) {
                 table.dense {
                     thead {
                         tr {
-                            th scope="col" { (summary.along.key()) }
-                            @for name in &names {
-                                th.number scope="col" { @if names.len() > 1 { (name) } @else { (measured(frame, summary)) } }
-                            }
+                            th scope="col" { (chart.along) }
+                            @for name in &names { th.number scope="col" { (name) } }
                         }
                     }
                     tbody {
-                        @for (place, label) in labels.iter().enumerate().skip(first).rev() {
+                        @for (place, label) in chart.labels.iter().enumerate().rev().take(listed) {
                             tr {
-                                th scope="row" { (label) }
-                                @for line in &summary.series {
-                                    td.number {
-                                        @match line.values.get(place).copied().flatten() {
-                                            Some(value) => (amount(language, value, decimals)),
-                                            None => "–",
-                                        }
-                                    }
+                                th scope="row" { (caption.label(label)) }
+                                @for line in &chart.series {
+                                    td.number { (caption.value(line.values.get(place).copied().flatten())) }
                                 }
                             }
                         }
@@ -262,80 +228,34 @@ fn lines(frame: &Frame, summary: &Summary<'_>, step: Step, title: &str) -> Marku
     }
 }
 
-/// Names a place of a line, as people write it.
-fn named(language: Language, step: Step, label: &str) -> String {
-    let day = |text: &str| Day::parse(text);
-    let name = match step {
-        Step::Number | Step::Year => None,
-        Step::Month => match label.split_once("-K") {
-            Some((year, quarter)) => {
-                let mark = if language == Language::Swedish { 'K' } else { 'Q' };
-                Some(format!("{mark}{quarter} {year}"))
-            }
-            None => day(&format!("{label}-01")).map(|day| day.month(language)),
-        },
-        Step::Day => day(label).map(|day| format!("{} {}", day.short(language), day.year())),
-        Step::Hour => day(label)
-            .map(|day| format!("{} {}", day.short(language), label.get(11..).unwrap_or_default())),
-    };
-    name.unwrap_or_else(|| label.to_owned())
+/// Returns where each bar begins and ends, from 0 to 1. A gap has no length.
+fn bar_ends(chart: &Chart) -> impl Iterator<Item = (f64, f64)> {
+    let values = || chart.series.iter().flat_map(|one| &one.values);
+    let least = values().flatten().copied().fold(0.0, f64::min);
+    let greatest = values().flatten().copied().fold(0.0, f64::max);
+    let part = move |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+    values().map(move |value| (part(0.0), part(value.unwrap_or_default())))
 }
 
-/// How long the year, the month and the day are at the beginning of a label, and what comes
-/// after them where one begins.
-const PERIODS: [(usize, &[&str]); 3] =
-    [(4, &["-01", "-K1", "-01-01"]), (7, &["", "-01"]), (10, &["", " 00:00"])];
-
-/// Chooses the places that have a name below a chart: where years, months or days begin, if
-/// there are some.
-fn marks(language: Language, step: Step, labels: &[String]) -> Vec<Mark> {
-    let places = || labels.iter().enumerate();
-    let day = |label: &str| Day::parse(label);
-    for (end, rests) in PERIODS {
-        let period = |place: usize| labels.get(place).and_then(|label| label.get(..end));
-        let begins = |(place, label): &(usize, &String)| match place.checked_sub(1) {
-            Some(before) => period(before) != period(*place),
-            None => label.get(end..).is_some_and(|rest| rests.contains(&rest)),
-        };
-        let name = |label: &String| match end {
-            4 => label.get(..4).map(str::to_owned),
-            7 => day(&format!("{}-01", label.get(..7)?)).map(|day| day.month(language)),
-            _ => day(label).map(|day| day.short(language)),
-        };
-        let is_finer = matches!(step, Step::Month | Step::Day | Step::Hour);
-        let marks = places().filter(|_| is_finer).filter(begins);
-        let marks: Vec<Mark> =
-            marks.filter_map(|(place, label)| Some((place, name(label)?))).collect();
-        if marks.len() > 2 {
-            return thinned(marks);
-        }
-    }
-    thinned(places().map(|(place, label)| (place, named(language, step, label))).collect())
-}
-
-/// Shows categories with a bar each: a table that can be seen.
-fn bars(frame: &Frame, summary: &Summary<'_>, title: &str) -> Markup {
-    let decimals = decimals(&summary.series);
-    let values = summary.series.iter().flat_map(|one| one.values.iter().copied().flatten());
-    let values: Vec<f64> = values.collect();
-    let least = values.iter().copied().fold(0.0, f64::min);
-    let greatest = values.iter().copied().fold(0.0, f64::max);
-    let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+/// Draws bars as a table with a bar in each row.
+fn bars(caption: &Caption<'_>, title: &str, details: &Markup) -> Markup {
+    let chart = caption.chart;
+    let values = chart.series.iter().flat_map(|one| one.values.iter().copied());
     html! {
         figure.chart {
-            figcaption #picture-title { (title) }
-            table.values.bars aria-labelledby="picture-title" {
+            figcaption { (title) (details) }
+            table.values.bars aria-label=(title) {
                 thead.hidden {
                     tr {
-                        th scope="col" { (summary.along.key()) }
-                        th scope="col" { (measured(frame, summary)) }
+                        th scope="col" { (chart.along) }
+                        th scope="col" { (caption.measured()) }
                     }
                 }
                 tbody {
-                    @for (label, value) in summary.labels.iter().zip(&values) {
+                    @for ((label, value), (from, to)) in chart.labels.iter().zip(values).zip(bar_ends(chart)) {
                         tr {
-                            th scope="row" { (crate::ui::public::table::cut(label)) }
-                            td { (stretch(part(0.0), part(*value))) span { (amount(frame.language, *value, decimals)) } }
+                            th scope="row" { (caption.label(label)) }
+                            td { (stretch(from, to)) span { (caption.value(value)) } }
                         }
                     }
                 }
@@ -344,51 +264,64 @@ fn bars(frame: &Frame, summary: &Summary<'_>, title: &str) -> Markup {
     }
 }
 
-/// The fields that say what is drawn.
+const fn is_axis(role: Role) -> bool {
+    matches!(role, Role::Time | Role::Scale | Role::Category)
+}
+
+/// Returns the columns with a wanted role, as the value and text of an option.
+fn offered(table: &Table, is_wanted: fn(Role) -> bool) -> impl Iterator<Item = (&str, &str)> {
+    let columns = table.columns().iter().filter(move |column| is_wanted(column.role()));
+    columns.take(OFFERED_MAX).map(|column| (column.key(), column.key()))
+}
+
+/// Returns the form that chooses a chart. It starts from the chart that is shown, if any.
 fn form(
     frame: &Frame,
     table: &Table,
-    summary: &Summary<'_>,
+    chart: Option<&Chart>,
     asked: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {
-    let with = |wanted: fn(Role) -> bool| {
-        let columns = table.columns().iter().filter(move |column| wanted(column.role()));
-        columns.take(OFFERED_MAX).map(|column| (column.key(), column.key()))
-    };
-    let key = |column: Option<&Column>| column.map_or(NONE, |column| column.key()).to_owned();
-    let field = |name: &str, label, chosen: &str, choices: Vec<(&str, &str)>| {
+    let field = |name: &str, label, chosen: Option<&str>, choices: Vec<(&str, &str)>| {
         let id = format!("chart{name}");
         html! {
             div {
                 label for=(id) { (frame.text(label)) }
                 select id=(id) name=(name) {
                     @for (value, text) in choices {
-                        option value=(value) selected[value == chosen] { (text) }
+                        option value=(value) selected[Some(value) == chosen] { (text) }
                     }
                 }
             }
         }
     };
-    let along = with(|role| matches!(role, Role::Time | Role::Scale | Role::Category)).collect();
+    let wish = asked.wish();
+    let (along, measure, by) = chart.map_or((wish.along, wish.measure, wish.by), |chart| {
+        (Some(chart.along.as_str()), chart.measure.as_deref(), chart.by.as_deref())
+    });
     let measures = [(NONE, frame.text(say::NUMBER_OF_ROWS))].into_iter();
-    let measures = measures.chain(with(|role| role == Role::Measure)).collect();
+    let measures = measures.chain(offered(table, |role| role == Role::Measure)).collect();
     let lines = [(NONE, frame.text(say::NO_LINES))].into_iter();
-    let lines = lines.chain(with(|role| role == Role::Category)).collect();
-    let how = asked.pairs().find(|(name, _)| *name == "_how").map_or("", |(_, how)| how);
-    let ways =
-        [("", say::WHAT_FITS), ("sum", say::SUM), ("mean", say::MEAN), ("median", say::MEDIAN)];
+    let lines = lines.chain(offered(table, |role| role == Role::Category)).collect();
+    let how = asked.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
+    let ways = [
+        ("", say::WHAT_FITS),
+        ("each", say::EACH),
+        ("sum", say::SUM),
+        ("mean", say::MEAN),
+        ("median", say::MEDIAN),
+    ];
     let ways = ways.map(|(value, name)| (value, frame.text(name))).into();
     html! {
-        details.change {
-            summary { (frame.text(say::CHANGE)) }
+        details.change open[chart.is_none() && !asked.choices.is_empty()] {
+            summary { (frame.text(if chart.is_some() { say::CHANGE } else { say::CREATE })) }
             form method="get" action=(action) {
                 (kept)
-                (field("_measure", say::MEASURE, &key(summary.measure), measures))
+                (field("_measure", say::MEASURE, measure, measures))
                 (field("_how", say::HOW, how, ways))
-                (field("_along", say::ALONG, summary.along.key(), along))
-                @if summary.step.is_some() { (field("_by", say::LINES, &key(summary.by), lines)) }
+                (field("_along", say::ALONG, along, offered(table, is_axis).collect()))
+                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", say::LINES, by, lines)) }
                 button.button type="submit" { (frame.text(say::DRAW)) }
             }
         }

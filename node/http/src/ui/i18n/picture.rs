@@ -5,8 +5,9 @@ use dela_catalogue::language::{Words, words};
 pub(crate) const CHART: Words = words("Diagram", "Chart");
 pub(crate) const MAP: Words = words("Karta", "Map");
 
-// What a chart shows: “Belopp per månad”, “Median av Temperatur per år”
+// Titles, such as “Summa av Belopp per månad”
 
+pub(crate) const SUM_OF: Words = words("Summa av", "Sum of");
 pub(crate) const MEAN_OF: Words = words("Medelvärdet av", "Mean of");
 pub(crate) const MEDIAN_OF: Words = words("Median av", "Median of");
 pub(crate) const NUMBER_OF_ROWS: Words = words("Antal rader", "Number of rows");
@@ -18,17 +19,69 @@ pub(crate) const BY_QUARTER: Words = words("per kvartal", "by quarter");
 pub(crate) const BY_YEAR: Words = words("per år", "by year");
 pub(crate) const AND: Words = words("och", "and");
 pub(crate) const OTHERS: Words = words("Övriga", "Others");
-pub(crate) const ALL: Words = words("Alla", "All");
+pub(crate) const QUARTER: Words = words("K", "Q");
 
+// Captions
+
+pub(crate) const AS_IN_FILE: Words = words("Värden som i filen.", "Values as in the file.");
+pub(crate) const SELECTION: Words = words("Urval:", "Selection:");
+pub(crate) const UNITS_DIFFER: Words = words("Enheterna är olika:", "The units differ:");
+pub(crate) const DATES_IN: Words = words("Första och sista", "First and last");
 pub(crate) const RESTS_ON: Words = words("Räknat på", "Based on");
+pub(crate) const ROW: Words = words("rad", "row");
+pub(crate) const ROWS: Words = words("rader", "rows");
 pub(crate) const LARGEST: Words = words("Visar de största:", "Showing the largest");
+pub(crate) const LINES_SHOWN: Words = words("Linjer som visas:", "Lines shown:");
 pub(crate) const OF: Words = words("av", "of");
+pub(crate) const TOTALS_LEFT_OUT: Words = words("Utelämnade totaler:", "Totals left out:");
+pub(crate) const EARLIER_STEPS: Words =
+    words("Tidigare tidpunkter som inte visas:", "Earlier periods not shown:");
+pub(crate) const WITHOUT_NUMBER: Words =
+    words("Utelämnade rader som saknar tal:", "Rows left out for missing values:");
+pub(crate) const INCOMPLETE_SUMS: Words = words(
+    "Summor som inte visas eftersom de är ofullständiga:",
+    "Sums not shown because they are incomplete:",
+);
+pub(crate) const WITHOUT_LABEL: Words = words(
+    "Utelämnade rader som saknar tid eller kategori:",
+    "Rows left out for a missing date or category:",
+);
 pub(crate) const NOT_FROM_ZERO: Words =
     words("Axeln börjar inte vid noll.", "The axis does not start at zero.");
 pub(crate) const AS_TABLE: Words = words("Diagrammets siffror", "Show the chart data");
+pub(crate) const NUMBERS: Words = words("Siffror", "Data");
+pub(crate) const LATEST_LISTED: Words =
+    words("Bara de senaste värdena listas.", "Only the latest values are listed.");
 
-// What it is to show
+// Filters in captions
 
+pub(crate) const CONTAINS: Words = words("innehåller", "contains");
+pub(crate) const LACKS: Words = words("innehåller inte", "does not contain");
+pub(crate) const STARTS_WITH: Words = words("börjar med", "starts with");
+pub(crate) const ENDS_WITH: Words = words("slutar med", "ends with");
+pub(crate) const IS_ONE_OF: Words = words("är något av", "is one of");
+pub(crate) const IS_NONE_OF: Words = words("är inget av", "is none of");
+pub(crate) const MATCHES: Words = words("matchar", "matches");
+pub(crate) const IS_EMPTY: Words = words("saknar värde", "is empty");
+pub(crate) const HAS_VALUE: Words = words("har ett värde", "is not empty");
+pub(crate) const ROW_CONTAINS: Words = words("raden innehåller", "the row contains");
+
+// The downloaded image
+
+pub(crate) const DOWNLOAD: Words =
+    words("Hämta diagrammet som bild (SVG)", "Download the chart as an image (SVG)");
+pub(crate) const SOURCE: Words = words("Källa:", "Source:");
+pub(crate) const FILE: Words = words("Fil:", "File:");
+pub(crate) const EDITION: Words = words("Utgåva:", "Edition:");
+
+// The form
+
+pub(crate) const NO_CHART: Words = words(
+    "Valet ger inget diagram. Välj summa, medelvärde eller median, eller en annan kolumn.",
+    "This choice gives no chart. Choose a sum, a mean or a median, or another column.",
+);
+pub(crate) const CREATE: Words = words("Gör ett diagram", "Make a chart");
+pub(crate) const EACH: Words = words("värden som i filen", "values as in the file");
 pub(crate) const CHANGE: Words = words("Ändra diagrammet", "Change the chart");
 pub(crate) const ALONG: Words = words("Efter", "Group by");
 pub(crate) const MEASURE: Words = words("Visa", "Show");
