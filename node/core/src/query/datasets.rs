@@ -481,6 +481,12 @@ pub(super) fn public_editions(
     Ok((!description.as_ref().is_some_and(vocabulary::is_restricted)).then_some(editions))
 }
 
+/// Returns whether an IRI names the editions or the table schemas of a dataset. These are no
+/// entries of a catalogue, so their withdrawal is no event.
+pub(super) fn is_about_files(iri: &str) -> bool {
+    Editions::dataset_of(iri).is_some() || iri.starts_with("urn:dela:schemas:")
+}
+
 /// Returns the signed editions of a dataset.
 fn editions_in(
     reader: &Reader,

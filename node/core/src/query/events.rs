@@ -10,6 +10,7 @@ use dela_store::Change;
 
 use super::agencies::description;
 use super::datasets::dataset_kind;
+use super::datasets::is_about_files;
 use super::{Index, IndexError};
 
 /// How far back the latest events are looked for. Further back are those of an
@@ -118,7 +119,11 @@ impl Index {
             None => (EventKind::Withdrawn, String::new(), String::new()),
             Some(record) if record.kind() == RecordKind::Withdrawal => {
                 let iri = Withdrawal::decode(record.body()).map(|withdrawal| withdrawal.iri);
-                (EventKind::Withdrawn, iri.unwrap_or_default(), String::new())
+                let iri = iri.unwrap_or_default();
+                if is_about_files(&iri) {
+                    return Ok(None);
+                }
+                (EventKind::Withdrawn, iri, String::new())
             }
             Some(record) if dataset_kind(record.kind()).is_some() => {
                 let Some(description) = description(record)? else { return Ok(None) };

@@ -19,6 +19,7 @@ use dela_store::{Change, Reader, StoreError};
 
 use super::agencies::description;
 use super::datasets::dataset_kind;
+use super::datasets::is_about_files;
 use super::{Index, IndexError};
 
 /// How many changes are read at a time, to be looked through.
@@ -218,6 +219,9 @@ impl Index {
         if record.kind() == RecordKind::Withdrawal {
             let Withdrawal { iri, .. } = Withdrawal::decode(record.body())
                 .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
+            if is_about_files(&iri) {
+                return Ok(None);
+            }
             // Another agency may describe the same thing, and then it is there.
             let done = match self.described_by_another(&iri)? {
                 Some(description) => Done::Updated(description),
