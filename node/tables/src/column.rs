@@ -1,15 +1,18 @@
 //! A dictionary-encoded column: each distinct value is stored once, and each row holds an index.
 //!
-//! Invariants: the dictionary is in sort order with missing values last, so rows are sorted and
-//! compared by small integers. Each value is stored exactly as written.
+//! Invariants: the dictionary holds the values of the column's kind in sort order, then the odd
+//! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
+//! stored exactly as written.
 
 use core::cmp::Ordering;
 use core::ops::Range;
+use std::collections::BTreeSet;
 
-use crate::kind::{Kind, Tally, Writing, rank};
-use crate::order;
+use crate::kind::infer::{Clues, Notation, Tally, Typing};
+use crate::kind::{Kind, Writing, is_missing, rank};
 use crate::schema::Meaning;
-use crate::sentence::is_blank;
+use crate::sentence::{is_blank, trim};
+use crate::{number, order};
 
 /// Texts, one after the other.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -59,8 +62,18 @@ pub struct Column {
     pub(crate) codes: Vec<u32>,
     /// The number of the empty value, which all later rows have.
     pub(crate) rest: u32,
-    /// How many values have a place in the column's order; the others are missing.
+    /// How many values have a place in the column's order.
     pub(crate) ranked: u32,
+    /// How many odd values follow the ranked ones. The remaining values are missing.
+    pub(crate) odd: u32,
+    pub(crate) notation: Notation,
+    /// The evidence from the rest of the table, kept for when a schema changes the type.
+    pub(crate) clues: Clues,
+    /// The key that the reader gave it, if a schema has renamed it.
+    pub(crate) header: Option<String>,
+    pub(crate) title: Option<String>,
+    /// The markers for missing values that a schema adds to the usual ones.
+    pub(crate) missing_values: BTreeSet<String>,
 }
 
 /// What stands above a column, or is said of it.
@@ -76,7 +89,7 @@ pub(crate) struct Heading {
 }
 
 impl Column {
-    /// Returns its name as written, which may be empty.
+    /// Returns its name in the file or the schema, which may be empty.
     pub fn name(&self) -> &str {
         &self.heading.name
     }
@@ -86,6 +99,11 @@ impl Column {
         &self.key
     }
 
+    /// Returns its name for people, if a schema gives one.
+    pub fn title(&self) -> Option<&str> {
+        self.title.as_deref()
+    }
+
     /// Returns what its values are.
     pub const fn kind(&self) -> Kind {
         self.kind
@@ -93,7 +111,7 @@ impl Column {
 
     /// Returns in what its numbers are measured, where the file says so.
     pub fn unit(&self) -> Option<&str> {
-        self.heading.unit.as_deref()
+        self.heading.unit.as_deref().filter(|unit| !unit.is_empty())
     }
 
     /// Returns what it means, as far as the file or a schema says so.
@@ -103,7 +121,7 @@ impl Column {
 
     /// Returns what the file says of it.
     pub fn description(&self) -> Option<&str> {
-        self.heading.description.as_deref()
+        self.heading.description.as_deref().filter(|text| !text.is_empty())
     }
 
     /// Returns its value in a row, to the letter; an empty one beyond the last row.
@@ -116,14 +134,63 @@ impl Column {
         self.codes.get(row).copied().unwrap_or(self.rest)
     }
 
-    /// Returns the value with a number as what it is sorted by: an amount, or seconds since
-    /// 1970; `None` where it is missing.
+    /// Returns the sort key of the value with this code: an amount, or seconds since 1970. Odd and
+    /// missing values have none.
     pub(crate) fn number(&self, code: u32) -> Option<f64> {
-        if code < self.ranked {
-            rank(self.values.text(code), self.kind, self.writing)
-        } else {
-            None
+        if code < self.ranked { self.parse(self.values.text(code), self.writing) } else { None }
+    }
+
+    /// Parses a text as a value of the column's kind. A number may have the column's unit.
+    pub(crate) fn parse(&self, text: &str, writing: Writing) -> Option<f64> {
+        let unit = self.unit().filter(|_| self.kind == Kind::Number);
+        rank(number::without_unit(text, unit), self.kind, writing)
+    }
+
+    /// Returns whether a cell is odd, as `<0,5` is among numbers: it is neither a value of the
+    /// column's kind, nor blank, nor a marker for a missing value.
+    pub fn is_odd(&self, value: &str) -> bool {
+        self.classify(value) == Cell::Odd
+    }
+
+    /// Returns how many rows have an [odd](Column::is_odd) cell.
+    pub fn odd_cells(&self) -> usize {
+        let odd = self.odd_codes();
+        if odd.is_empty() { 0 } else { self.codes.iter().filter(|code| odd.contains(code)).count() }
+    }
+
+    /// Returns the codes of the odd values.
+    pub(crate) const fn odd_codes(&self) -> Range<u32> {
+        self.ranked..self.ranked + self.odd
+    }
+
+    /// Returns the distinct cells that stand for a missing value, including blank ones.
+    pub(crate) fn missing_markers(&self) -> Vec<&str> {
+        (self.odd_codes().end..self.values.len()).map(|code| self.values.text(code)).collect()
+    }
+
+    fn classify(&self, text: &str) -> Cell {
+        if is_blank(text) || self.missing_values.contains(trim(text)) {
+            return Cell::Missing;
         }
+        if !self.kind.has_ranks() {
+            return Cell::Ranked(0.0);
+        }
+        // 0,5 and 50 % cannot be compared.
+        let has_same_scale = trim(text).ends_with('%') == self.notation.is_percent;
+        match self.parse(text, self.writing) {
+            Some(rank) if has_same_scale => Cell::Ranked(rank),
+            _ if is_missing(text) => Cell::Missing,
+            _ => Cell::Odd,
+        }
+    }
+
+    /// Returns a cell as a plain number, if it is a value in a column of numbers.
+    pub(crate) fn plain_number(&self, text: &str) -> Option<String> {
+        let is_number = self.kind == Kind::Number
+            && !self.missing_values.contains(trim(text))
+            && (self.odd == 0 || !self.is_odd(text));
+        let bare = is_number.then(|| number::without_unit(text, self.unit()))?;
+        number::plain(bare, self.writing.decimal_comma)
     }
 
     /// Returns each of its different values once, in the column's order.
@@ -131,135 +198,124 @@ impl Column {
         (0..self.values.len()).map(|number| self.values.text(number))
     }
 
-    /// Makes a column of the values that are in use, and puts them in order.
+    /// Makes a column that is not ready for use until [`Column::set_type`] has sorted it.
     ///
-    /// After the rows with codes come so many `empty` ones; the first value is the empty
-    /// one. `comma` says what a comma in numbers is, where the column leaves it open.
-    pub(crate) fn new(
+    /// The first of `values` is the empty one. `has_empty_tail` tells whether empty rows follow
+    /// those that have codes.
+    pub(crate) fn unsorted(
         heading: Heading,
-        values: &Values,
-        mut codes: Vec<u32>,
-        empty: usize,
-        comma: bool,
-    ) -> (Self, Tally) {
-        let mut rows_with = vec![0_u32; values.ends.len()];
-        if let Some(rows) = rows_with.first_mut() {
-            *rows = u32::try_from(empty).unwrap_or(u32::MAX);
+        values: Values,
+        codes: Vec<u32>,
+        has_empty_tail: bool,
+    ) -> Self {
+        Self {
+            heading,
+            key: String::new(),
+            kind: Kind::Text,
+            writing: Writing::default(),
+            values,
+            codes,
+            rest: if has_empty_tail { 0 } else { NONE },
+            ranked: 0,
+            odd: 0,
+            notation: Notation::default(),
+            clues: Clues::default(),
+            header: None,
+            title: None,
+            missing_values: BTreeSet::new(),
         }
-        for code in &codes {
+    }
+
+    /// Returns the code and text of each value in use, and how many rows have it. The empty tail
+    /// counts as one row.
+    fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
+        let mut rows_with = vec![0_u32; self.values.ends.len()];
+        for code in self.codes.iter().chain([&self.rest]) {
             if let Some(rows) = rows_with.get_mut(*code as usize) {
                 *rows += 1;
             }
         }
-        let used = || (0..values.len()).zip(&rows_with).filter(|(_, rows)| **rows > 0);
+        let used = (0..).zip(rows_with).filter(|(_, rows)| *rows > 0);
+        used.map(|(code, rows)| (code, self.values.text(code), rows as usize))
+    }
+
+    /// Counts the cells of each kind, reading numbers without this unit.
+    pub(crate) fn tally(&self, unit: Option<&str>) -> Tally {
         let mut tally = Tally::default();
-        for (number, rows) in used() {
-            tally.add(values.text(number), *rows as usize);
+        for (_, text, rows) in self.used() {
+            if !self.missing_values.contains(trim(text)) {
+                tally.add(text, unit, rows);
+            }
         }
-        let (kind, writing) = tally.kind(&heading.name, comma);
-        let (order, ranked) = sorted(values, used().map(|(number, _)| number), kind, writing);
+        tally
+    }
+
+    /// Sets the type, sorts the dictionary by it and drops unused values.
+    pub(crate) fn set_type(&mut self, typing: Typing) {
+        self.set_notation(typing);
+        let order;
+        (order, self.ranked, self.odd) = self.sort_order();
         let mut sorted = Values::default();
-        // The table of rows with each value becomes the one of its new number.
-        let mut new_codes = rows_with;
-        for number in order {
-            let new = sorted.add(values.text(number)).unwrap_or_default();
-            if let Some(code) = new_codes.get_mut(number as usize) {
+        let mut new_codes = vec![NONE; self.values.ends.len()];
+        for code in order {
+            let new = sorted.add(self.values.text(code)).unwrap_or_default();
+            if let Some(code) = new_codes.get_mut(code as usize) {
                 *code = new;
             }
         }
-        for code in &mut codes {
-            *code = new_codes.get(*code as usize).copied().unwrap_or_default();
+        for code in self.codes.iter_mut().chain([&mut self.rest]) {
+            *code = new_codes.get(*code as usize).copied().unwrap_or(NONE);
         }
-        let rest = new_codes.first().copied().filter(|_| empty > 0).unwrap_or(NONE);
-        let mut heading = heading;
-        if kind == Kind::Number && tally.percents > 0 {
-            heading.unit.get_or_insert_with(|| "%".to_owned());
+        self.values = sorted;
+    }
+
+    /// Sets a type that leaves the order of the dictionary as it is.
+    pub(crate) fn set_notation(&mut self, Typing { kind, notation }: Typing) {
+        (self.kind, self.writing, self.notation) = (kind, notation.writing(), notation);
+        if notation.is_percent {
+            self.heading.unit.get_or_insert_with(|| "%".to_owned());
         }
-        let key = String::new();
-        (Self { heading, key, kind, writing, values: sorted, codes, rest, ranked }, tally)
+    }
+
+    /// Returns the codes in use in sort order, and the numbers of ranked and odd values.
+    fn sort_order(&self) -> (Vec<u32>, u32, u32) {
+        let (mut ranked, mut odd, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        for (code, text, _) in self.used() {
+            match self.classify(text) {
+                Cell::Ranked(rank) => ranked.push((rank, text, code)),
+                Cell::Odd => odd.push((text, code)),
+                Cell::Missing => missing.push((text, code)),
+            }
+        }
+        ranked.sort_unstable_by(|(one, a, _), (other, b, _)| {
+            let order = match self.kind {
+                Kind::Text | Kind::Code => order::compare(a, b),
+                Kind::Geometry => Ordering::Equal,
+                Kind::Number | Kind::Date | Kind::Boolean => one.total_cmp(other),
+            };
+            order.then_with(|| a.cmp(b))
+        });
+        odd.sort_unstable_by(|(a, _), (b, _)| order::compare(a, b).then_with(|| a.cmp(b)));
+        // The empty value is the very last.
+        missing.sort_unstable_by(|(a, _), (b, _)| b.cmp(a));
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let (ranked_count, odd_count) = (count(ranked.len()), count(odd.len()));
+        let others = odd.into_iter().chain(missing).map(|(_, code)| code);
+        let order = ranked.into_iter().map(|(_, _, code)| code).chain(others);
+        (order.collect(), ranked_count, odd_count)
     }
 
     /// Returns whether no row has a value.
     pub(crate) fn is_empty(&self) -> bool {
         self.different().all(is_blank)
     }
-
-    /// Compares a value of this column with one that is asked for.
-    fn compare(&self, number: u32, wanted: &str, wanted_rank: Option<f64>) -> Ordering {
-        let value = self.values.text(number);
-        match (rank(value, self.kind, self.writing), wanted_rank) {
-            (Some(value), Some(wanted)) => value.total_cmp(&wanted),
-            _ if self.kind == Kind::Geometry => value.cmp(wanted),
-            _ => order::compare(value, wanted),
-        }
-    }
-
-    /// Returns which values are equal to the one asked for in the order of the column;
-    /// those before are less, those after up to `ranked` greater. Nothing, if a column
-    /// of amounts is asked for what is none.
-    pub(crate) fn equal_range(&self, wanted: &str) -> Option<Range<u32>> {
-        let wanted_rank = self.rank_of(wanted);
-        if wanted_rank.is_none() && matches!(self.kind, Kind::Number | Kind::Date | Kind::Boolean) {
-            return None;
-        }
-        let first = self.first_where(|number| self.compare(number, wanted, wanted_rank).is_ge());
-        let end = self.first_where(|number| self.compare(number, wanted, wanted_rank).is_gt());
-        Some(first..end)
-    }
-
-    /// Reads what somebody asks for: `2.5` and `2,5` both are numbers in a question.
-    fn rank_of(&self, wanted: &str) -> Option<f64> {
-        let other = Writing { decimal_comma: !self.writing.decimal_comma, ..self.writing };
-        // A point is a decimal mark in every address that a program writes.
-        let point = Writing { decimal_comma: false, ..self.writing };
-        let first = if wanted.contains('.') { point } else { self.writing };
-        rank(wanted, self.kind, first).or_else(|| rank(wanted, self.kind, other))
-    }
-
-    /// Finds the first ranked value for which something holds that holds for all after it.
-    fn first_where(&self, holds: impl Fn(u32) -> bool) -> u32 {
-        let (mut low, mut high) = (0, self.ranked);
-        while low < high {
-            let middle = low + (high - low) / 2;
-            if holds(middle) {
-                high = middle;
-            } else {
-                low = middle + 1;
-            }
-        }
-        low
-    }
 }
 
-/// Puts values in the order of their kind; returns how many have a place in it.
-fn sorted(
-    values: &Values,
-    used: impl Iterator<Item = u32>,
-    kind: Kind,
-    writing: Writing,
-) -> (Vec<u32>, u32) {
-    let has_ranks = matches!(kind, Kind::Number | Kind::Date | Kind::Boolean);
-    let mut ranked = Vec::new();
-    let mut missing = Vec::new();
-    for number in used {
-        let text = values.text(number);
-        let rank = if has_ranks { rank(text, kind, writing) } else { Some(0.0) };
-        match rank.filter(|_| !is_blank(text)) {
-            Some(rank) => ranked.push((rank, text, number)),
-            None => missing.push((text, number)),
-        }
-    }
-    ranked.sort_unstable_by(|(one, a, _), (other, b, _)| {
-        let order = match kind {
-            Kind::Text | Kind::Code => order::compare(a, b),
-            Kind::Geometry => Ordering::Equal,
-            Kind::Number | Kind::Date | Kind::Boolean => one.total_cmp(other),
-        };
-        order.then_with(|| a.cmp(b))
-    });
-    // Empty ones are the very last.
-    missing.sort_unstable_by(|(a, _), (b, _)| b.cmp(a));
-    let count = u32::try_from(ranked.len()).unwrap_or(u32::MAX);
-    let missing = missing.into_iter().map(|(_, number)| number);
-    (ranked.into_iter().map(|(_, _, number)| number).chain(missing).collect(), count)
+/// How a cell relates to the kind of its column.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Cell {
+    /// A value of the kind, with its sort key. All texts have the key 0.
+    Ranked(f64),
+    Odd,
+    Missing,
 }

@@ -2,6 +2,8 @@
 //!
 //! Invariant: a text is a date only if it exists in the calendar, so 30 February is rejected.
 
+mod names;
+
 use time::{Date, Duration, Month, OffsetDateTime, Weekday};
 
 use crate::sentence::trim;
@@ -13,22 +15,74 @@ const EPOCH: Date = OffsetDateTime::UNIX_EPOCH.date();
 const CYCLE_YEARS: i64 = 400;
 const CYCLE_DAYS: i64 = 146_097;
 
-/// Returns a moment as seconds since 1970, if the text is a date. Periods count from
-/// their first day; times without a zone are compared as they stand.
+/// The seconds of a day.
+pub(crate) const DAY: i64 = 86_400;
+
+/// The stretch of time that a date stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Span {
+    /// Its start in seconds since 1970, in the time zone that it is written in.
+    pub(crate) start: i64,
+    /// Its length in seconds. A timestamp lasts one second.
+    pub(crate) length: i64,
+    /// How many seconds its time zone is ahead of UTC.
+    pub(crate) offset: i64,
+}
+
+impl Span {
+    const fn of_days(first: i64, count: i64) -> Self {
+        Self { start: first * DAY, length: count * DAY, offset: 0 }
+    }
+
+    /// Returns `count` months, starting with the given one.
+    pub(crate) fn of_months(year: i64, month: i64, count: i64) -> Option<Self> {
+        let first = days(year, month, 1)?;
+        let next = month - 1 + count;
+        Some(Self::of_days(first, days(year + next / 12, next % 12 + 1, 1)? - first))
+    }
+
+    /// Narrows a span to a time on its first day.
+    fn at(self, time: &str) -> Option<Self> {
+        let (seconds, offset) = time_of_day(time)?;
+        Some(Self { start: self.start + seconds, length: 1, offset })
+    }
+}
+
+/// Returns the start of a date as seconds since 1970. Times without a zone count as UTC.
 ///
-/// `month_first` says which way `03/04/2024` is read.
+/// `month_first` selects the reading of `03/04/2024`.
 pub(crate) fn value(text: &str, month_first: bool) -> Option<i64> {
+    span(text, month_first).map(|span| span.start - span.offset)
+}
+
+/// Parses a timestamp, day, week, month or quarter.
+pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
     let text = trim(text);
-    if text.len() < 6 || text.len() > 40 || !text.starts_with(|c: char| c.is_ascii_digit()) {
+    if text.len() < 6 || text.len() > 48 {
         return None;
     }
-    let (date, time) = match text.find(['T', ' ']) {
-        Some(at) => (text.get(..at)?, Some(text.get(at + 1..)?)),
+    numeric(text, month_first).or_else(|| names::span(text))
+}
+
+fn numeric(text: &str, month_first: bool) -> Option<Span> {
+    if !text.starts_with(|first: char| first.is_ascii_digit()) {
+        return None;
+    }
+    let (date, time) = match text.split_once(['T', ' ']) {
+        Some((date, time)) => (date, Some(time)),
         None => (text, None),
     };
-    let days = day(date, month_first).or_else(|| period(date))?;
-    let seconds = time.map_or(Some(0), seconds)?;
-    Some(days * 86_400 + seconds)
+    let span = day(date, month_first).map(|day| Span::of_days(day, 1)).or_else(|| period(date))?;
+    time.map_or(Some(span), |time| span.at(time))
+}
+
+/// Returns the separator of a date that starts with its day and month in digits, in either order.
+pub(crate) fn day_month_separator(text: &str) -> Option<u8> {
+    match trim(text).as_bytes() {
+        [b'0'..=b'9', mark @ (b'.' | b'/' | b'-'), b'0'..=b'9', ..]
+        | [b'0'..=b'9', b'0'..=b'9', mark @ (b'.' | b'/' | b'-'), b'0'..=b'9', ..] => Some(*mark),
+        _ => None,
+    }
 }
 
 /// Reads a number of a certain length.
@@ -64,21 +118,20 @@ fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
     Some((number(third, 4..=4)?, month, day))
 }
 
-/// Returns the day or the month that a date names, as everybody writes it: `2024-03-31`,
-/// `2024-03`.
+/// Returns the day or the month of a date in ISO 8601: `2024-03-31`, `2024-03`.
 pub(crate) fn plain(text: &str, month_first: bool) -> Option<String> {
-    let date = trim(text).split(['T', ' ']).next()?;
-    if let Some((year, month, day)) = parts(date, month_first) {
-        return Some(format!("{year}-{month:02}-{day:02}"));
+    let span = span(text, month_first)?;
+    let (year, month, day) = year_month_day(span.start.div_euclid(DAY));
+    match span.length / DAY {
+        0 | 1 => Some(format!("{year}-{month:02}-{day:02}")),
+        28..=31 => Some(format!("{year}-{month:02}")),
+        _ => None,
     }
-    let (year, month) = date.split_at_checked(4)?;
-    let month = number(month.trim_start_matches(['-', 'M', 'm']), 2..=2)?;
-    (1..=12).contains(&month).then(|| format!("{year}-{month:02}"))
 }
 
 /// Reads a month, a quarter or a week: `2024-03`, `2024M03`, `2024K1`, `2024-Q1`,
 /// `2024-W11`, `2024V11`.
-fn period(text: &str) -> Option<i64> {
+fn period(text: &str) -> Option<Span> {
     let year = number(text.get(..4)?, 4..=4)?;
     let rest = text.get(4..)?;
     let (has_mark, rest) = match rest.strip_prefix('-') {
@@ -86,18 +139,18 @@ fn period(text: &str) -> Option<i64> {
         None => (false, rest),
     };
     match rest.chars().next()? {
-        'M' | 'm' => days(year, number(rest.get(1..)?, 2..=2)?, 1),
+        'M' | 'm' => Span::of_months(year, number(rest.get(1..)?, 2..=2)?, 1),
         'K' | 'k' | 'Q' | 'q' => {
             let quarter = number(rest.get(1..)?, 1..=1)?;
-            days(year, quarter * 3 - 2, 1)
+            Span::of_months(year, quarter * 3 - 2, 3)
         }
         'W' | 'w' | 'V' | 'v' => {
             let week = number(rest.get(1..)?, 1..=2).filter(|week| (1..=53).contains(week))?;
             // Week 53 is accepted in every year, so the weeks are counted from the first.
             let first = Date::from_iso_week_date(year.try_into().ok()?, 1, Weekday::Monday).ok()?;
-            Some((first - EPOCH).whole_days() + (week - 1) * 7)
+            Some(Span::of_days((first - EPOCH).whole_days() + (week - 1) * 7, 7))
         }
-        _ if has_mark => days(year, number(rest, 2..=2)?, 1),
+        _ if has_mark => Span::of_months(year, number(rest, 2..=2)?, 1),
         _ => None,
     }
 }
@@ -118,8 +171,15 @@ pub(crate) fn year_month_day(days: i64) -> (i64, i64, i64) {
     (year, u8::from(month).into(), day.into())
 }
 
-/// Reads a time of day, with its zone if it has one: `11:22`, `11:22:33.5+02:00`, `11:22Z`.
-fn seconds(text: &str) -> Option<i64> {
+/// Parses `11:22`, `11:22:33.5+02:00`, `11:22Z` or `3:04 PM` into the seconds since midnight and
+/// the offset of the time zone.
+fn time_of_day(text: &str) -> Option<(i64, i64)> {
+    for (suffix, noon) in [("AM", 0), ("am", 0), ("PM", DAY / 2), ("pm", DAY / 2)] {
+        if let Some(time) = text.strip_suffix(suffix) {
+            let seconds = seconds(time).filter(|seconds| (3_600..13 * 3_600).contains(seconds))?;
+            return Some((seconds % (DAY / 2) + noon, 0));
+        }
+    }
     let (time, offset) = if let Some(time) = text.strip_suffix(['Z', 'z']) {
         (time, 0)
     } else if let Some(at) = text.rfind(['+', '-']) {
@@ -131,6 +191,11 @@ fn seconds(text: &str) -> Option<i64> {
     } else {
         (text, 0)
     };
+    Some((seconds(time)?, offset))
+}
+
+/// Parses a time without a zone into the seconds since midnight.
+fn seconds(time: &str) -> Option<i64> {
     let mut parts = time.trim_end().split(':');
     let hours = number(parts.next()?, 1..=2).filter(|hours| *hours <= 24)?;
     let minutes = number(parts.next()?, 2..=2).filter(|minutes| *minutes < 60)?;
@@ -142,7 +207,7 @@ fn seconds(text: &str) -> Option<i64> {
         }
         None => 0,
     };
-    parts.next().is_none().then_some(hours * 3_600 + minutes * 60 + seconds - offset)
+    parts.next().is_none().then_some(hours * 3_600 + minutes * 60 + seconds)
 }
 
 #[cfg(test)]
@@ -162,6 +227,36 @@ mod tests {
         assert_eq!(value("2024-06-21 14:30:05.250+02:00", false), Some(midsummer + 45_005));
         assert_eq!(value("1970-01-01", false), Some(0));
         assert_eq!(value("1969-12-31", false), Some(-86_400));
+    }
+
+    #[test]
+    fn names_of_months_and_quarters_are_read() {
+        for (named, numeric) in [
+            ("3 januari 2024", "2024-01-03"),
+            ("den 3:e Mars 2024", "2024-03-03"),
+            ("måndag 7 okt. 2024 kl. 14:30", "2024-10-07 14:30"),
+            ("03-May-2024", "2024-05-03"),
+            ("2024-Dec-24", "2024-12-24"),
+            ("Tue, 2 Jan 2024 08:00:00 +0100", "2024-01-02T08:00+01:00"),
+            ("September 1st, 2024 12:05 AM", "2024-09-01 00:05"),
+            ("Feb 29 2024 3:04 pm", "2024-02-29 15:04"),
+            ("juni 2024", "2024-06"),
+            ("2024 december", "2024-12"),
+            ("Q2 2024", "2024K2"),
+            ("2024 kv. 4", "2024K4"),
+        ] {
+            assert_eq!(span(named, false), Some(span(numeric, false).unwrap()), "{named}");
+        }
+        for text in [
+            "30 februari 2024",
+            "3 maj 24",
+            "Maj Ek 2024",
+            "jan-mar 2024",
+            "1-3 maj 2024",
+            "Q5 2024",
+        ] {
+            assert_eq!(span(text, false), None, "{text}");
+        }
     }
 
     #[test]

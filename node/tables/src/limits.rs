@@ -74,6 +74,10 @@ pub const HOLE_SEARCHES_MAX: usize = 64;
 /// The most notes about one table, and findings of one kind: more are not read.
 pub const NOTES_MAX: usize = 30;
 
+/// The most columns that get a warning of their own, for each cause. The others are counted in one
+/// further warning, so that the warnings about a wide table fit within [`NOTES_MAX`].
+pub const WARNED_COLUMNS_MAX: usize = 5;
+
 /// The most characters of a file that are repeated in a note.
 pub const EXCERPT_CHARS: usize = 200;
 

@@ -101,6 +101,47 @@ pub(crate) fn value(text: &str, decimal_comma: bool) -> Option<f64> {
     number.filter(|number| number.is_finite())
 }
 
+/// Currencies that spreadsheets write into the cells of a CSV file.
+const CURRENCIES: [&str; 13] =
+    ["tkr", "mkr", "mnkr", "kr", "kr.", "SEK", "EUR", "USD", "NOK", "DKK", "€", "$", "£"];
+
+/// Returns whether a text is a number with either decimal mark.
+pub(crate) fn is_number(text: &str) -> bool {
+    value(text, true).or_else(|| value(text, false)).is_some()
+}
+
+/// Removes a column's unit from a cell: `12 kr` becomes `12`.
+pub(crate) fn without_unit<'a>(text: &'a str, unit: Option<&str>) -> &'a str {
+    let Some(unit) = unit else { return text };
+    let text = trim(text);
+    let bare = if CURRENCIES.contains(&unit) {
+        text.strip_suffix(unit).or_else(|| text.strip_prefix(unit))
+    } else if unit.starts_with(|first: char| first.is_alphabetic() || first == '°') {
+        text.strip_suffix(unit)
+    } else {
+        // A unit such as `1000` or `-` could be a part of the number.
+        None
+    };
+    bare.unwrap_or(text)
+}
+
+/// Returns the currency of an amount such as `1 200 kr` or `$5`.
+pub(crate) fn currency(text: &str) -> Option<&'static str> {
+    let text = trim(text);
+    if !text.starts_with(|first: char| !first.is_alphabetic() || "kSEUND".contains(first)) {
+        return None;
+    }
+    CURRENCIES.into_iter().find(|unit| {
+        text.strip_suffix(unit).or_else(|| text.strip_prefix(unit)).is_some_and(is_number)
+    })
+}
+
+/// Returns whether a text is a limit instead of a measurement, such as `<0,5`.
+pub(crate) fn is_bound(text: &str) -> bool {
+    let limit = trim(text).strip_prefix(['<', '>', '≤', '≥']);
+    limit.is_some_and(|limit| is_number(limit.trim_start_matches('=')))
+}
+
 /// Returns whether a number is a name, not an amount: another digit follows a zero in front,
 /// as in `0164` and `01.110`, or it is longer than numbers can be told apart.
 pub(crate) fn is_code(text: &str) -> bool {

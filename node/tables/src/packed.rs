@@ -3,10 +3,13 @@
 //! Invariant: decoding returns the table that was encoded, or an error. The bytes may come from a
 //! process that has parsed malicious files, so every field is validated.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::column::{Column, Heading, Values};
-use crate::kind::{Kind, Writing};
+use crate::kind::Kind;
+use crate::kind::infer::{Clues, Notation};
 use crate::limits::{CELLS_MAX, COLUMNS_MAX};
 use crate::read::zip::place;
 use crate::schema::{ChartChoice, Dialect, Meaning, Status};
@@ -71,11 +74,15 @@ struct ColumnHead {
     meaning: Meaning,
     declared: Option<Kind>,
     kind: Kind,
-    writing: Writing,
-    /// How many different values it has, how many of them have a place in its order, and
-    /// how long they are together.
+    notation: Notation,
+    clues: Clues,
+    header: Option<String>,
+    title: Option<String>,
+    missing_values: BTreeSet<String>,
+    /// The numbers of distinct, ranked and odd values, and the total length of the values.
     values: usize,
     ranked: u32,
+    odd: u32,
     bytes: usize,
     /// For how many rows there is a number, and that of all others.
     codes: usize,
@@ -102,9 +109,14 @@ impl Table {
             meaning: column.heading.meaning.clone(),
             declared: column.heading.declared,
             kind: column.kind,
-            writing: column.writing,
+            notation: column.notation,
+            clues: column.clues,
+            header: column.header.clone(),
+            title: column.title.clone(),
+            missing_values: column.missing_values.clone(),
             values: column.values.ends.len(),
             ranked: column.ranked,
+            odd: column.odd,
             bytes: column.values.text.len(),
             codes: column.codes.len(),
             rest: column.rest,
@@ -164,7 +176,7 @@ impl<'a> Rest<'a> {
         let is_whole = ends.is_sorted()
             && ends.iter().all(|end| text.is_char_boundary(*end as usize))
             && codes.iter().all(|code| (*code as usize) < head.values)
-            && head.ranked as usize <= head.values
+            && head.ranked.checked_add(head.odd)? as usize <= head.values
             && (codes.len() == rows || (codes.len() < rows && (head.rest as usize) < head.values));
         let heading = Heading {
             name: head.name,
@@ -177,11 +189,17 @@ impl<'a> Rest<'a> {
             heading,
             key: head.key,
             kind: head.kind,
-            writing: head.writing,
+            writing: head.notation.writing(),
+            notation: head.notation,
+            clues: head.clues,
+            header: head.header,
+            title: head.title,
+            missing_values: head.missing_values,
             values: Values { text, ends },
             codes,
             rest: head.rest,
             ranked: head.ranked,
+            odd: head.odd,
         })
     }
 }

@@ -6,19 +6,22 @@
 //! The parameter names follow data.gouv.fr, with those of Datasette where they differ, so that
 //! users of either can write queries here.
 
-use std::collections::{BTreeSet, HashSet};
+mod columns;
+mod compare;
 
 use regex::{Regex, RegexBuilder};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::column::Column;
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
-use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::sentence::{Refusal, excerpt, say};
 use crate::table::Table;
 
 /// How a value is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Comparison {
-    /// Equal: numbers by value, texts to the letter, but for spaces around them.
+    /// Equal: numbers by value, texts exactly apart from surrounding spaces. A date is equal to
+    /// any day or period that it lies in.
     Exact,
     /// Not equal.
     Differs,
@@ -50,7 +53,13 @@ pub enum Comparison {
     Matches,
 }
 
-/// What stands between values that may have commas: what ASCII has for that.
+impl Comparison {
+    const fn is_order(self) -> bool {
+        matches!(self, Self::Greater | Self::Less | Self::StrictlyGreater | Self::StrictlyLess)
+    }
+}
+
+/// The separator between values or column names that may contain commas: ASCII's unit separator.
 pub const BETWEEN: char = '\u{1f}';
 
 /// The words that stand after a column's name and two underscores.
@@ -102,7 +111,8 @@ pub struct Query {
     /// The column by whose order rows stand, and whether it is turned round. Rows without a
     /// value come last either way.
     pub sort: Option<(String, bool)>,
-    /// Which columns are wanted, in which order; all, if none is named.
+    /// The columns to return, in order; all, if none is named. A name with commas may be split
+    /// over consecutive entries.
     pub columns: Vec<String>,
     /// How many rows are wanted at most.
     pub limit: usize,
@@ -143,6 +153,10 @@ impl Query {
                 "_sort_desc" => query.sort = Some((value.to_owned(), true)),
                 "_limit" | "_size" => query.limit = parse_count(name, value)?,
                 "_after" => query.after = parse_count(name, value)?,
+                "_columns" | "_col" if value.contains(BETWEEN) => {
+                    let names = value.split(BETWEEN).filter(|name| !name.is_empty());
+                    query.columns.extend(names.map(str::to_owned));
+                }
                 "_columns" | "_col" => query.columns.extend(value.split(',').map(str::to_owned)),
                 _ => match name.strip_suffix("__sort") {
                     Some(column) => query.sort = Some((column.to_owned(), value == "desc")),
@@ -186,14 +200,16 @@ impl Filter {
                 *wanted = holds(value);
             }
         };
-        let lowercase = self.value.to_lowercase();
+        // Cells are stored in this form.
+        let operand: String = self.value.nfc().collect();
+        let lowercase = operand.to_lowercase();
         match self.comparison {
             Comparison::Exact | Comparison::Differs => {
-                mark_equal(column, &BTreeSet::from([&*self.value]), &mut wanted);
+                compare::mark_equal(column, [&*operand], &mut wanted);
             }
             Comparison::In | Comparison::NotIn => {
-                let between = if self.value.contains(BETWEEN) { BETWEEN } else { ',' };
-                mark_equal(column, &self.value.split(between).collect(), &mut wanted);
+                let between = if operand.contains(BETWEEN) { BETWEEN } else { ',' };
+                compare::mark_equal(column, operand.split(between), &mut wanted);
             }
             Comparison::Contains | Comparison::NotContains => {
                 by_text(&mut wanted, &|value| value.to_lowercase().contains(&lowercase));
@@ -205,26 +221,17 @@ impl Filter {
                 by_text(&mut wanted, &|value| value.to_lowercase().ends_with(&lowercase));
             }
             Comparison::Matches => {
-                let expression = self.expression(expression_bytes)?;
+                let expression = Self::expression(&operand, expression_bytes)?;
                 by_text(&mut wanted, &|value| expression.is_match(value));
             }
             Comparison::IsNull | Comparison::IsNotNull => {
-                wanted.get_mut(column.ranked as usize..).unwrap_or_default().fill(true);
+                compare::mark(column.odd_codes().end..column.values.len(), &mut wanted);
             }
             Comparison::Greater
             | Comparison::Less
             | Comparison::StrictlyGreater
             | Comparison::StrictlyLess => {
-                let equal =
-                    column.equal_range(&self.value).ok_or_else(|| self.no_amount(column))?;
-                let range = match self.comparison {
-                    Comparison::Greater => equal.start..column.ranked,
-                    Comparison::StrictlyGreater => equal.end..column.ranked,
-                    Comparison::Less => 0..equal.end,
-                    _ => 0..equal.start,
-                };
-                let range = range.start as usize..range.end as usize;
-                wanted.get_mut(range).unwrap_or_default().fill(true);
+                compare::mark_ordered(column, self.comparison, &operand, &mut wanted)?;
             }
         }
         let is_turned = matches!(
@@ -242,9 +249,9 @@ impl Filter {
         Ok(wanted)
     }
 
-    fn expression(&self, bytes_max: usize) -> Result<Regex, Unanswerable> {
-        RegexBuilder::new(&self.value).size_limit(bytes_max).build().map_err(|error| {
-            let value = excerpt(&self.value);
+    fn expression(pattern: &str, bytes_max: usize) -> Result<Regex, Unanswerable> {
+        RegexBuilder::new(pattern).size_limit(bytes_max).build().map_err(|error| {
+            let value = excerpt(pattern);
             let message = match error {
                 regex::Error::CompiledTooBig(_) => say(
                     format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
@@ -269,44 +276,6 @@ impl Filter {
             ))
         })
     }
-
-    fn no_amount(&self, column: &Column) -> Unanswerable {
-        let (name, value) = (excerpt(column.key()), excerpt(&self.value));
-        let example = excerpt(column.different().next().unwrap_or_default());
-        Unanswerable(Refusal::with_hint(
-            say(
-                format!("”{value}” kan inte jämföras med värdena i kolumnen ”{name}”."),
-                format!("“{value}” cannot be compared with the values of the column “{name}”"),
-            ),
-            say(format!("Skriv så här: {example}."), format!("for example, use {example}")),
-        ))
-    }
-}
-
-/// Marks the values that are equal to one of those that are asked for. However many these are,
-/// no value of the column is looked at more than twice.
-fn mark_equal(column: &Column, values: &BTreeSet<&str>, wanted: &mut [bool]) {
-    let has_amounts =
-        matches!(column.kind(), crate::Kind::Number | crate::Kind::Date | crate::Kind::Boolean);
-    let texts: HashSet<&str> = values.iter().map(|value| value.trim()).collect();
-    let missing = (column.ranked, u32::try_from(wanted.len()).unwrap_or(u32::MAX));
-    let ranges = values.iter().map(|value| column.equal_range(value));
-    let ranges = ranges.map(|range| range.map_or(missing, |range| (range.start, range.end)));
-    for (first, end) in ranges.collect::<BTreeSet<_>>() {
-        let is_amount = has_amounts && (first, end) != missing;
-        let marked = wanted.iter_mut().zip(0..).take(end as usize).skip(first as usize);
-        for (wanted, number) in marked {
-            *wanted |= is_amount || texts.contains(column.values.text(number).trim());
-        }
-    }
-    // No value at all is asked for by an empty text.
-    if values.iter().any(|value| is_blank(value)) {
-        let missing = wanted.iter_mut().enumerate().skip(column.ranked as usize);
-        for (index, wanted) in missing {
-            let number = u32::try_from(index).unwrap_or(u32::MAX);
-            *wanted |= is_blank(column.values.text(number));
-        }
-    }
 }
 
 /// Rows that answer a question.
@@ -315,6 +284,7 @@ pub struct Page<'t> {
     table: &'t Table,
     columns: Vec<usize>,
     rows: Vec<u32>,
+    left_out: usize,
     /// How many rows answer the question in all.
     pub total: usize,
     /// What to pass over for the next rows, if there are more.
@@ -340,6 +310,12 @@ impl<'t> Page<'t> {
         })
     }
 
+    /// Returns how many rows an order comparison left out because their cell is
+    /// [odd](Column::is_odd). These rows meet all other conditions.
+    pub const fn left_out(&self) -> usize {
+        self.left_out
+    }
+
     /// Returns the number of each row in its table, from zero.
     pub fn places(&self) -> &[u32] {
         &self.rows
@@ -363,6 +339,7 @@ impl Table {
 
     /// Keeps the rows that have all words.
     fn search(&self, text: &str, rows: &mut Vec<u32>) -> Result<(), Unanswerable> {
+        let text: String = text.nfc().collect();
         let words: Vec<String> = text.split_whitespace().map(str::to_lowercase).collect();
         if words.len() > SEARCH_WORDS_MAX {
             return Err(too_many(SEARCH_WORDS_MAX, "ord", "words"));
@@ -398,25 +375,53 @@ impl Table {
         (EXPRESSION_WORK_MAX / text.max(1)).min(EXPRESSION_BYTES_MAX)
     }
 
-    /// Finds all rows that a question is about, by their numbers, in the order of the file.
+    /// Returns the numbers of all rows that match a query, in the order of the file.
     pub fn matching(&self, query: &Query) -> Result<Vec<u32>, Unanswerable> {
+        self.filter_rows(query, (0..u32::try_from(self.rows).unwrap_or(u32::MAX)).collect(), false)
+    }
+
+    /// Keeps the rows that match a query. With `passes_odd`, odd cells pass order comparisons.
+    fn filter_rows(
+        &self,
+        query: &Query,
+        mut rows: Vec<u32>,
+        passes_odd: bool,
+    ) -> Result<Vec<u32>, Unanswerable> {
         if query.filters.len() > FILTERS_MAX {
             return Err(too_many(FILTERS_MAX, "villkor", "conditions"));
         }
-        let mut rows: Vec<u32> = (0..u32::try_from(self.rows).unwrap_or(u32::MAX)).collect();
         self.search(&query.search, &mut rows)?;
         let expression_bytes = self.expression_bytes_max(query);
         for filter in &query.filters {
             let Some(column) = self.columns.get(self.demand_column(&filter.column)?) else {
                 continue;
             };
-            let wanted = filter.wanted(column, expression_bytes)?;
+            let mut wanted = filter.wanted(column, expression_bytes)?;
+            if passes_odd && filter.comparison.is_order() {
+                compare::mark(column.odd_codes(), &mut wanted);
+            }
             rows.retain(|row| {
                 let code = column.code(*row as usize);
                 wanted.get(code as usize).copied().unwrap_or_default()
             });
         }
         Ok(rows)
+    }
+
+    /// Counts the rows that fail a query only because an order comparison meets an odd cell.
+    fn count_left_out(&self, query: &Query) -> Result<usize, Unanswerable> {
+        let ordered =
+            query.filters.iter().take(FILTERS_MAX).filter(|one| one.comparison.is_order());
+        let columns = ordered.filter_map(|filter| self.column(&filter.column));
+        let columns: Vec<&Column> = columns.filter(|column| column.odd > 0).collect();
+        if columns.is_empty() {
+            return Ok(0);
+        }
+        let has_odd = |row: &u32| {
+            columns.iter().any(|column| column.odd_codes().contains(&column.code(*row as usize)))
+        };
+        let rows = (0..u32::try_from(self.rows).unwrap_or(u32::MAX)).filter(has_odd).collect();
+        Ok(self.filter_rows(query, rows, true)?.len())
     }
 
     /// Answers a question.
@@ -426,11 +431,8 @@ impl Table {
 
     /// Answers a question of which the rows were found.
     pub fn page(&self, query: &Query, mut rows: Vec<u32>) -> Result<Page<'_>, Unanswerable> {
-        let columns = if query.columns.is_empty() {
-            (0..self.columns.len()).collect()
-        } else {
-            query.columns.iter().map(|name| self.demand_column(name)).collect::<Result<_, _>>()?
-        };
+        let columns = self.select_columns(&query.columns)?;
+        let left_out = self.count_left_out(query)?;
         let total = rows.len();
         let begin = query.after.min(total);
         let end = begin.saturating_add(query.limit).min(total);
@@ -440,7 +442,8 @@ impl Table {
             sort(&mut rows, column, *is_descending, end);
         }
         let rows = rows.get(begin..end).unwrap_or_default().to_vec();
-        Ok(Page { table: self, columns, rows, total, next: (end < total).then_some(end) })
+        let next = (end < total).then_some(end);
+        Ok(Page { table: self, columns, rows, left_out, total, next })
     }
 }
 

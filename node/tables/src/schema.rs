@@ -98,13 +98,13 @@ pub struct ColumnSchema {
     /// A name for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// What the column contains.
+    /// What the column contains. `None` keeps the description in the file; an empty text removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
     /// The type of its values. `None` leaves it to inference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<Kind>,
-    /// The unit of its numbers.
+    /// The unit of its numbers. `None` keeps the unit in the file; an empty text removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unit: Option<String>,
     /// Whether the decimal mark is a comma. The other mark, or a space, may separate thousands.
@@ -244,25 +244,35 @@ pub enum Operation {
 
 /// The dialects of the tables in a file, or in one member of an archive, by source.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Dialects(BTreeMap<String, Dialect>);
+pub(crate) struct Dialects {
+    by_source: BTreeMap<String, Dialect>,
+    /// The dialect of a single schema. It holds for any source, because the sheet or member of the
+    /// next edition often has another name.
+    fallback: Dialect,
+}
 
 impl Dialects {
     pub(crate) fn new(schemas: &[TableSchema]) -> Self {
-        Self(schemas.iter().map(|one| (one.source.clone(), one.dialect.clone())).collect())
+        let by_source = schemas.iter().map(|one| (one.source.clone(), one.dialect.clone()));
+        let fallback = match schemas {
+            [only] => only.dialect.clone(),
+            _ => Dialect::default(),
+        };
+        Self { by_source: by_source.collect(), fallback }
     }
 
     /// Returns the dialect of a sheet or list, or with `""` that of a file that is one table.
     pub(crate) fn of(&self, source: &str) -> Dialect {
-        self.0.get(source).cloned().unwrap_or_default()
+        self.by_source.get(source).unwrap_or(&self.fallback).clone()
     }
 
     /// Returns the dialects of the tables in one member of an archive.
     pub(crate) fn within(&self, member: &str) -> Self {
-        let inner = self.0.iter().filter_map(|(source, dialect)| {
+        let inner = self.by_source.iter().filter_map(|(source, dialect)| {
             let rest = source.strip_prefix(member)?;
             let rest = if rest.is_empty() { rest } else { rest.strip_prefix('/')? };
             Some((rest.to_owned(), dialect.clone()))
         });
-        Self(inner.collect())
+        Self { by_source: inner.collect(), fallback: self.fallback.clone() }
     }
 }

@@ -3,14 +3,19 @@
 //! Invariants: every column has a unique key and a value for every row. Rows keep the order of the
 //! file.
 
+mod doubts;
+
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::column::{Column, Heading};
 use crate::grid::{Grid, Marks};
-use crate::kind::Kind;
+use crate::kind::infer::{Evidence, Origin, Stated};
 use crate::limits::{COLUMNS_MAX, NOTES_MAX};
 use crate::schema::{ChartChoice, Dialect, Status};
-use crate::sentence::{Sentence, excerpt, is_blank, say};
+use crate::sentence::{Sentence, is_blank, say};
 use crate::warning::Warning;
 
 /// Rows and columns that were read from a file.
@@ -64,13 +69,23 @@ impl Table {
         self.title.as_deref()
     }
 
+    /// Returns which table of its file it is; see
+    /// [`TableSchema::source`](crate::schema::TableSchema::source).
+    pub fn source(&self) -> &str {
+        &self.source
+    }
+
+    /// Returns the keys of the columns that together identify a row, if a schema names them.
+    pub fn primary_key(&self) -> &[String] {
+        &self.primary_key
+    }
+
     /// Returns its columns, in the order of the file.
     pub fn columns(&self) -> &[Column] {
         &self.columns
     }
 
-    /// Finds a column by its key or, where no other has it, its name, and at last whatever
-    /// its capitals.
+    /// Finds a column by its key, then by its name, and last by its key ignoring case and spacing.
     pub fn column(&self, name: &str) -> Option<&Column> {
         self.column_index(name).and_then(|index| self.columns.get(index))
     }
@@ -79,8 +94,8 @@ impl Table {
         let by_key = self.columns.iter().position(|column| column.key == name);
         by_key.or_else(|| self.columns.iter().position(|column| column.name() == name)).or_else(
             || {
-                let name = name.to_lowercase();
-                self.columns.iter().position(|column| column.key.to_lowercase() == name)
+                let name = fold_name(name);
+                self.columns.iter().position(|column| fold_name(&column.key) == name)
             },
         )
     }
@@ -169,9 +184,9 @@ impl Table {
         }
     }
 
-    /// Makes a table of certain rows of a grid.
+    /// Makes a table of certain rows of a grid. The warnings about its columns are added by
+    /// [`Table::warn_of_columns`], after any schema has been applied.
     pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
-        let comma = marks == Marks::CommaLikely;
         let mut table = Self {
             title: None,
             source: String::new(),
@@ -191,86 +206,67 @@ impl Table {
             table.warn(Warning::new("rows-left-out", cut()));
         }
         if grid.is_narrowed {
-            table.note(say(
+            let message = say(
                 format!("Filen har fler kolumner än de {COLUMNS_MAX} första, som visas."),
                 format!("Only the first {COLUMNS_MAX} of the file's columns are shown."),
-            ));
+            );
+            table.warn(Warning::new("columns-left-out", message));
         }
-        let count = grid.drafts.len().max(headings.len());
-        let mut headings = headings.into_iter();
-        for draft in grid.into_drafts(count) {
-            let heading = headings.next().unwrap_or_default();
-            let (filled, empty) =
-                rows.split_at(rows.partition_point(|row| *row < draft.codes.len()));
-            let codes = filled.iter().map(|row| draft.code(*row)).collect();
-            let (column, tally) = Column::new(heading, &draft.values, codes, empty.len(), comma);
-            if is_blank(column.name()) && column.is_empty() {
-                continue;
-            }
-            let name = match excerpt(column.name()) {
-                name if name.is_empty() => format!("column_{}", table.columns.len() + 1),
-                name => name,
-            };
-            if let Some((others, first)) = tally.slips(column.name()) {
-                let first = excerpt(first);
-                table.note(say(
-                    format!(
-                        "Kolumnen ”{name}” läses som text: {others} av dess värden är inte tal, \
-                         det första är ”{first}”."
-                    ),
-                    format!(
-                        "The column “{name}” is read as text: {others} of its values are not \
-                         numbers, starting with “{first}”."
-                    ),
-                ));
-            } else if column.kind() == Kind::Text && tally.is_mixed() {
-                table.note(say(
-                    format!("Kolumnen ”{name}” läses som text: dess tal är skrivna på olika sätt."),
-                    format!(
-                        "The column “{name}” is read as text: its numbers are written in \
-                         different ways."
-                    ),
-                ));
-            }
-            table.columns.push(column);
+        table.columns = typed_columns(grid, headings, rows, marks);
+        let mut taken = BTreeSet::new();
+        for (index, column) in table.columns.iter_mut().enumerate() {
+            column.key = unique_key(&column.heading.name, index, &mut taken);
         }
-        table.name_columns();
         table
     }
+}
 
-    /// Gives every column a key of its own.
-    fn name_columns(&mut self) {
-        let mut taken = std::collections::BTreeSet::new();
-        let (mut nameless, mut doubled) = (0, None);
-        for (index, column) in self.columns.iter_mut().enumerate() {
-            let mut key = column.heading.name.split_whitespace().collect::<Vec<_>>().join(" ");
-            if key.is_empty() {
-                nameless += 1;
-                key = format!("column_{}", index + 1);
-            }
-            if taken.contains(&key) {
-                doubled.get_or_insert_with(|| excerpt(&key));
-                // The number of the column, then more of them, until it is free.
-                while taken.contains(&key) {
-                    key = format!("{key}_{}", index + 1);
-                }
-            }
-            taken.insert(key.clone());
-            column.key = key;
-        }
-        if nameless > 0 && nameless < self.columns.len() {
-            self.note(say(
-                format!("{nameless} av kolumnerna saknar namn."),
-                format!("{nameless} of the columns have no name."),
-            ));
-        }
-        if let Some(name) = doubled {
-            self.note(say(
-                format!("Flera kolumner heter ”{name}”; de senare har fått ett nummer."),
-                format!("Several columns are called “{name}”; the later ones were given a number."),
-            ));
-        }
+/// Builds the columns of a grid, and infers their types from the evidence of all of them.
+fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Vec<Column> {
+    let count = grid.drafts.len().max(headings.len());
+    let mut headings = headings.into_iter();
+    let mut evidence = Evidence::default();
+    let mut tallied = Vec::new();
+    for draft in grid.into_drafts(count) {
+        let heading = headings.next().unwrap_or_default();
+        let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < draft.codes.len()));
+        let codes = filled.iter().map(|row| draft.code(*row)).collect();
+        let origin = Origin::new(marks, draft.has_numbers_as_text, heading.declared);
+        let column = Column::unsorted(heading, draft.values, codes, !empty.is_empty());
+        let tally = column.tally(column.unit());
+        evidence.add(&tally, &column.heading, origin);
+        tallied.push((column, tally, origin));
     }
+    let columns = tallied.into_iter().map(|(mut column, tally, origin)| {
+        column.clues = evidence.clues(origin);
+        column.set_type(tally.infer(&column.heading, column.clues, Stated::default()));
+        column
+    });
+    columns.filter(|column| !is_blank(column.name()) || !column.is_empty()).collect()
+}
+
+/// Returns a name on one line, with single spaces.
+pub(crate) fn one_line(name: &str) -> String {
+    name.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the form in which names are compared when no name is exactly equal.
+pub(crate) fn fold_name(name: &str) -> String {
+    let name = one_line(name).to_lowercase();
+    if name.is_ascii() { name } else { name.nfc().collect() }
+}
+
+/// Makes a key for the column at `index` that is not yet taken, and takes it.
+pub(crate) fn unique_key(name: &str, index: usize, taken: &mut BTreeSet<String>) -> String {
+    let mut key = one_line(name);
+    if key.is_empty() {
+        key = format!("column_{}", index + 1);
+    }
+    while taken.contains(&key) {
+        key = format!("{key}_{}", index + 1);
+    }
+    taken.insert(key.clone());
+    key
 }
 
 /// Says that there are more rows.

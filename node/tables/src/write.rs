@@ -1,7 +1,8 @@
 //! Writes rows as standard CSV, CSV for Swedish spreadsheets, or JSON.
 //!
 //! Invariant: every value is written exactly as stored, except that numbers use the output format's
-//! decimal mark and have no thousands separators.
+//! decimal mark and have no thousands separators or unit. Percentages, odd cells and markers for
+//! missing values are written as they stand.
 //!
 //! CSV for spreadsheets also prefixes an apostrophe to text that would run as a formula. Standard
 //! CSV does not, because a program would read the apostrophe as part of the value.
@@ -11,8 +12,6 @@ use std::io::{self, Write};
 
 use crate::column::Column;
 use crate::formula::spreadsheet_field;
-use crate::kind::Kind;
-use crate::number;
 use crate::query::Page;
 
 /// Which way CSV is written.
@@ -27,11 +26,9 @@ pub enum Csv {
     Tab,
 }
 
-/// Returns a number in plain form, if the value is one in a column of numbers. Without its
-/// mark, 12 % would be 12.
+/// Returns a cell as a plain number. A percentage is not converted, because 12 % would become 12.
 fn plain(column: &Column, value: &str) -> Option<String> {
-    let is_number = column.kind() == Kind::Number && !value.ends_with('%');
-    is_number.then(|| number::plain(value, column.writing.decimal_comma))?
+    if column.notation.is_percent { None } else { column.plain_number(value) }
 }
 
 impl Csv {
@@ -147,9 +144,7 @@ impl Dialect {
 
 /// Returns whether a value is a percentage in a column of numbers, such as `+2,5 %`.
 fn is_percentage(column: &Column, value: &str) -> bool {
-    column.kind() == Kind::Number
-        && value.ends_with('%')
-        && number::plain(value, column.writing.decimal_comma).is_some()
+    column.notation.is_percent && column.plain_number(value).is_some()
 }
 
 /// Writes rows as a JSON list of objects.

@@ -62,6 +62,121 @@ fn rows_are_found_and_sorted_by_what_they_are() {
     }
 }
 
+fn table(file: &str) -> Table {
+    tables(file.as_bytes()).remove(0)
+}
+
+#[test]
+fn odd_cells_sort_last_and_are_counted_when_left_out() {
+    let table = table(
+        "Plats;Halt;Dag\nA;<0,5;03.01.2024\nB;0,45;15.12.2023\nC;0,8;pågår\nD;12,1;20.06.2024\n\
+         E;..;\nF;1,3;1.2.2024\n",
+    );
+    for (question, expected, left_out) in [
+        ("Halt__gt=1,26", "D F", 1),
+        ("Halt__lt=1&Halt__gt=0", "B C", 1),
+        ("Halt__lt=1&Plats__differs=A", "B C", 0),
+        ("Halt__lt=2&Dag__gte=2024-01-01", "F", 2),
+        ("Halt__lt=2&Dag__lt=2024", "B", 1),
+        ("Halt=<0,5", "A", 0),
+        ("Halt__isnull=", "E", 0),
+        ("_sort=Halt", "B C F D A E", 0),
+        ("_sort_desc=Dag", "D F A B C E", 0),
+    ] {
+        let found = (names(&table, question), ask(&table, question).left_out());
+        assert_eq!(found, (expected.to_owned(), left_out), "{question}");
+    }
+}
+
+#[test]
+fn numbers_and_dates_in_a_text_column_are_not_compared_as_text() {
+    let table = table(
+        "Plats;Vikt;Pris;Halt;Dag;Kort;Läsår\nA;1.200;90 kr;0,8;01/02/2025;1/2/25;2010-11\n\
+         B;2.500;1 200 kr;okänd;02/01/2025;2/1/25;2011-12\n",
+    );
+    for (name, value) in [
+        ("Vikt__gt", "2"),
+        ("Pris__lt", "100"),
+        ("Halt__gte", "0,45"),
+        ("Dag__lte", "2025-01-15"),
+        ("Kort__gte", "2025"),
+    ] {
+        let refusal = table.query(&Query::parse([(name, value)]).unwrap()).unwrap_err().0;
+        assert!(refusal.message.english.contains("read as text") && refusal.hint.is_some());
+    }
+    assert_eq!(names(&table, "Vikt=1.200"), "A");
+    assert_eq!(names(&table, "Läsår__gte=2011-12&Plats__gt=1"), "B");
+}
+
+#[test]
+fn a_day_or_period_in_a_filter_is_all_of_it() {
+    let table = table(
+        "Plats;Tid\nA;2023-12-31 23:59\nB;2024-06-01\nC;2024-06-30 14:30\n\
+         D;2024-07-01T00:30+02:00\nE;2024-06-30T23:30-05:00\nF;2024-12-31 12:00\n",
+    );
+    for (question, expected) in [
+        ("Tid=2024", "B C D E F"),
+        ("Tid=2024-06", "B C E"),
+        ("Tid=juni 2024", "B C E"),
+        ("Tid=2024-Q3", "D"),
+        ("Tid=2024-W26", "C E"),
+        ("Tid=2024-06-30", "C E"),
+        ("Tid=2024-06-30 14:30", "C"),
+        ("Tid__lte=2024-06-30", "A B C E"),
+        ("Tid__gt=2024-06-30", "D F"),
+        ("Tid__lt=2024-06-30", "A B"),
+        ("Tid__gte=2024-07", "D F"),
+        ("Tid__gt=2023&Tid__lte=2024K2", "B C E"),
+        ("Tid__in=2023,2024-07,2024-06-01", "A B D"),
+        ("Tid__notin=2023,2024-06", "D F"),
+        ("Tid__differs=2024", "A"),
+    ] {
+        assert_eq!(names(&table, question), expected, "{question}");
+    }
+}
+
+#[test]
+fn a_week_belongs_to_the_year_of_its_thursday() {
+    let table = table("Plats;Vecka\nA;2024-W52\nB;2025-W01\nC;2025-W02\n");
+    assert_eq!(names(&table, "Vecka=2025"), "B C");
+    assert_eq!(names(&table, "Vecka__lte=2024"), "A");
+    assert_eq!(names(&table, "Vecka=2025-W01"), "B");
+}
+
+#[test]
+fn a_cell_is_found_by_its_own_text() {
+    let table = table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
+    for (question, expected) in [
+        ("Belopp=1.200", "Åsa"),
+        ("Belopp=1.500", "Ön"),
+        ("Belopp=0", "Vik"),
+        ("Plats=A\u{30a}sa", "Åsa"),
+        ("Plats__startswith=o\u{308}", "Ön"),
+        ("Plats__matches=^O\u{308}", "Ön"),
+        ("_search=a\u{30a}", "Åsa"),
+    ] {
+        assert_eq!(names(&table, question), expected, "{question}");
+    }
+}
+
+#[test]
+fn column_names_may_contain_commas() {
+    let table = table("a;b;a,b;Belopp;Belopp, tkr;\"c, \"\"d\"\"\"\n1;2;3;4;5;6\n");
+    for (columns, expected) in [
+        ("a,b", "1 2"),
+        ("Belopp, tkr", "5"),
+        ("Belopp,Belopp, tkr,b", "4 5 2"),
+        ("\"a,b\",a", "3 1"),
+        ("b,\"c, \"\"d\"\"\"", "2 6"),
+        ("a,b\u{1f}Belopp, tkr", "3 5"),
+    ] {
+        let page = ask(&table, &format!("_columns={columns}"));
+        assert_eq!(page.rows().flatten().collect::<Vec<_>>().join(" "), expected, "{columns}");
+    }
+    let unknown = table.query(&Query::parse([("_columns", "Belopp, mkr")]).unwrap());
+    assert!(unknown.unwrap_err().to_string().contains("no column “mkr”"));
+}
+
 #[test]
 fn pages_follow_each_other() {
     let table = &tables(BATHS.as_bytes())[0];

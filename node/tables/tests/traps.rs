@@ -230,7 +230,7 @@ fn kinds_are_found_over_all_rows() {
     };
     assert_eq!(kinds(&file), [Kind::Code, Kind::Number, Kind::Date, Kind::Boolean]);
     file.push_str("1;0114;i går;kanske\n");
-    assert_eq!(kinds(&file), [Kind::Code, Kind::Code, Kind::Text, Kind::Text]);
+    assert_eq!(kinds(&file), [Kind::Code, Kind::Code, Kind::Date, Kind::Text]);
 }
 
 /// The person is of every Swedish textbook and never was; the company is one of a series.

@@ -1,0 +1,103 @@
+//! Parses dates that name their month or quarter in Swedish or English: `3 januari 2024`,
+//! `Jan 3, 2024 14:30`, `juni 2024`, `Q2 2024`.
+//!
+//! Invariant: the year has four digits, so no century is guessed.
+
+use super::{Span, days, number};
+
+const MONTHS: [&[&str]; 12] = [
+    &["jan", "januari", "january"],
+    &["feb", "febr", "februari", "february"],
+    &["mar", "mars", "march"],
+    &["apr", "april"],
+    &["maj", "may"],
+    &["jun", "juni", "june"],
+    &["jul", "juli", "july"],
+    &["aug", "augusti", "august"],
+    &["sep", "sept", "september"],
+    &["okt", "oct", "oktober", "october"],
+    &["nov", "november"],
+    &["dec", "december"],
+];
+
+const QUARTERS: [&str; 5] = ["q", "k", "kv", "kvartal", "quarter"];
+
+/// Words that may precede a date and add nothing to it.
+const LEADING: [&[&str]; 3] = [
+    &["måndag", "tisdag", "onsdag", "torsdag", "fredag", "lördag", "söndag", "den"],
+    &["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"],
+    &["mon", "tue", "wed", "thu", "fri", "sat", "sun"],
+];
+
+/// The endings of ordinal numbers, as in `3:e` and `1st`.
+const ORDINALS: [&str; 6] = [":a", ":e", "st", "nd", "rd", "th"];
+
+const SEPARATORS: [char; 6] = [' ', '\u{a0}', ',', '.', '-', '/'];
+
+#[derive(Debug, Clone, Copy)]
+enum Part {
+    Year(i64),
+    Month(i64),
+    Quarter,
+    /// A day of the month, or the number of a quarter.
+    Ordinal(i64),
+}
+
+/// Parses a date with the name of a month or quarter.
+pub(super) fn span(text: &str) -> Option<Span> {
+    use Part::{Month, Ordinal, Quarter, Year};
+
+    if !text.bytes().any(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let mut rest = text;
+    let (first, second) = (next_part(&mut rest, true)?, next_part(&mut rest, false)?);
+    if let ((Month(month), Year(year)) | (Year(year), Month(month)), "") = ((first, second), rest) {
+        return Span::of_months(year, month, 1);
+    }
+    match (first, second, next_part(&mut rest, false)?) {
+        (Ordinal(day), Month(month), Year(year))
+        | (Month(month), Ordinal(day), Year(year))
+        | (Year(year), Month(month), Ordinal(day)) => {
+            let span = Span::of_days(days(year, month, day)?, 1);
+            if rest.is_empty() {
+                return Some(span);
+            }
+            let time = rest.strip_prefix("kl").or_else(|| rest.strip_prefix("at")).unwrap_or(rest);
+            span.at(time.trim_start_matches(['.', ' ']))
+        }
+        (Quarter, Ordinal(quarter), Year(year)) | (Year(year), Quarter, Ordinal(quarter))
+            if rest.is_empty() =>
+        {
+            Span::of_months(year, quarter * 3 - 2, 3)
+        }
+        _ => None,
+    }
+}
+
+/// Takes the next word or number, and the separators after it. The first may follow a weekday.
+fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
+    loop {
+        let is_number = rest.starts_with(|first: char| first.is_ascii_digit());
+        let ends =
+            |next: char| if is_number { !next.is_ascii_digit() } else { !next.is_alphabetic() };
+        let (token, after) = rest.split_at(rest.find(ends).unwrap_or(rest.len()));
+        if is_number {
+            let ordinal = ORDINALS.iter().find_map(|ending| after.strip_prefix(ending));
+            *rest = ordinal.unwrap_or(after).trim_start_matches(SEPARATORS);
+            let year = number(token, 4..=4).map(Part::Year);
+            return year.or_else(|| number(token, 1..=2).map(Part::Ordinal));
+        }
+        *rest = after.trim_start_matches(SEPARATORS);
+        let is_in = |words: &[&str]| words.iter().any(|word| token.eq_ignore_ascii_case(word));
+        if let Some((month, _)) = (1..).zip(MONTHS).find(|(_, names)| is_in(names)) {
+            return Some(Part::Month(month));
+        }
+        if is_in(&QUARTERS) {
+            return Some(Part::Quarter);
+        }
+        if !is_first || !LEADING.into_iter().any(is_in) {
+            return None;
+        }
+    }
+}

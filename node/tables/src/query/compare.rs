@@ -1,0 +1,227 @@
+//! Finds the values of a column that are equal to, less than or greater than a filter's value.
+//!
+//! Invariants: a day or period in a filter stands for all of it. Numbers and dates are never
+//! compared in text order. Odd and missing cells are equal only to their own text, and have no
+//! order.
+
+use core::cmp::Ordering;
+use core::ops::Range;
+use std::collections::{BTreeSet, HashSet};
+
+use super::{Comparison, Unanswerable};
+use crate::column::Column;
+use crate::date::{self, DAY, Span};
+use crate::kind::{Kind, Writing};
+use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::{number, order};
+
+/// Marks a range of codes.
+pub(super) fn mark(codes: Range<u32>, wanted: &mut [bool]) {
+    wanted.get_mut(codes.start as usize..codes.end as usize).unwrap_or_default().fill(true);
+}
+
+/// Marks the values that are equal to one of the operands. Repeated operands cost no further pass.
+pub(super) fn mark_equal<'a>(
+    column: &Column,
+    operands: impl IntoIterator<Item = &'a str>,
+    wanted: &mut [bool],
+) {
+    let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
+    let (mut periods, mut ranges) = (BTreeSet::new(), BTreeSet::new());
+    for text in &texts {
+        if let Some(period) = period(column, text) {
+            periods.insert(period);
+        } else if let Some(range) = equal_range(column, text) {
+            ranges.insert((range.start, range.end));
+        }
+    }
+    for period in periods {
+        mark_dates(column, period.start..period.start + period.length, period, wanted);
+    }
+    for (start, end) in ranges.into_iter().chain([(column.ranked, column.values.len())]) {
+        let is_by_value = column.kind.has_ranks() && start < column.ranked;
+        for code in start..end {
+            if is_by_value || texts.contains(column.values.text(code).trim()) {
+                mark(code..code + 1, wanted);
+            }
+        }
+    }
+}
+
+/// Marks the values that satisfy an order comparison.
+pub(super) fn mark_ordered(
+    column: &Column,
+    comparison: Comparison,
+    operand: &str,
+    wanted: &mut [bool],
+) -> Result<(), Unanswerable> {
+    if column.kind == Kind::Text && is_amount(operand) && has_amounts_as_text(column) {
+        return Err(read_as_text(column, operand));
+    }
+    if let Some(period) = period(column, operand) {
+        let equal = period.start..period.start + period.length;
+        mark_dates(column, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
+    } else {
+        let equal = equal_range(column, operand).ok_or_else(|| incomparable(column, operand))?;
+        mark(side(comparison, equal, 0..column.ranked), wanted);
+    }
+    Ok(())
+}
+
+/// Returns the part of `all` that a comparison selects, given the part that is equal.
+fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
+    match comparison {
+        Comparison::Greater => equal.start..all.end,
+        Comparison::StrictlyGreater => equal.end..all.end,
+        Comparison::Less => all.start..equal.end,
+        _ => all.start..equal.start,
+    }
+}
+
+/// Parses the operand for a date column as a day, week, month, quarter or year.
+fn period(column: &Column, operand: &str) -> Option<Span> {
+    let operand = (column.kind == Kind::Date).then(|| operand.trim())?;
+    if operand.len() == 4 && operand.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Span::of_months(operand.parse().ok()?, 1, 12);
+    }
+    date::span(operand, column.writing.month_first).filter(|span| span.length >= DAY)
+}
+
+/// Marks the dates that lie within `bounds`, which are derived from `period`.
+///
+/// A timestamp belongs to the day that it is written with, whatever its time zone. A week belongs
+/// to the month, quarter and year of its Thursday, as in ISO 8601.
+fn mark_dates(column: &Column, bounds: Range<i64>, period: Span, wanted: &mut [bool]) {
+    const WEEK: i64 = 7 * DAY;
+    /// Neither rule moves a date this far from its place in the column's order.
+    const MARGIN: i64 = 5 * DAY;
+    let span = |code| date::span(column.values.text(code), column.writing.month_first);
+    let first_from = |moment: i64| {
+        first_where(column, |code| span(code).is_some_and(|it| it.start - it.offset >= moment))
+    };
+    let [before, start, end, after] = [
+        bounds.start.saturating_sub(MARGIN),
+        bounds.start.saturating_add(MARGIN),
+        bounds.end.saturating_sub(MARGIN),
+        bounds.end.saturating_add(MARGIN),
+    ]
+    .map(first_from);
+    mark(start..end, wanted);
+    for code in (before..start).chain(start.max(end)..after) {
+        let is_within = span(code).is_some_and(|cell| {
+            let by_thursday = cell.length == WEEK && period.length > WEEK;
+            bounds.contains(&(cell.start + if by_thursday { 3 * DAY } else { 0 }))
+        });
+        if is_within {
+            mark(code..code + 1, wanted);
+        }
+    }
+}
+
+/// Returns the codes that are equal to the operand in the column's order, or `None` if the operand
+/// is not of the column's kind.
+fn equal_range(column: &Column, operand: &str) -> Option<Range<u32>> {
+    if !column.kind.has_ranks() {
+        return Some(range_by(column, |code| match column.kind {
+            Kind::Geometry => column.values.text(code).cmp(operand),
+            _ => order::compare(column.values.text(code), operand),
+        }));
+    }
+    let read_with = |decimal_comma| {
+        let rank = column.parse(operand, Writing { decimal_comma, ..column.writing })?;
+        let compare = |code| column.number(code).map_or(Ordering::Less, |it| it.total_cmp(&rank));
+        Some(range_by(column, compare))
+    };
+    let own = read_with(column.writing.decimal_comma);
+    // Programs write a decimal point whatever the column has, but a cell is equal to its own text.
+    if column.writing.decimal_comma && operand.contains('.') {
+        let is_cell = |mut codes: Range<u32>| {
+            codes.any(|code| column.values.text(code).trim() == operand.trim())
+        };
+        if !own.clone().is_some_and(is_cell) {
+            return read_with(false).or(own);
+        }
+    }
+    own.or_else(|| read_with(!column.writing.decimal_comma))
+}
+
+fn range_by(column: &Column, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
+    first_where(column, |code| compare(code).is_ge())..first_where(column, |code| {
+        compare(code).is_gt()
+    })
+}
+
+/// Finds the first ranked value that satisfies a condition, which all later ones satisfy too.
+fn first_where(column: &Column, holds: impl Fn(u32) -> bool) -> u32 {
+    let (mut low, mut high) = (0, column.ranked);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        if holds(middle) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    low
+}
+
+/// Returns whether a text is a number, perhaps with a limit sign or a short unit, or a date.
+fn is_amount(text: &str) -> bool {
+    const UNIT_CHARS_MAX: usize = 5;
+    let text = text.trim();
+    let bare = text.trim_end_matches(|last: char| !last.is_ascii_digit());
+    let has_short_unit = text.chars().count() - bare.chars().count() <= UNIT_CHARS_MAX;
+    // Dates with a two-digit year are not parsed, but they have no text order either.
+    let has_three_parts = text.split(['/', '.', '-']).count() == 3;
+    (has_short_unit && (number::is_number(bare) || number::is_bound(bare)))
+        || number::currency(text).is_some()
+        || (has_three_parts && date::day_month_separator(text).is_some())
+        || date::span(text, false).is_some()
+}
+
+/// Returns whether at least half of the distinct values of a text column are numbers or dates.
+fn has_amounts_as_text(column: &Column) -> bool {
+    const SAMPLE: usize = 1_000;
+    if column.notation.doubt.is_some() {
+        return true;
+    }
+    let codes = (0..column.ranked).step_by(column.ranked as usize / SAMPLE + 1);
+    let sample: Vec<&str> = codes.map(|code| column.values.text(code)).collect();
+    // School years such as 2010-11 look like months, and their text order is right.
+    let is_season = |text: &str| matches!(text.as_bytes(), [_, _, _, _, b'-', _, _]);
+    let amounts = sample.iter().filter(|text| is_amount(text) && !is_season(text)).count();
+    amounts > 0 && amounts * 2 >= sample.len()
+}
+
+fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
+    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!(
+                "Kolumnen ”{name}” läses som text och kan inte jämföras med ”{value}” i storlek."
+            ),
+            format!(
+                "the column “{name}” is read as text, so it cannot be ordered against “{value}”"
+            ),
+        ),
+        say(
+            "Filtrera på exakta värden, eller be utgivaren att ange kolumnens typ och hur dess tal \
+             eller datum är skrivna.",
+            "filter by exact values, or ask the publisher to state the column's type and its \
+             decimal mark or date order in the schema",
+        ),
+    ))
+}
+
+fn incomparable(column: &Column, operand: &str) -> Unanswerable {
+    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    let message = say(
+        format!("”{value}” kan inte jämföras med värdena i kolumnen ”{name}”."),
+        format!("“{value}” cannot be compared with the values of the column “{name}”"),
+    );
+    let example = column.different().take(column.ranked as usize).find(|text| !is_blank(text));
+    let hint = example.map(excerpt).map(|example| {
+        say(format!("Skriv så här: {example}."), format!("for example, use {example}"))
+    });
+    Unanswerable(Refusal { message, hint })
+}

@@ -1,0 +1,193 @@
+//! Warnings about the names, types and cells of a table's columns.
+//!
+//! Invariant: the warnings follow from the final state of the columns, so a doubt that a schema
+//! has settled gives none.
+
+use std::collections::BTreeMap;
+
+use super::{Table, one_line};
+use crate::column::Column;
+use crate::kind::Kind;
+use crate::kind::infer::Doubt;
+use crate::limits::WARNED_COLUMNS_MAX;
+use crate::schema::Status;
+use crate::sentence::{Sentence, excerpt, is_blank, say};
+use crate::warning::Warning;
+use crate::{date, number};
+
+impl Table {
+    /// Adds the warnings about the columns.
+    pub(crate) fn warn_of_columns(&mut self) {
+        if self.status != Status::Confirmed {
+            self.warn_of_names();
+        }
+        let mut by_code: BTreeMap<&str, Vec<(String, Sentence)>> = BTreeMap::new();
+        for column in &self.columns {
+            if let Some((code, message)) = column.doubt() {
+                by_code.entry(code).or_default().push((column.key.clone(), message));
+            }
+        }
+        for (code, columns) in by_code {
+            self.warn_of_each(code, columns);
+        }
+    }
+
+    /// Adds a warning for each of the first columns, and one that counts and names the others.
+    pub(crate) fn warn_of_each(&mut self, code: &str, mut columns: Vec<(String, Sentence)>) {
+        // One further column takes no more room than the warning that would count it.
+        let has_others = columns.len() > WARNED_COLUMNS_MAX + 1;
+        let others = if has_others { columns.split_off(WARNED_COLUMNS_MAX) } else { Vec::new() };
+        for (key, message) in columns {
+            self.warn(Warning::new(code, message).about(&key));
+        }
+        if has_others {
+            let keys: Vec<&str> = others.iter().map(|(key, _)| key.as_str()).collect();
+            let (count, keys) = (keys.len(), excerpt(&keys.join(", ")));
+            let message = say(
+                format!("Detsamma gäller {count} kolumner till: {keys}."),
+                format!("The same applies to {count} more columns: {keys}."),
+            );
+            self.warn(Warning::new(code, message));
+        }
+    }
+
+    fn warn_of_names(&mut self) {
+        let nameless = self.columns.iter().filter(|column| is_blank(column.name())).count();
+        if nameless > 0 && nameless < self.columns.len() {
+            let verb = if nameless == 1 { "has" } else { "have" };
+            let message = say(
+                format!("{nameless} av kolumnerna saknar namn."),
+                format!("{nameless} of the columns {verb} no name."),
+            );
+            self.warn(Warning::new("unnamed-columns", message));
+        }
+        let is_numbered =
+            |column: &&Column| !is_blank(column.name()) && column.key != one_line(column.name());
+        if let Some(column) = self.columns.iter().find(is_numbered) {
+            let name = excerpt(column.name());
+            let message = say(
+                format!("Flera kolumner heter ”{name}”; de senare har fått ett nummer."),
+                format!("Several columns are called “{name}”; the later ones were given a number."),
+            );
+            self.warn(Warning::new("duplicate-names", message).about(&column.key));
+        }
+    }
+}
+
+impl Column {
+    /// Returns the code and message of the warning about its type or cells.
+    fn doubt(&self) -> Option<(&'static str, Sentence)> {
+        let Some(doubt) = self.notation.doubt else {
+            return (self.odd > 0).then(|| ("odd-cells", self.describe_odd_cells()));
+        };
+        let (code, Sentence { swedish, english }) = match doubt {
+            Doubt::AmbiguousNumber => ("ambiguous-number", self.describe_both_numbers()?),
+            Doubt::AmbiguousDate => ("ambiguous-date", self.describe_both_dates()?),
+            Doubt::MixedNumbers => (
+                "mixed-numbers",
+                say(
+                    "dess tal är skrivna på olika sätt.",
+                    "its numbers are written in different ways.",
+                ),
+            ),
+            Doubt::MixedDates => (
+                "mixed-dates",
+                say(
+                    "vissa datum har dagen först och andra månaden.",
+                    "some dates have the day first and others the month.",
+                ),
+            ),
+            Doubt::Currency => {
+                let example = excerpt(self.different().find(|it| number::currency(it).is_some())?);
+                let reason = say(
+                    format!(
+                        "dess tal är skrivna med valuta, som ”{example}”. Ange att den har tal, så \
+                         kan den sorteras och jämföras efter belopp."
+                    ),
+                    format!(
+                        "its numbers are written with a currency, as in “{example}”. Set its type \
+                         to number to sort and compare it by amount."
+                    ),
+                );
+                ("currency-in-cells", reason)
+            }
+        };
+        let name = excerpt(&self.key);
+        let message = say(
+            format!("Kolumnen ”{name}” läses som text: {swedish}"),
+            format!("The column “{name}” is read as text: {english}"),
+        );
+        Some((code, message))
+    }
+
+    fn describe_both_numbers(&self) -> Option<Sentence> {
+        self.different().find_map(|text| {
+            let bare = number::without_unit(text, self.unit());
+            let (one, other) = (number::value(bare, true)?, number::value(bare, false)?);
+            bare.contains([',', '.']).then(|| {
+                let (text, readings) = (excerpt(text), [one.min(other), one.max(other)]);
+                let [low, high] = readings.map(|reading| reading.to_string());
+                let [swedish_low, swedish_high] = [&low, &high].map(|it| it.replace('.', ","));
+                say(
+                    format!(
+                        "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket \
+                         decimaltecken den har."
+                    ),
+                    format!("“{text}” can mean {low} or {high}. State its decimal mark."),
+                )
+            })
+        })
+    }
+
+    fn describe_both_dates(&self) -> Option<Sentence> {
+        self.different().find_map(|text| {
+            let (one, other) = (date::plain(text, false)?, date::plain(text, true)?);
+            (one != other).then(|| {
+                let text = excerpt(text);
+                say(
+                    format!(
+                        "”{text}” kan betyda {one} eller {other}. Ange om dagen eller månaden står \
+                         först."
+                    ),
+                    format!(
+                        "“{text}” can mean {one} or {other}. State whether the day or the month \
+                         comes first."
+                    ),
+                )
+            })
+        })
+    }
+
+    fn describe_odd_cells(&self) -> Sentence {
+        let (name, example) = (excerpt(&self.key), excerpt(self.values.text(self.ranked)));
+        let (swedish, english) = match self.kind {
+            Kind::Date => ("datum", "a date"),
+            Kind::Boolean => ("ja eller nej", "yes or no"),
+            _ if self.notation.is_percent => ("procenttal", "a percentage"),
+            _ => ("tal", "a number"),
+        };
+        match self.odd_cells() {
+            1 => say(
+                format!(
+                    "I kolumnen ”{name}” kan 1 cell inte läsas som {swedish}: ”{example}”. Den \
+                     visas som den står, men ingår inte i jämförelser och beräkningar."
+                ),
+                format!(
+                    "In the column “{name}”, 1 cell cannot be read as {english}: “{example}”. It \
+                     is shown as written, but left out of comparisons and calculations."
+                ),
+            ),
+            count => say(
+                format!(
+                    "I kolumnen ”{name}” kan {count} celler inte läsas som {swedish}, till exempel \
+                     ”{example}”. De visas som de står, men ingår inte i jämförelser och beräkningar."
+                ),
+                format!(
+                    "In the column “{name}”, {count} cells cannot be read as {english}, for \
+                     example “{example}”. They are shown as written, but left out of comparisons \
+                     and calculations."
+                ),
+            ),
+        }
+    }
+}
