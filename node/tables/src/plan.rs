@@ -22,6 +22,7 @@ use crate::limits::{
 };
 use crate::role::Role;
 use crate::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, Summing};
+use crate::sentence::is_blank;
 use crate::step::Axis;
 use crate::summary::{How, Wish};
 use crate::table::Table;
@@ -206,15 +207,27 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
     /// Returns the columns that could be the axis, best first: time, then a scale, then categories.
     fn axes(&self) -> Vec<&Dimension<'t>> {
         let ranked = self.dimensions.iter().filter_map(|one| {
-            let used = Counts::new(one.column, self.rows).used;
+            let counts = Counts::new(one.column, self.rows);
+            let used = counts.used;
+            let is_mostly_blank = counts.rows() * 2 < self.rows.len();
             let is_wished_series = Some(one.column.key()) == self.wish.by;
             let is_too_long = used > CATEGORIES_MAX && self.is_subject_unclear;
             let class = match one.column.role() {
-                _ if used < 2 || one.is_contents || is_wished_series => return None,
+                _ if used < 2 || is_mostly_blank || one.is_contents || is_wished_series => {
+                    return None;
+                }
+                // Ages that end with `100+` make no line, and the twenty largest say little.
+                Role::Scale | Role::Category
+                    if used > CHART_BARS_MAX
+                        && one.column.is_scale()
+                        && Axis::new(one.column, &counts, None).is_none() =>
+                {
+                    6
+                }
                 Role::Time if used > 2 => u8::from(one.column.kind() != Kind::Date),
                 Role::Scale if used > 2 => 2,
                 Role::Time | Role::Scale => 6,
-                Role::Category if one.is_text() && !is_too_long => {
+                Role::Category if one.is_text() && one.role != ColumnRole::Code && !is_too_long => {
                     3 + u8::from(self.how != How::Each && used > CHART_BARS_MAX)
                 }
                 Role::Category if used <= CHART_BARS_MAX && one.role != ColumnRole::Identifier => 5,
@@ -236,8 +249,15 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 /// several. It prefers one that may be summed, then an amount, the latest period, and the greatest
 /// total.
 fn main_measure(columns: &[Column], is_trusted: bool) -> Option<(&Column, bool)> {
-    let measures = columns
-        .iter()
+    // A column without a name cannot be captioned, and a whole number that starts each row usually
+    // identifies it.
+    let is_doubtful = |index: usize, column: &Column| {
+        let may_be_key = || index == 0 && !column.is_named_quantity() && column.is_whole();
+        column.meaning().role.is_none() && (is_blank(column.name()) || may_be_key())
+    };
+    let measures = (0..)
+        .zip(columns)
+        .filter_map(|(index, column)| (!is_doubtful(index, column)).then_some(column))
         .filter(|column| column.proposed_role() == ColumnRole::Measure)
         .filter(|column| column.role() == Role::Measure);
     let claims = measures.map(|column| {

@@ -135,14 +135,23 @@ impl Column {
     }
 
     fn role_of_text(&self) -> ColumnRole {
-        let different = self.ranked as usize;
-        if self.values.text.len() > different * CATEGORY_BYTES_MAX {
+        let values = || (0..self.ranked).map(|code| self.values.text(code).trim());
+        let has_digit = |text: &str| text.contains(|character: char| character.is_ascii_digit());
+        // A period has a number, or is a short name such as `september`.
+        let may_be_period = |text: &str| has_digit(text) || text.len() <= 12;
+        let is_reference = |text: &str| {
+            let has_capital = text.contains(|character: char| character.is_ascii_uppercase());
+            text.len() > 5 && !text.contains(' ') && has_digit(text) && has_capital
+        };
+        if self.values.text.len() > self.ranked as usize * CATEGORY_BYTES_MAX {
             ColumnRole::Other
-        } else if self.is_called(PERIODS)
-            || (0..self.ranked).all(|code| is_year_span(self.values.text(code)))
+        } else if (self.is_called(PERIODS) && values().all(may_be_period))
+            || values().all(is_year_span)
         {
             ColumnRole::Time
-        } else if self.kind == Kind::Code {
+        } else if self.kind == Kind::Code
+            || values().filter(|text| is_reference(text)).count() * 10 > self.ranked as usize * 9
+        {
             ColumnRole::Code
         } else if self.is_unique() {
             ColumnRole::Identifier
@@ -162,6 +171,8 @@ impl Column {
             return ColumnRole::Measure;
         }
         let is_gapless = greatest - least + 1.0 <= f64::from(self.ranked);
+        // So many quantities within so short a range would hardly all be different.
+        let is_dense = (greatest - least) * 8.0 <= f64::from(self.ranked).powi(2);
         let is_amount = self.is_named_amount() || self.mentions("per");
         let names_year = self
             .words()
@@ -176,7 +187,7 @@ impl Column {
             ColumnRole::Category
         } else if self.is_named_quantity() {
             ColumnRole::Measure
-        } else if self.is_unique() && (is_gapless || self.mentions(ROW_NUMBERS)) {
+        } else if self.is_unique() && (is_gapless || is_dense || self.mentions(ROW_NUMBERS)) {
             ColumnRole::Identifier
         } else if least >= 1.0 && (2..=12).contains(&self.ranked) && rows_with_each >= 20 {
             // Bus lines 1, 2 and 4: few values, and many rows with each.
@@ -233,7 +244,7 @@ impl Column {
         self.mentions(AMOUNTS)
     }
 
-    fn is_named_quantity(&self) -> bool {
+    pub(crate) fn is_named_quantity(&self) -> bool {
         self.has_unit()
             || self.named_period().is_some()
             || [AMOUNTS, QUANTITIES, SWEDISH_QUANTITIES].iter().any(|list| self.mentions(list))
@@ -255,11 +266,11 @@ impl Column {
     /// Returns its greatest number if it is called a total. Of several totals, the greatest
     /// usually includes the others.
     pub(crate) fn greatest_if_total(&self) -> f64 {
-        let is_total = self.words().iter().any(|word| is_listed(word, TOTALS));
+        let is_total = self.words().iter().any(|word| is_listed(word, "total totalt tot summa"));
         self.extent().filter(|_| is_total).map_or(0.0, |(_, greatest)| greatest)
     }
 
-    fn is_scale(&self) -> bool {
+    pub(crate) fn is_scale(&self) -> bool {
         self.ranked <= 150 && self.words().iter().any(|word| is_listed(word, SCALES))
     }
 

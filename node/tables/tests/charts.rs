@@ -267,6 +267,18 @@ fn codes_are_not_drawn_as_measures() {
 }
 
 #[test]
+fn numbers_that_identify_rows_are_not_drawn() {
+    let list = |header: &str, row: fn(u32) -> String| {
+        let rows: Vec<String> = (1..60).map(row).collect();
+        default(&inferred(&format!("{header}\n{}\n", rows.join("\n"))))
+    };
+    assert_eq!(list("Namn;Tillstånd", |row| format!("Apotek {row};{}", row * 3)), "nothing");
+    assert_eq!(list("Tillstånd;Namn", |row| format!("{};Apotek {row}", row * row)), "nothing");
+    assert_eq!(list("Prov;Halt", |row| format!("PRV-2024-{row};{row},5")), "nothing");
+    assert!(list("Namn;Kunder", |row| format!("Apotek {row};{}", row * row)).starts_with("Each"));
+}
+
+#[test]
 fn irregular_years_keep_their_distances() {
     let table = inferred("År;Index\n2008;1,5\n2010;2,5\n2013;..\n2015;3,5\n2018;4,5\n");
     let chart = table.default_chart().unwrap();

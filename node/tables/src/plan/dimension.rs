@@ -189,6 +189,11 @@ impl Counts {
         self.rows_with.get(code as usize).copied().unwrap_or_default()
     }
 
+    /// Returns the number of rows that are not blank.
+    pub(super) fn rows(&self) -> usize {
+        self.rows_with.iter().sum()
+    }
+
     /// Returns the values that some row has, in the order of the column.
     pub(crate) fn codes(&self) -> impl Iterator<Item = u32> {
         (0..).zip(&self.rows_with).filter(|(_, rows)| **rows > 0).map(|(code, _)| code)

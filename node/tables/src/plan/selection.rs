@@ -258,9 +258,8 @@ impl<'t, 'p> Selection<'t, 'p> {
         let categories = self.others().into_iter().filter(|one| one.role == ColumnRole::Category);
         let mut counted = categories.map(|one| (one, Counts::new(one.column, &self.rows)));
         let Some((first, counts)) = counted.find(|(_, counts)| counts.used > 1) else { return };
-        let labelled: usize = counts.codes().map(|code| counts.of(code)).sum();
         let is_plain = first.is_text() && !first.column.meaning().never_added;
-        if is_plain && counts.used <= CHART_LINES_MAX && labelled == self.rows.len() {
+        if is_plain && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.len() {
             self.by = Some(first);
         }
     }
