@@ -29,7 +29,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::limits::TABLES_MAX;
-use crate::schema::{ChartChoice, Status, TableSchema};
+use crate::schema::{ChartChoice, Dialect, Status, TableSchema};
 use crate::sentence::{Refusal, Sentence, excerpt, say};
 use object::Object;
 use report::Report;
@@ -55,12 +55,16 @@ pub fn import(bytes: &[u8]) -> Result<Imported, Refusal> {
     let described = describe(&json, &mut report)?;
     let has_one_file =
         described.iter().all(|one| Some(&one.path) == described.first().map(|first| &first.path));
+    let is_list = described.len() > 1;
     let mut sources = BTreeSet::new();
     let mut tables = Vec::new();
     for table in described {
         let schema = table.into_schema(has_one_file, &mut report);
-        if !sources.insert(schema.source.clone()) {
-            return Err(same_source(&schema.source));
+        // Schemas without a source are applied in order, but a dialect needs one.
+        let lacks_source =
+            is_list && schema.source.is_empty() && schema.dialect != Dialect::default();
+        if lacks_source || !(schema.source.is_empty() || sources.insert(schema.source.clone())) {
+            return Err(unclear_source(&schema.source));
         }
         tables.push(schema);
     }
@@ -197,12 +201,12 @@ fn no_schema() -> Refusal {
     )
 }
 
-fn same_source(source: &str) -> Refusal {
+fn unclear_source(source: &str) -> Refusal {
     let source = excerpt(source);
     let message = if source.is_empty() {
         say(
-            "Flera scheman anger inte vilken tabell de gäller.",
-            "several schemas do not state which table they describe",
+            "Ett av flera scheman anger inte vilken tabell det gäller.",
+            "one of several schemas does not state which table it describes",
         )
     } else {
         say(

@@ -146,7 +146,7 @@ fn added_and_removed_columns_are_named_and_change_no_row() {
     assert_eq!(found.columns_added, ["Chef"]);
     assert_eq!(found.columns_removed, ["Yta"]);
     assert_eq!(counts(&found), [0, 0, 0, 2]);
-    let unrelated = difference("Ort;Antal\nA;1\nB;2\n", "Vara;Pris\nBok;90\n");
+    let unrelated = difference("Ort;Antal\nA;1\nB;2\n", "Vara;Belopp\nBok;90\n");
     assert_eq!(counts(&unrelated), [1, 2, 0, 0]);
 }
 

@@ -14,7 +14,7 @@ const SAMPLES: &str = "Prover i Provby\n\n\
     0020;Alsjön;1/7/2024;..;14;80 %;nej;2024K3\n\
     0030;Ekudden;15/7/2024;0,75;7;7,5 %;JA;2024K3\n";
 
-const AMBIGUOUS: &str = "Vara,Pris,Dag\nBok,\"1,250\",01/02/2025\nPenna,\"2,500\",03/04/2025\n";
+const AMBIGUOUS: &str = "Vara,Belopp,Dag\nBok,\"1,250\",01/02/2025\nPenna,\"2,500\",03/04/2025\n";
 
 fn exported(file: &str) -> Value {
     export(&tables(file.as_bytes())[0])
@@ -182,7 +182,8 @@ fn every_edit_survives_the_next_export() {
 fn a_round_trip_leaves_ambiguous_columns_unsettled() {
     let schema = exported(AMBIGUOUS);
     assert_eq!([&schema["fields"][1]["type"], &schema["fields"][2]["type"]], ["any", "any"]);
-    assert_eq!(schema["dela:warnings"][0]["column"], "Pris");
+    let warnings = schema["dela:warnings"].as_array().unwrap();
+    assert_eq!(warnings.iter().map(|one| &one["column"]).collect::<Vec<_>>(), ["Dag", "Belopp"]);
     let table = applied(AMBIGUOUS, &schema);
     assert_eq!(table.columns()[1].kind(), Kind::Text);
     assert_eq!(table.warnings(), tables(AMBIGUOUS.as_bytes())[0].warnings());
@@ -194,6 +195,7 @@ fn an_edit_of_a_standard_property_settles_an_ambiguous_column() {
         ("decimalChar", ",", "Bok,1.250,"),
         ("decimalChar", ".", "Bok,1250,"),
         ("groupChar", ",", "Bok,1250,"),
+        ("type", "integer", "Bok,1250,"),
         ("type", "string", "Bok,\"1,250\","),
     ] {
         let mut schema = exported(AMBIGUOUS);
@@ -204,6 +206,21 @@ fn an_edit_of_a_standard_property_settles_an_ambiguous_column() {
         assert_eq!(table.query(&Query::parse([("Dag", "2025-01-02")]).unwrap()).unwrap().total, 1);
         assert_eq!(table.warnings(), []);
     }
+}
+
+#[test]
+fn the_type_number_settles_a_point_but_not_a_comma() {
+    let as_number = |file: &str| {
+        let mut schema = exported(file);
+        assert_eq!(schema["fields"][1]["type"], "any");
+        schema["fields"][1]["type"] = json!("number");
+        applied(file, &schema)
+    };
+    let point = as_number("Vara;Belopp\nBok;1.250\nPenna;2.500\n");
+    assert_eq!((point.columns()[1].kind(), point.warnings()), (Kind::Number, &[][..]));
+    assert!(csv(&point).contains("Bok,1.250"));
+    let comma = as_number("Vara,Belopp\nBok,\"1,250\"\nPenna,\"2,500\"\n");
+    assert_eq!(comma.warnings()[0].code, "ambiguous-number");
 }
 
 #[test]
@@ -285,6 +302,7 @@ fn several_tables_are_told_apart_by_member_and_sheet() {
     );
     let group = json!({"tableSchema": {"columns": [{"name": "A"}]}, "tables": [{"url": "a.csv"}, {"url": "b%20c.csv"}]});
     assert_eq!(sources(group), ["a.csv", "b c.csv"]);
+    assert_eq!(sources(json!([schema, schema])), ["", ""]);
 }
 
 #[test]
@@ -427,7 +445,8 @@ fn a_wrong_property_is_refused_by_name() {
         (table("dela:dialect", json!({"encoding": "svenska"})), "“encoding” cannot be"),
         (table("dialect", json!({"sheetNumber": 2})), "use the name of the sheet"),
         (json!({"schema": "schema.json"}), "links to other files are not followed"),
-        (json!([field("type", json!("any")), field("type", json!("any"))]), "in “dela:source”"),
+        (json!(vec![table("dela:source", json!("Blad1")); 2]), "describe the table “Blad1”"),
+        (json!(vec![table("dela:dialect", json!({"headerRows": [2]})); 2]), "in “dela:source”"),
         (json!(vec![json!({}); TABLES_MAX + 1]), "more than 400 tables"),
     ] {
         let refusal = refusal(schema.to_string().as_bytes());

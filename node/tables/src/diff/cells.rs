@@ -35,10 +35,13 @@ enum Comparable<'a> {
 impl<'a> SharedColumn<'a> {
     pub(super) fn new(old: &'a Column, new: &'a Column) -> Self {
         let mut known = HashMap::new();
+        // Cells with different units differ, whatever their numbers.
+        let unit = old.unit().filter(|unit| new.unit() == Some(unit));
         let mut ids = |column: &'a Column, other: &Column| -> Vec<usize> {
             let decimal_comma = decimal_comma(column, other);
             let id = |value: &'a str| {
-                let number = decimal_comma.and_then(|comma| normalise(value, comma));
+                let number = decimal_comma
+                    .and_then(|comma| normalise(number::without_unit(value, unit), comma));
                 let value =
                     number.map_or_else(|| Comparable::Text(trim(value)), Comparable::Number);
                 let next = known.len();

@@ -8,8 +8,6 @@ use hashbrown::HashTable;
 use super::Counts;
 use super::cells::{SharedColumn, Side};
 use crate::column::Column;
-use crate::kind::Kind;
-use crate::role::Role;
 use crate::schema::ColumnRole;
 use crate::table::Table;
 
@@ -69,45 +67,35 @@ fn primary_key<'a>(table: &Table, shared: &'a [SharedColumn<'a>]) -> Option<Key<
     table.primary_key.iter().map(find).collect::<Option<Key<'a>>>().filter(|key| !key.is_empty())
 }
 
-/// Proposes keys: all columns that are not measures, and the identifier with the time columns.
-/// The second key finds corrected texts, which the first takes for a removed and an added row.
+/// Proposes keys: all columns that are not measures, and the time columns with either the first
+/// such column or the first identifier. The shorter keys find corrected texts, which the longest
+/// takes for a removed and an added row.
 fn inferred_keys<'a>(shared: &'a [SharedColumn<'a>]) -> impl Iterator<Item = Key<'a>> {
-    let roles: Vec<_> = shared.iter().map(|column| (column, role(column))).collect();
-    let identifier = roles
-        .iter()
-        .position(|(_, role)| *role == ColumnRole::Identifier)
-        .or_else(|| roles.iter().position(|(_, role)| *role != ColumnRole::Measure));
-    let (mut wide, mut narrow) = (Key::new(), Key::new());
-    for (index, (column, role)) in roles.into_iter().enumerate() {
-        if role != ColumnRole::Measure {
-            wide.push(column);
-        }
-        if role == ColumnRole::Time || identifier == Some(index) {
-            narrow.push(column);
-        }
-    }
-    if narrow.len() == wide.len() {
-        narrow.clear();
-    }
-    [wide, narrow].into_iter().filter(|key| (1..shared.len()).contains(&key.len()))
+    let roles = shared.iter().map(|column| (column, role(column)));
+    let labels: Vec<_> = roles.filter(|(_, role)| *role != ColumnRole::Measure).collect();
+    let identifier = labels.iter().position(|(_, role)| *role == ColumnRole::Identifier);
+    let with_times = |chosen: usize| -> Key<'a> {
+        let labels = labels.iter().enumerate();
+        let key = labels.filter(|(index, (_, role))| *index == chosen || *role == ColumnRole::Time);
+        key.map(|(_, (column, _))| *column).collect()
+    };
+    let shorter = identifier.filter(|index| *index > 0).into_iter().chain([0]).map(with_times);
+    let mut keys: Vec<Key<'a>> = vec![labels.iter().map(|(column, _)| *column).collect()];
+    keys.extend(shorter.filter(|key| key.len() < labels.len()));
+    keys.into_iter().filter(|key| (1..shared.len()).contains(&key.len()))
 }
 
-/// Returns the part that a column has in a key. Coordinates count as measures.
+/// Returns the role of a column in both editions. Coordinates count as measures.
 fn role(column: &SharedColumn<'_>) -> ColumnRole {
-    let editions = [column.new, column.old];
-    match editions.iter().find_map(|column| column.meaning().role) {
-        Some(ColumnRole::Coordinate) => return ColumnRole::Measure,
-        Some(role) => return role,
-        None => {}
-    }
-    let roles = editions.map(Column::role);
-    let both = |kind: Kind| editions.iter().all(|column| column.kind() == kind);
-    if roles.contains(&Role::Time) || both(Kind::Date) {
-        ColumnRole::Time
-    } else if roles.contains(&Role::Measure) || (both(Kind::Number) && roles == [Role::Other; 2]) {
-        ColumnRole::Measure
-    } else {
-        ColumnRole::Other
+    let stated = column.new.meaning().role.or(column.old.meaning().role);
+    let roles = stated
+        .map_or_else(|| [column.old, column.new].map(Column::proposed_role), |role| [role; 2]);
+    match roles {
+        _ if roles.contains(&ColumnRole::Time) => ColumnRole::Time,
+        _ if roles.contains(&ColumnRole::Measure) || roles.contains(&ColumnRole::Coordinate) => {
+            ColumnRole::Measure
+        }
+        [_, new] => new,
     }
 }
 

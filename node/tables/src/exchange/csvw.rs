@@ -33,8 +33,13 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
     extension::refuse_unknown(object, "dela:", &[])?;
     report.unknown(object, &[TABLE, INHERITED]);
     let owner = report.inherit(scopes, "tableSchema")?.unwrap_or(object);
-    let missing =
-        || object.expected("tableSchema", "ett objekt med ”columns”", "an object with “columns”");
+    let missing = || {
+        object.expected(
+            "tableSchema",
+            "en beskrivning där ”columns” ingår",
+            "an object with “columns”",
+        )
+    };
     let mut description = owner.child("tableSchema")?.ok_or_else(missing)?;
     description.place.clone_from(&object.place);
     report.unknown(&description, &[&["columns", "primaryKey"], INHERITED]);
@@ -54,7 +59,6 @@ fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refus
     {
         read_dialect(&dialect, &mut schema.dialect, report)?;
     }
-    dialect::match_by_position(&mut schema);
     check_names(&schema, object)?;
     let path = object.text("url")?.map(percent_decode).unwrap_or_default();
     Ok(Described { path, ..Described::new(object, schema) })

@@ -8,7 +8,7 @@ use super::extension::DIALECT;
 use super::object::Object;
 use super::report::Report;
 use crate::limits::HEAD_ROWS;
-use crate::schema::{Dialect, TableSchema};
+use crate::schema::Dialect;
 use crate::sentence::Refusal;
 
 const INFERRED: (&str, &str) = ("det avgörs av filen", "it is inferred from the file");
@@ -174,18 +174,5 @@ fn set_rows(
     set(&mut dialect.header_rows, header, object, "header", report);
     if let Some(row) = first_row {
         set(&mut dialect.first_row, row, object, "commentRows", report);
-    }
-}
-
-/// Matches the columns of a file without a header by position, as both standards do.
-pub(super) fn match_by_position(schema: &mut TableSchema) {
-    if schema.dialect.header_rows.as_ref().is_some_and(Vec::is_empty) {
-        for (column, number) in schema.columns.iter_mut().zip(1_usize..) {
-            let header = format!("column_{number}");
-            let is_positional = |name: &str| name.starts_with("column_");
-            if !is_positional(column.header.as_ref().unwrap_or(&column.name)) {
-                column.header = Some(header);
-            }
-        }
     }
 }

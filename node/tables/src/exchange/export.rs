@@ -11,6 +11,7 @@ use super::extension::{self, properties};
 use super::{dates, field};
 use crate::column::Column;
 use crate::kind::Kind;
+use crate::kind::infer::Doubt;
 use crate::number;
 use crate::schema::ColumnSchema;
 use crate::sentence::trim;
@@ -35,7 +36,7 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
     let standard = match schema.kind {
         None => Some(properties([("type", json!("any"))])),
         Some(Kind::Text) => Some(properties([("type", json!("string"))])),
-        Some(Kind::Number) => numbers(&values, column.writing.decimal_comma),
+        Some(Kind::Number) => numbers(column, &values),
         Some(Kind::Date) => dates(&values, column.writing.month_first),
         Some(Kind::Boolean) => Some(booleans(&values)),
         // Well-known text has no standard type, and `geojson` rejects shapes that a map can draw.
@@ -57,14 +58,14 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
         written.extend(standard);
     }
     written.extend(extension::write_column(&schema));
+    written.extend(extension::write_ambiguous_mark(ambiguous_mark(column, &values)));
     written
 }
 
 /// Lists the texts that stand for a missing value in the export, unless only empty cells do.
 fn missing_values(column: &Column, schema: &ColumnSchema) -> Vec<String> {
     let declared = schema.missing_values.iter().map(String::as_str);
-    let has_usual = matches!(schema.kind, Some(Kind::Number | Kind::Date | Kind::Boolean));
-    let found = column.different().filter(|value| has_usual && crate::kind::is_missing(value));
+    let found = column.missing_markers().into_iter().filter(|_| column.kind().has_ranks());
     // Some readers skip the spaces after a delimiter.
     let all = declared.chain(found).flat_map(|value| [value, value.trim_start()]);
     let mut seen = BTreeSet::new();
@@ -77,26 +78,34 @@ fn missing_values(column: &Column, schema: &ColumnSchema) -> Vec<String> {
     if values.len() > 1 { values } else { Vec::new() }
 }
 
+/// Returns whether the ambiguous numbers of a column have a comma, if they have only one mark.
+fn ambiguous_mark(column: &Column, values: &[&str]) -> Option<bool> {
+    if column.notation.doubt != Some(Doubt::AmbiguousNumber) {
+        return None;
+    }
+    let has = |mark| values.iter().any(|value| value.contains(mark) && number::is_number(value));
+    let has_comma = has(',');
+    (has_comma != has('.')).then_some(has_comma)
+}
+
 /// Describes numbers. They are exported with a decimal point, but percentages stand as written.
-fn numbers(values: &[&str], decimal_comma: bool) -> Option<Map<String, Value>> {
-    let is_percentage = |value: &&str| value.ends_with('%');
-    let plain = |value: &str| number::plain(value, decimal_comma);
-    let is_whole = |value: &&str| plain(value).is_some_and(|plain| !plain.contains(['.', 'e']));
-    if !values.iter().any(is_percentage) {
+fn numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
+    let plain = |value: &str| column.plain_number(value);
+    if !column.notation.is_percent {
+        let is_whole = |value: &&str| plain(value).is_some_and(|plain| !plain.contains(['.', 'e']));
         let is_integer = !values.is_empty() && values.iter().all(is_whole);
         return Some(properties([("type", json!(if is_integer { "integer" } else { "number" }))]));
     }
-    let mark = if decimal_comma { "," } else { "." };
-    let is_standard = |value: &&str| match value.strip_suffix('%') {
-        Some(number) => plain(value)
-            .is_some_and(|plain| plain.replace('.', mark) == trim(number).trim_start_matches('+')),
-        None => !decimal_comma || is_whole(value),
+    let mark = if column.writing.decimal_comma { "," } else { "." };
+    let is_standard = |value: &&str| {
+        let bare = trim(value).trim_start_matches('+').trim_end_matches('%').trim_end();
+        plain(value).is_some_and(|plain| plain.replace('.', mark) == bare)
     };
     values.iter().all(is_standard).then(|| {
         properties([
             ("type", json!("number")),
             ("bareNumber", json!(false)),
-            ("decimalChar", json!(decimal_comma.then_some(mark))),
+            ("decimalChar", json!(column.writing.decimal_comma.then_some(mark))),
         ])
     })
 }

@@ -22,6 +22,7 @@ const HEADER: &str = "dela:header";
 pub(super) const KIND: &str = "dela:kind";
 pub(super) const DECIMAL_CHAR: &str = "dela:decimalChar";
 pub(super) const DATE_ORDER: &str = "dela:dateOrder";
+const AMBIGUOUS_CHAR: &str = "dela:ambiguousChar";
 const UNIT: &str = "dela:unit";
 const ROLE: &str = "dela:role";
 const SUMMING: &str = "dela:summing";
@@ -134,8 +135,19 @@ pub(super) fn write_column(column: &ColumnSchema) -> Map<String, Value> {
 }
 
 pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> {
-    let known =
-        [HEADER, KIND, DECIMAL_CHAR, DATE_ORDER, UNIT, ROLE, SUMMING, TOTALS, NEVER_ADDED, UNITS];
+    let known = [
+        HEADER,
+        KIND,
+        DECIMAL_CHAR,
+        DATE_ORDER,
+        AMBIGUOUS_CHAR,
+        UNIT,
+        ROLE,
+        SUMMING,
+        TOTALS,
+        NEVER_ADDED,
+        UNITS,
+    ];
     refuse_unknown(object, "dela:", &known)?;
     let totals = object.texts(TOTALS)?.unwrap_or_default();
     Ok(ColumnSchema {
@@ -153,6 +165,16 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         },
         ..ColumnSchema::default()
     })
+}
+
+/// Names the mark that may be a decimal mark or separate thousands, so that a type can settle it.
+pub(super) fn write_ambiguous_mark(is_comma: Option<bool>) -> Map<String, Value> {
+    properties([(AMBIGUOUS_CHAR, word(DECIMAL_COMMAS, is_comma))])
+}
+
+/// Returns whether the ambiguous mark of a column is a comma.
+pub(super) fn read_ambiguous_mark(object: &Object<'_>) -> Result<Option<bool>, Refusal> {
+    object.word(AMBIGUOUS_CHAR, DECIMAL_COMMAS)
 }
 
 fn write_dialect(dialect: &Dialect) -> Map<String, Value> {
@@ -239,7 +261,7 @@ fn write_chart(chart: &ChartChoice) -> Value {
 fn read_chart(table: &Object<'_>) -> Result<ChartChoice, Refusal> {
     if table.get(CHART).is_some_and(|chart| !chart.is_object()) {
         let valid = (
-            "\"automatic\", \"none\" eller ett objekt med ”along” och ”measure”",
+            "\"automatic\", \"none\" eller ”along” och ”measure” inom { och }",
             "\"automatic\", \"none\", or an object with “along” and “measure”",
         );
         let choice = table.convert(CHART, valid, |word| match word.as_str()? {

@@ -3,6 +3,8 @@
 //! Table Schema and CSVW share these rules. The column already has its `dela:` properties, which
 //! the standard ones override.
 
+use std::collections::BTreeSet;
+
 use super::dates;
 use super::extension::{DATE_ORDER, DECIMAL_CHAR, KIND};
 use super::object::{Object, column_key};
@@ -143,13 +145,10 @@ impl Field<'_> {
 
     /// Sets the missing values, without those that are missing in this kind of column anyway.
     pub(super) fn set_missing(&mut self, values: &[&str]) {
-        let has_usual = matches!(self.column.kind, Some(Kind::Number | Kind::Date | Kind::Boolean));
-        let mut seen = std::collections::BTreeSet::new();
-        let is_needed = |value: &&str| {
-            !(value.is_empty() || has_usual && is_missing(value)) && seen.insert(value.to_string())
-        };
-        let values = values.iter().map(|value| trim(value)).filter(is_needed);
-        self.column.missing_values = values.map(str::to_owned).collect();
+        let has_usual = self.column.kind.is_some_and(Kind::has_ranks);
+        let is_needed = |value: &&str| !(value.is_empty() || has_usual && is_missing(value));
+        let values: BTreeSet<&str> = values.iter().copied().map(trim).filter(is_needed).collect();
+        self.column.missing_values = values.into_iter().map(str::to_owned).collect();
     }
 }
 

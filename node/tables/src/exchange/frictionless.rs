@@ -101,7 +101,6 @@ pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Describe
     if let Some(dialect) = &dialect {
         read_dialect(dialect, &mut table, report)?;
     }
-    dialect::match_by_position(&mut table.schema);
     check_names(&table.schema, object)?;
     Ok(table)
 }
@@ -227,6 +226,14 @@ fn read_field(
     field.column.description = object.string("description")?;
     field.set_type(object, "type", object.word("type", TYPES)?.unwrap_or(Type::Any));
     field.set_marks(object)?;
+    // An integer has no decimals, and the default decimal mark is a point. A comma in another
+    // number remains ambiguous, because the standard has no default for it.
+    let by_type = match (object.text("type")?, extension::read_ambiguous_mark(object)?) {
+        (Some("integer"), Some(is_comma)) => Some(!is_comma),
+        (Some("number"), Some(false)) => Some(false),
+        _ => None,
+    };
+    field.column.decimal_comma = field.column.decimal_comma.or(by_type);
     match object.text("format")?.map(|format| format.trim_start_matches("fmt:")) {
         None | Some("default" | "any") => {}
         Some(pattern) if pattern.contains('%') && field.settle_as(Kind::Date) => {

@@ -121,7 +121,7 @@ impl<'a> Object<'a> {
 
     /// Reads an object whose values are texts.
     pub(super) fn text_map(&self, key: &str) -> Result<BTreeMap<String, String>, Refusal> {
-        let valid = ("ett objekt med texter som värden", "an object whose values are texts");
+        let valid = ("ett objekt där varje värde är en text", "an object whose values are texts");
         let entry =
             |(key, value): (&String, &Value)| Some((key.clone(), value.as_str()?.to_owned()));
         let map = self.convert(key, valid, |value| value.as_object()?.iter().map(entry).collect());
@@ -142,7 +142,11 @@ impl<'a> Object<'a> {
     pub(super) fn list(&self, key: &str) -> Result<&'a [Value], Refusal> {
         let list = self.get(key).and_then(Value::as_array).filter(|list| !list.is_empty());
         list.map(Vec::as_slice).ok_or_else(|| {
-            self.expected(key, "en lista med minst ett objekt", "a list of at least one object")
+            self.expected(
+                key,
+                "en lista som innehåller minst ett objekt",
+                "a list of at least one object",
+            )
         })
     }
 
