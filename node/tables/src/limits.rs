@@ -67,6 +67,31 @@ pub const FOOT_ROWS: usize = 60;
 /// that was never closed.
 pub const CELL_LINES_MAX: usize = 2_000;
 
+/// How deep a Parquet schema or a geometry may be nested. Real ones have under ten levels, and
+/// both are read by recursion.
+pub const NESTING_MAX: usize = 32;
+
+/// The longest footer of a Parquet file: enough for 100,000 column chunks.
+pub const PARQUET_FOOTER_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// The longest decimal number in a Parquet file: 76 digits, the most that Arrow has.
+pub const PARQUET_DECIMAL_BYTES_MAX: usize = 32;
+
+/// How many keys deep in a JSON file tables are looked for. Each level parses its text again.
+pub const JSON_DEPTH_MAX: usize = 8;
+
+/// A sparse JSON-stat dataset with at most this many cells gets a row for each, so that missing
+/// values show as gaps.
+pub const SPARSE_CELLS_MIN: usize = 10_000;
+
+/// A larger sparse dataset gets a row for each cell only if it has at most this many cells for
+/// each stated one. Otherwise the empty rows would take most of the memory.
+pub const SPARSE_FILL_MAX: usize = 4;
+
+/// The most bytes of mandatory notes that are shown with one table: five pages of text. They are
+/// signed with its schema.
+pub const MANDATORY_NOTE_BYTES_MAX: usize = 16 * 1024;
+
 /// The most holes of one shape whose outer ring is searched for. Each search visits every point of
 /// the shape. Further holes belong to the preceding outer ring, as most programs write them.
 pub const HOLE_SEARCHES_MAX: usize = 64;

@@ -4,10 +4,13 @@
 //! ambiguous cases, because half of all names are wrong.
 
 mod archive;
+mod cube;
 pub(crate) mod delimited;
+mod footnotes;
 mod geometry;
 pub(crate) mod json;
 pub(crate) mod layout;
+mod parquet;
 pub(crate) mod px;
 mod separated;
 mod shape;
@@ -43,8 +46,8 @@ impl From<Refusal> for Unreadable {
     }
 }
 
-/// Reads the tables of a file: one for each visible sheet of a workbook, one for other
-/// files.
+/// Reads the tables of a file: one for each visible sheet of a workbook, each list in a JSON file
+/// and each table in an archive.
 pub fn read(bytes: &[u8], hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
     read_with(bytes, hint, &[])
 }
@@ -79,6 +82,10 @@ fn file(
         archive::read(bytes, was_packed, room, dialects)
     } else if bytes.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
         workbook::xls::read(bytes, dialects)
+    } else if parquet::is_parquet(bytes) {
+        Ok(vec![parquet::read(bytes, was_packed)?])
+    } else if let Some(refusal) = map_data(bytes) {
+        Err(refusal)
     } else if bytes.starts_with(b"\x1f\x8b") && !was_packed {
         file(&room.unpack(bytes)?, hint, true, room, dialects)
     } else {
@@ -99,10 +106,42 @@ fn too_large() -> Refusal {
 
 fn as_other() -> crate::Sentence {
     say(
-        "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), PC-Axis eller GeoJSON.",
-        "the file can still be downloaded; to show a table, share it as CSV, Excel (xlsx), \
-         PC-Axis or GeoJSON",
+        "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), JSON, \
+         Parquet, PC-Axis, GeoJSON eller zippad shapefil.",
+        "the file can still be downloaded; to show a table, share it as CSV, Excel (xlsx), JSON, \
+         Parquet, PC-Axis, GeoJSON or a zipped shapefile",
     )
+}
+
+/// Recognises map data that must be exported or packed before it can be read.
+fn map_data(bytes: &[u8]) -> Option<Refusal> {
+    let is_geopackage = bytes.starts_with(b"SQLite format 3")
+        && matches!(bytes.get(68..72), Some(b"GPKG" | b"GP10" | b"GP11"));
+    let (message, hint) = if is_geopackage {
+        let message = say(
+            "Filen är ett GeoPackage, som inte kan visas som tabell.",
+            "the file is a GeoPackage, which cannot be shown as a table",
+        );
+        let hint = say(
+            "Filen kan hämtas som den är. Dela också varje lager som GeoJSON för att visa tabell \
+             och karta: högerklicka på lagret i QGIS och välj Exportera.",
+            "the file can still be downloaded; to show a table and a map, also share each layer \
+             as GeoJSON: right-click the layer in QGIS and choose Export, or run \
+             `ogr2ogr layer.geojson file.gpkg LAYER`",
+        );
+        (message, hint)
+    } else if bytes.starts_with(shape::SIGNATURE) {
+        let message =
+            say("Filen är bara en del av en shapefil.", "the file is only one part of a shapefile");
+        let hint = say(
+            "Packa filerna .shp, .shx, .dbf, .prj och .cpg i en zip-fil och dela den.",
+            "put the .shp, .shx, .dbf, .prj and .cpg files in one zip archive and share that",
+        );
+        (message, hint)
+    } else {
+        return None;
+    };
+    Some(Refusal::with_hint(message, hint))
 }
 
 /// Reads a file that is text.
@@ -110,33 +149,48 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
     if let Some(message) = known_form(bytes) {
         return Err(Refusal::with_hint(message, as_other()));
     }
-    let Some(decoded) = text::decode_as(bytes, dialects.of("").encoding.as_deref()) else {
+    let encoding = dialects.of("").encoding;
+    let Some(mut decoded) = text::decode_as(bytes, encoding.as_deref()) else {
         let message = say(
             "Filen är varken text eller en arbetsbok.",
             "the file is neither text nor a workbook",
         );
         return Err(Refusal::with_hint(message, as_other()));
     };
-    // The last byte of texts on a disk of DOS.
-    let file = decoded.text.trim_end_matches('\u{1a}');
-    let begin = file.trim_start();
-    let mut tables = if px::is_px(begin) {
-        vec![px::read(begin)?]
-    } else if begin.starts_with(['{', '[']) {
-        match json::read(begin) {
-            // The first cell may begin so.
-            Err(_) if is_named_csv(hint) => vec![separated::read(file, dialects.of(""))?],
-            read => vec![read?],
+    let mut tables = parse_text(&decoded.text, hint, dialects)?;
+    // The schema of a list or a sheet can be found only after the file has been parsed.
+    let stated = tables.iter().find_map(|table| dialects.of(&table.source).encoding);
+    if encoding.is_none()
+        && let Some(again) = stated.and_then(|stated| text::decode_as(bytes, Some(&stated)))
+    {
+        if again.text != decoded.text {
+            tables = parse_text(&again.text, hint, dialects)?;
         }
-    } else if is_markup(begin) {
-        marked_up(begin, dialects)?
-    } else {
-        vec![separated::read(file, dialects.of(""))?]
-    };
+        decoded = again;
+    }
     for table in &mut tables {
         decoded.record_in(table);
     }
     Ok(tables)
+}
+
+fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
+    // DOS ends text files with this character.
+    let file = text.trim_end_matches('\u{1a}');
+    let begin = file.trim_start();
+    if px::is_px(begin) {
+        Ok(vec![px::read(begin)?])
+    } else if json::is_json(begin) {
+        match json::read(file, dialects) {
+            // The first cell may begin with a bracket.
+            Err(_) if is_named_csv(hint) => Ok(vec![separated::read(file, dialects.of(""))?]),
+            read => read,
+        }
+    } else if is_markup(begin) {
+        marked_up(begin, dialects)
+    } else {
+        Ok(vec![separated::read(file, dialects.of(""))?])
+    }
 }
 
 fn is_named_csv(hint: Hint<'_>) -> bool {
@@ -174,15 +228,7 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
     {
         Some(say("Filen är en bild.", "the file is an image"))
     } else if begins(b"SQLite format 3") {
-        Some(say(
-            "Filen är en databas (SQLite eller GeoPackage).",
-            "the file is a database (SQLite or GeoPackage)",
-        ))
-    } else if begins(b"PAR1") {
-        Some(say(
-            "Filen är i formatet Parquet, som inte läses här.",
-            "the file is in Parquet format, which is not supported",
-        ))
+        Some(say("Filen är en SQLite-databas.", "the file is an SQLite database"))
     } else if begins(b"{\\rtf") || begins(b"MIME-Version:") || begins(b"BEGIN:VC") {
         Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
     } else if begins(b"@prefix") || begins(b"PREFIX ") {

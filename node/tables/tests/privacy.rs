@@ -195,7 +195,7 @@ fn text_outside_tables_is_searched() {
     assert_finding(b"F\xf6r 121212\x961212", "windows.txt", "personal identity number");
     assert_finding("Beslutet gäller 121212-\r\n1212 i Provby.", "wrapped.txt", "at line 1.");
     for json in [
-        r#"{"a":[{"x":1},{"x":2}],"b":[{"y":"121212\u20131212"}]}"#,
+        r#"{"a":[{"x":1},{"x":2}],"b":{"y":"121212\u20131212"}}"#,
         r#"{"a":[{"x":1},{"x":2}],"b":[7,191212121212]}"#,
         r#"{"a":[{"x":1},{"x":2}],"b":{"121212-1212":1}}"#,
         r#"{"broken":"rad\n1212121212""#,

@@ -1,337 +1,310 @@
-//! Parses GeoJSON, JSON arrays of objects and JSON Lines.
+//! Finds the tables in a JSON file: lists of objects or of rows, GeoJSON, JSON Lines and JSON-stat.
 //!
 //! Invariant: numbers, nested values and coordinates are kept as their original text and are never
 //! converted. Columns keep the order of the file.
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::fmt;
+mod raw;
+mod stat;
+mod syntax;
 
-use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde_json::value::RawValue;
 
-use crate::column::{Column, Heading};
+use self::raw::Members;
+pub(crate) use self::syntax::is_json;
+use super::cube;
+use super::geometry::{self, System};
+use super::layout::{self, Surroundings};
+use crate::column::Heading;
 use crate::grid::{Grid, Left, Marks};
-use crate::kind::Kind;
-use crate::read::layout::{self, Surroundings};
-use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::limits::{JSON_DEPTH_MAX, TABLES_MAX};
+use crate::schema::Dialects;
+use crate::sentence::{Refusal, excerpt, say};
 use crate::table::Table;
+use crate::warning::Warning;
 
-/// The members of an object, in order.
-struct Members<'a>(Vec<(Cow<'a, str>, &'a RawValue)>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Object;
-        impl<'de> Visitor<'de> for Object {
-            type Value = Members<'de>;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut members = Vec::new();
-                while let Some((Name(name), value)) = map.next_entry()? {
-                    members.push((name, value));
-                }
-                Ok(Members(members))
-            }
-        }
-        deserializer.deserialize_map(Object)
-    }
-}
-
-impl<'a> Members<'a> {
-    fn find(&self, name: &str) -> Option<&'a RawValue> {
-        self.0.iter().find(|(found, _)| found == name).map(|(_, value)| *value)
-    }
-
-    fn text(&self, name: &str) -> Cow<'a, str> {
-        self.find(name).map_or(Cow::Borrowed(""), text)
-    }
-}
-
-/// A name, borrowed where it has no escapes.
-#[derive(serde::Deserialize)]
-struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
-
-/// Returns a value as the text of a cell: strings without their quotation marks, nothing
-/// for null, all else as written.
-fn text(value: &RawValue) -> Cow<'_, str> {
-    match value.get() {
-        "null" => Cow::Borrowed(""),
-        text if text.starts_with('"') => {
-            serde_json::from_str(text).map_or(Cow::Borrowed(text), |Name(text)| text)
-        }
-        text => Cow::Borrowed(text),
-    }
-}
-
-/// The name of the column with places.
-const GEOMETRY: &str = "geometry";
-
-/// Reads a table.
-pub(crate) fn read(file: &str) -> Result<Table, Refusal> {
-    let (found, members) = find(file)?;
-    let is_list = |item: &&&RawValue| item.get().starts_with('[');
-    if !found.names.is_empty() || found.list.first().is_some_and(|first| is_list(&first)) {
-        return lists(&found, file.len());
-    }
-    let mut names: BTreeMap<String, usize> = BTreeMap::new();
-    let mut order: Vec<String> = Vec::new();
-    let mut grid = Grid::new(Left::of(file.len()));
-    let (mut has_geometry, mut others) = (false, 0);
-    for object in found.list {
-        let Ok(mut row) = serde_json::from_str::<Members<'_>>(object.get()) else {
-            others += 1;
-            continue;
-        };
-        if row.text("type") == "Feature" {
-            row = row.feature();
-            has_geometry = true;
-        }
-        let cells: Vec<(usize, Cow<'_, str>)> = row
-            .0
-            .iter()
-            .map(|(name, value)| {
-                let column = names.get(&**name).copied().unwrap_or_else(|| {
-                    order.push(name.clone().into_owned());
-                    names.insert(name.clone().into_owned(), order.len() - 1);
-                    order.len() - 1
-                });
-                (column, text(value))
-            })
-            .collect();
-        if !grid.add(cells.iter().map(|(column, text)| (*column, &**text))) {
-            break;
-        }
-    }
-    if grid.rows == 0 {
-        return Err(no_table());
-    }
-    let mut table = named(grid, order);
-    if others > 0 {
-        table.note(say(
-            format!("{others} av posterna är inte objekt och visas inte."),
-            format!("{others} of the items are not objects and are not shown."),
-        ));
-    }
-    if let Some(members) = members {
-        let title = ["title", "name"].map(|name| members.text(name));
-        table.title =
-            title.into_iter().find(|title| !title.is_empty()).map(|title| excerpt(&title));
-        if has_geometry {
-            note_system(&mut table, &members);
-        }
-    }
-    Ok(table)
-}
-
-/// Makes a table whose columns have these names.
-fn named(grid: Grid, names: Vec<String>) -> Table {
-    let rows: Vec<usize> = (0..grid.rows).collect();
-    let headings = names.into_iter().map(|name| Heading { name, ..Heading::default() }).collect();
-    Table::new(grid, headings, &rows, Marks::Typed)
-}
-
-/// Reads a list of lists. Where nothing beside it names its columns, the first may do.
-fn lists(found: &Found<'_>, bytes: usize) -> Result<Table, Refusal> {
-    let mut grid = Grid::new(Left::of(bytes));
-    for row in &found.list {
-        let Some(cells) = cells(row) else { continue };
-        if !grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-            break;
-        }
-    }
-    if found.names.is_empty() {
-        return layout::table(grid, Surroundings::default()).ok_or_else(no_table);
-    }
-    if grid.rows == 0 { Err(no_table()) } else { Ok(named(grid, found.names.clone())) }
-}
-
-/// Returns the cells of a row that is a list or, as PxWeb has it, two: what a value is about,
-/// and the value.
-fn cells(row: &RawValue) -> Option<Vec<Cow<'_, str>>> {
-    fn list(row: &RawValue) -> Option<Vec<&RawValue>> {
-        serde_json::from_str(row.get()).ok()
-    }
-    let cells = if row.get().starts_with('{') {
-        let members: Members<'_> = serde_json::from_str(row.get()).ok()?;
-        let parts = ["key", "values"].map(|name| members.find(name).and_then(list));
-        let [Some(key), Some(values)] = parts else { return None };
-        [key, values].concat()
-    } else {
-        list(row)?
-    };
-    Some(cells.into_iter().map(text).collect())
-}
-
-/// Says in which system coordinates are, where it is not the one that GeoJSON has.
-fn note_system(table: &mut Table, members: &Members<'_>) {
-    let system = members.find("crs").map_or("null", RawValue::get);
-    let usual = ["CRS84", "4326", "null"];
-    if usual.iter().any(|name| system.contains(name)) {
-        note_order(table);
-    } else {
-        let digits: String = system.chars().filter(char::is_ascii_digit).collect();
-        let digits = excerpt(&digits);
-        table.note(say(
-            format!("Koordinaterna är i ett annat system än WGS 84: EPSG {digits}."),
-            format!("The coordinates use EPSG {digits}, not WGS 84."),
-        ));
-    }
-}
-
-/// Says where coordinates cannot be what GeoJSON has: degrees, east before north.
-fn note_order(table: &mut Table) {
-    /// Where in the north of Europe one is, north before east.
-    const SWAPPED: [core::ops::Range<f64>; 2] = [54.0..72.0, 4.0..35.0];
-    let is_geometry = |column: &&Column| column.kind() == Kind::Geometry;
-    let Some(column) = table.columns().iter().find(is_geometry) else { return };
-    let (mut places, mut swapped, mut others) = (0, 0, 0);
-    for (east, north) in column.different().filter_map(position) {
-        places += 1;
-        let [norths, easts] = &SWAPPED;
-        swapped += usize::from(norths.contains(&east) && easts.contains(&north));
-        others += usize::from(east.abs() > 180.0 || north.abs() > 90.0);
-    }
-    if others > 0 {
-        table.note(say(
-            "Koordinaterna är inte i grader, och filen säger inte i vilket system de är.",
-            "The coordinates are not in degrees, and the file does not specify their coordinate \
-             system.",
-        ));
-    } else if places > 0 && swapped == places {
-        table.note(say(
-            "Koordinaterna verkar stå i fel ordning: GeoJSON har longitud före latitud.",
-            "The coordinates seem to be in the wrong order: GeoJSON has longitude before latitude.",
-        ));
-    }
-}
-
-/// Returns the first position of a place.
-fn position(place: &str) -> Option<(f64, f64)> {
-    let (_, numbers) = place.split_once("\"coordinates\"")?;
-    let numbers = numbers.trim_start_matches(|mark: char| !(mark.is_ascii_digit() || mark == '-'));
-    let mut numbers = numbers.split([',', ']']).map(|number| number.trim().parse().ok());
-    Some((numbers.next()??, numbers.next()??))
-}
-
-/// A list that is a table, and the names of its columns where they stand beside it.
-#[derive(Default)]
-struct Found<'a> {
-    list: Vec<&'a RawValue>,
-    names: Vec<String>,
-}
-
-/// What tells of columns or of the answer, and is the table only where nothing else is.
+/// The names of lists that describe the columns or the response. They come after other tables.
 const ABOUT: [&str; 6] = ["fields", "columns", "cols", "links", "facets", "metadata"];
 
-impl<'a> Members<'a> {
-    /// Finds the longest list that may be a table, in this object or in those within it.
-    fn longest(&self, depth: usize) -> Option<(bool, Found<'a>)> {
-        let lists = self.0.iter().filter_map(|(name, value)| {
-            let list: Vec<&'a RawValue> = serde_json::from_str(value.get()).ok()?;
-            let first: &str = list.first()?.get();
-            let inside = first.strip_prefix('[').map(str::trim_start);
-            let is_row =
-                inside.is_some_and(|inside| !inside.starts_with('[')) && name != "coordinates";
-            let is_table = first.starts_with('{') || is_row;
-            is_table.then_some((!ABOUT.contains(&&**name), list))
-        });
-        let own = lists.max_by_key(|(is_data, list)| (*is_data, list.len()));
-        let own = own.map(|(is_data, list)| {
-            let names = list.first().map(|first| self.names(first.get())).unwrap_or_default();
-            (is_data, Found { list, names })
-        });
-        let objects = self.0.iter().filter(|(_, value)| depth > 0 && value.get().starts_with('{'));
-        let inner = objects.filter_map(|(_, value)| {
-            let value: &'a RawValue = value;
-            serde_json::from_str::<Members<'a>>(value.get()).ok()?.longest(depth - 1)
-        });
-        own.into_iter().chain(inner).max_by_key(|(is_data, found)| (*is_data, found.list.len()))
+/// Reads all tables, the longest first.
+pub(crate) fn read(file: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
+    let error = match syntax::values(file) {
+        Ok(values) => return tables(values, file.len(), dialects),
+        Err(error) => error,
+    };
+    let repaired = syntax::repaired(file);
+    let values = syntax::values(&repaired).map_err(|error| syntax::refusal(&repaired, &error))?;
+    let mut tables = tables(values, file.len(), dialects)?;
+    for table in &mut tables {
+        table.note(syntax::remark(&error));
     }
+    Ok(tables)
+}
 
-    /// Returns the names of the columns of rows that are lists, if they stand in this object.
-    fn names(&self, row: &str) -> Vec<String> {
-        let width = serde_json::from_str::<&RawValue>(row).ok().and_then(cells);
-        let Some(width) = width.map(|cells| cells.len()) else { return Vec::new() };
-        let lists = ABOUT.iter().filter_map(|name| self.find(name));
-        let lists =
-            lists.filter_map(|list| serde_json::from_str::<Vec<&RawValue>>(list.get()).ok());
-        let name = |item: &&RawValue| match serde_json::from_str::<Members<'_>>(item.get()) {
-            Ok(column) => {
-                let names = ["text", "title", "label", "name", "id"].map(|name| column.text(name));
-                names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().into_owned()
-            }
-            Err(_) => text(item).into_owned(),
+fn tables(
+    values: Vec<&RawValue>,
+    bytes: usize,
+    dialects: &Dialects,
+) -> Result<Vec<Table>, Refusal> {
+    let only = values.first().copied().filter(|_| values.len() == 1);
+    let root = only.and_then(Members::of).unwrap_or_default();
+    let datasets = stat::datasets(&root);
+    let mut tables = Vec::new();
+    if datasets.is_empty() {
+        let mut left = Left::of(bytes);
+        for list in lists(values, &root) {
+            tables.extend(list.into_table(&mut left, dialects));
+        }
+        // The title of a document belongs to its table only if it has just one.
+        if let ([table], Some(title)) = (&mut *tables, root.first_text(&["title", "name"]))
+            && root.text("type") != "Feature"
+        {
+            table.title = Some(excerpt(&title));
+        }
+    } else {
+        let mut left = cube::allowance(bytes, usize::MAX);
+        for (source, dataset) in datasets {
+            tables.push(Table { source, ..stat::read(&dataset, &mut left)? });
+        }
+    }
+    let is_cut = tables.len() > TABLES_MAX;
+    tables.truncate(TABLES_MAX);
+    let first = tables.first_mut().ok_or_else(no_table)?;
+    if is_cut {
+        let message = say(
+            format!("Filen har fler tabeller än de {TABLES_MAX} som visas."),
+            format!("The file has more tables than the {TABLES_MAX} that are shown."),
+        );
+        first.warn(Warning::new("tables-left-out", message));
+    }
+    Ok(tables)
+}
+
+/// An array that is a table.
+#[derive(Default)]
+struct List<'a> {
+    items: Vec<&'a RawValue>,
+    /// The keys that lead to it.
+    path: Vec<String>,
+    title: Option<String>,
+    /// The names of its columns, if its items are arrays and the names are given beside it.
+    names: Vec<String>,
+    /// The `crs` member of a GeoJSON object.
+    system: Option<System>,
+}
+
+/// Returns the lists in a file in the order of their tables, and one more if there are too many.
+fn lists<'a>(values: Vec<&'a RawValue>, root: &Members<'a>) -> Vec<List<'a>> {
+    if root.0.is_empty() || root.text("type") == "Feature" {
+        let items = match values.as_slice() {
+            [only] => raw::items(only),
+            _ => None,
         };
-        let mut names = lists.map(|list| list.iter().map(name).collect::<Vec<String>>());
-        names.find(|names| names.len() == width).unwrap_or_default()
+        return vec![List {
+            items: items.unwrap_or(values),
+            system: system(root),
+            ..List::default()
+        }];
     }
+    let mut lists = Vec::new();
+    search(root, &[], &mut lists);
+    keep_longest(&mut lists);
+    // Keys can be repeated, or contain the slash that joins them.
+    let mut taken = BTreeSet::new();
+    for (index, list) in lists.iter_mut().enumerate() {
+        while !taken.insert(list.path.join("/")) {
+            list.path.push(index.to_string());
+        }
+    }
+    lists
+}
 
-    /// Returns a feature as a row: its properties, and where it is.
-    fn feature(self) -> Self {
-        let properties = self.find("properties").map(|raw| serde_json::from_str(raw.get()));
-        let mut row = properties.and_then(Result::ok).unwrap_or(Members(Vec::new()));
-        if let Some(id) = self.find("id").filter(|_| row.find("id").is_none()) {
-            row.0.insert(0, (Cow::Borrowed("id"), id));
+fn keep_longest(lists: &mut Vec<List<'_>>) {
+    lists.sort_by_key(|list| {
+        let is_about = list.path.last().is_some_and(|key| ABOUT.contains(&key.as_str()));
+        (is_about, Reverse(list.items.len()))
+    });
+    lists.truncate(TABLES_MAX + 1);
+}
+
+/// Finds the lists in an object and in the objects within it.
+fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) {
+    let mut headers = headers(object);
+    let title = object.first_text(&["title", "name"]).map(|title| excerpt(&title));
+    let system = system(object);
+    let mut used = Vec::new();
+    for (key, value) in &object.0 {
+        let path = || [path, &[excerpt(key)]].concat();
+        if let Some(items) = raw::items(value).filter(|items| is_table(key, items)) {
+            let width = items.first().and_then(|first| cells(first)).map(|cells| cells.len());
+            let header = headers.iter().position(|(_, names)| Some(names.len()) == width);
+            let (header, names) = header.map(|index| headers.remove(index)).unzip();
+            used.extend(header);
+            let title = if key == "features" { title.clone() } else { Some(excerpt(key)) };
+            let (names, system) = (names.unwrap_or_default(), system.clone());
+            lists.push(List { items, path: path(), title, names, system });
+            if lists.len() > 2 * TABLES_MAX {
+                keep_longest(lists);
+            }
+        } else if let Some(inner) = Members::of(value)
+            && path().len() < JSON_DEPTH_MAX
+        {
+            search(&inner, &path(), lists);
         }
-        if let Some(geometry) = self.find(GEOMETRY) {
-            // A property may have that name.
-            let name = if row.find(GEOMETRY).is_some() { "geometry_2" } else { GEOMETRY };
-            row.0.push((Cow::Borrowed(name), geometry));
-        }
-        row
+    }
+    // A list that names the columns of another is not a table of its own.
+    for header in used {
+        let header = [path, &[header.to_owned()]].concat();
+        lists.retain(|list| list.path != header);
     }
 }
 
-/// How deep in objects a table is looked for: answers of services have it in `result.records`.
-const DEPTH: usize = 2;
+/// Returns whether an array has objects, or rows that are not the coordinates of a geometry.
+fn is_table(key: &str, items: &[&RawValue]) -> bool {
+    let inside = items.first().and_then(|first| first.get().strip_prefix('['));
+    let is_row = inside.is_some_and(|inside| !inside.trim_start().starts_with(['[', ']']));
+    (is_row && key != "coordinates") || items.iter().any(|item| item.get().starts_with('{'))
+}
 
-/// Finds the table in a file, and what stands around it.
-fn find(file: &str) -> Result<(Found<'_>, Option<Members<'_>>), Refusal> {
-    let alone = |list| Found { list, names: Vec::new() };
-    let error = match serde_json::from_str::<&RawValue>(file) {
-        Ok(root) if root.get().starts_with('[') => {
-            let list = serde_json::from_str(root.get());
-            return list.map(|list| (alone(list), None)).map_err(|_| no_table());
+/// Returns the lists in an object that may name columns, with their keys.
+fn headers(object: &Members<'_>) -> Vec<(&'static str, Vec<String>)> {
+    let name = |item: &RawValue| match Members::of(item) {
+        Some(column) => {
+            let name = column.first_text(&["text", "title", "label", "name", "id"]);
+            name.unwrap_or_default().into_owned()
         }
-        Ok(root) if root.get().starts_with('{') => {
-            let members: Members<'_> = serde_json::from_str(root.get()).map_err(|_| no_table())?;
-            if members.text("type") == "Feature" {
-                return Ok((alone(vec![root]), None));
-            }
-            let (_, longest) = members.longest(DEPTH).ok_or_else(no_table)?;
-            return Ok((longest, Some(members)));
-        }
-        Ok(_) => return Err(no_table()),
-        Err(error) => error,
+        None => raw::text(item).into_owned(),
     };
-    // One object a line.
-    let lines = file.lines().filter(|line| !is_blank(line));
-    let lines: Result<Vec<&RawValue>, _> = lines.map(serde_json::from_str).collect();
-    match lines {
-        Ok(lines) if lines.len() > 1 => Ok((alone(lines), None)),
-        _ => Err(Refusal::with_hint(
-            say(
-                format!(
-                    "Filen är skadad JSON: fel på rad {}, tecken {}.",
-                    error.line(),
-                    error.column()
-                ),
-                format!(
-                    "the file has invalid JSON at line {}, column {}",
-                    error.line(),
-                    error.column()
-                ),
-            ),
-            say(
-                "Skapa filen på nytt; kanske blev den avkortad.",
-                "export the file again; it may have been cut off",
-            ),
-        )),
+    let lists = ABOUT.map(|key| (key, object.items(key).into_iter().map(name).collect::<Vec<_>>()));
+    lists.into_iter().filter(|(_, names)| !names.is_empty()).collect()
+}
+
+fn system(object: &Members<'_>) -> Option<System> {
+    let crs = object.find("crs")?;
+    let name = match Members::of(crs) {
+        Some(crs) => crs.object("properties").first_text(&["name", "code", "href"])?,
+        None => raw::text(crs),
+    };
+    (!name.is_empty()).then(|| System::from_name(&name))
+}
+
+/// Returns the cells of a row that is an array, or an object with `key` and `values` as in PxWeb.
+fn cells(row: &RawValue) -> Option<Vec<&RawValue>> {
+    let Some(members) = Members::of(row) else { return raw::items(row) };
+    let [key, values] = ["key", "values"].map(|name| members.find(name).and_then(raw::items));
+    Some([key?, values?].concat())
+}
+
+/// Returns a GeoJSON feature as a row: its id, its properties and its geometry.
+fn feature<'a>(feature: &Members<'a>) -> Members<'a> {
+    let mut row = feature.object("properties");
+    if let Some(id) = feature.find("id").filter(|_| row.find("id").is_none()) {
+        row.0.insert(0, (Cow::Borrowed("id"), id));
+    }
+    if let Some(shape) = feature.find(geometry::COLUMN) {
+        let is_taken = row.find(geometry::COLUMN).is_some();
+        let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
+        row.0.push((Cow::Borrowed(name), shape));
+    }
+    row
+}
+
+/// Adds a row of values, each with its column. Returns whether there is room for more.
+fn add_row<'a>(grid: &mut Grid, row: impl Iterator<Item = (usize, &'a RawValue)>) -> bool {
+    let mut cells = Vec::new();
+    for (column, value) in row {
+        let text = raw::text(value);
+        if raw::is_string(value) {
+            grid.mark_text(column, &text);
+        }
+        cells.push((column, text));
+    }
+    grid.add(cells.iter().map(|(column, text)| (*column, &**text)))
+}
+
+impl List<'_> {
+    /// Makes the table, and subtracts its cells from what the file has left.
+    fn into_table(mut self, left: &mut Left, dialects: &Dialects) -> Option<Table> {
+        let source = self.path.join("/");
+        let mut grid = Grid::new(*left);
+        let has_arrays = !self.names.is_empty()
+            || self.items.first().is_some_and(|first| first.get().starts_with('['));
+        let (others, has_features) = if has_arrays {
+            (self.add_arrays(&mut grid), false)
+        } else {
+            self.add_objects(&mut grid)
+        };
+        *left = grid.left;
+        let mut table = if has_arrays && self.names.is_empty() {
+            let (marks, dialect) = (Marks::Typed, dialects.of(&source));
+            layout::table(grid, Surroundings { marks, dialect, ..Surroundings::default() })?
+        } else if grid.rows == 0 && !grid.is_cut {
+            return None;
+        } else {
+            let rows: Vec<usize> = (0..grid.rows).collect();
+            let headings =
+                self.names.into_iter().map(|name| Heading { name, ..Heading::default() });
+            Table::new(grid, headings.collect(), &rows, Marks::Typed)
+        };
+        table.source = source;
+        table.title = table.title.take().or(self.title);
+        if others > 0 {
+            let message = say(
+                format!("{others} av listans poster är inte rader som de andra, och visas inte."),
+                format!("{others} of the items are not rows like the others, and are not shown."),
+            );
+            table.warn(Warning::new("items-left-out", message));
+        }
+        if has_features {
+            self.system.unwrap_or(System::Degrees).record_in(&mut table);
+        }
+        Some(table)
+    }
+
+    /// Adds the items that are arrays, and returns the number of others.
+    fn add_arrays(&self, grid: &mut Grid) -> usize {
+        let mut others = 0;
+        for item in &self.items {
+            match cells(item) {
+                Some(cells) if !add_row(grid, cells.iter().copied().enumerate()) => break,
+                Some(_) => {}
+                None => others += usize::from(item.get() != "null"),
+            }
+        }
+        others
+    }
+
+    /// Adds the items that are objects, and names the columns after their keys. Returns the number
+    /// of other items, and whether there were GeoJSON features.
+    fn add_objects(&mut self, grid: &mut Grid) -> (usize, bool) {
+        let mut columns: BTreeMap<String, usize> = BTreeMap::new();
+        let (mut others, mut has_features) = (0, false);
+        for item in &self.items {
+            let Some(mut row) = Members::of(item) else {
+                others += usize::from(item.get() != "null");
+                continue;
+            };
+            let has_parts = row.find("properties").or(row.find(geometry::COLUMN)).is_some();
+            if has_parts && row.text("type") == "Feature" {
+                row = feature(&row);
+                has_features = true;
+            }
+            let cells = row.0.iter().map(|(name, value)| {
+                let column = columns.get(&**name).copied().unwrap_or_else(|| {
+                    columns.insert(name.to_string(), self.names.len());
+                    self.names.push(name.to_string());
+                    self.names.len() - 1
+                });
+                (column, *value)
+            });
+            if !add_row(grid, cells) {
+                break;
+            }
+        }
+        (others, has_features)
     }
 }
 
@@ -348,6 +321,10 @@ fn no_table() -> Refusal {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn read(file: &str) -> Result<Table, Refusal> {
+        super::read(file, &Dialects::default()).map(|mut tables| tables.remove(0))
+    }
 
     fn rows(file: &str) -> Vec<String> {
         let table = read(file).unwrap();

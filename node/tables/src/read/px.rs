@@ -1,120 +1,192 @@
 //! Parses PC-Axis, the format of official statistics: keywords followed by one number for each
 //! combination of values.
 //!
-//! Invariants: the table has a row for each number and a column for each variable, regardless of
-//! the file's layout. Each label is stored once, however many rows use it.
+//! Invariant: a sum is allowed only where the keywords allow it.
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
+mod syntax;
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::syntax::{Entry, Keywords};
+use super::cube::{self, Cube, Variable};
+use super::footnotes::Footnotes;
 use crate::column::Heading;
-use crate::grid::{Grid, Left, Marks};
+use crate::kind::Kind;
 use crate::limits::COLUMNS_MAX;
-use crate::schema::Meaning;
+use crate::pxweb::Extent;
+use crate::schema::{ColumnRole, Meaning, Summing};
 use crate::sentence::{Refusal, excerpt, say};
 use crate::table::Table;
-
-/// How many variables the widest tables of official statistics have.
-const VARIABLES_USUAL: usize = 20;
+use crate::warning::Warning;
 
 /// Returns whether a text is PC-Axis: it begins with a keyword and its values, and has one that
 /// every table needs.
 pub(crate) fn is_px(text: &str) -> bool {
-    let Some((keyword, value)) = text.split_once('=') else { return false };
-    let keyword = keyword.split(['[', '(']).next().unwrap_or_default().trim_end();
-    let is_keyword = |mark: u8| mark.is_ascii_uppercase() || mark.is_ascii_digit() || mark == b'-';
-    !keyword.is_empty()
-        && keyword.bytes().all(is_keyword)
-        && value.trim_start().starts_with(|first: char| first == '"' || first.is_alphanumeric())
+    let Some((_, value)) = text.split_once('=') else { return false };
+    let is_value = |first: char| first == '"' || first.is_alphanumeric();
+    syntax::begins_statement(text)
+        && value.trim_start().starts_with(is_value)
         && (text.contains("VALUES(") || text.contains("DATA"))
 }
 
-/// What a keyword is about, and its values.
-type Keywords<'a> = BTreeMap<(&'a str, String), Vec<Cow<'a, str>>>;
-
 /// Reads a table.
 pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
-    let (keywords, data) = keywords(text)?;
-    let values = |keyword: &'static str, of: &str| keywords.get(&(keyword, of.to_owned()));
-    let first = |keyword, of: &str| values(keyword, of).and_then(|values| values.first());
-    let all = |keyword| values(keyword, "").map_or(&[][..], Vec::as_slice);
-    let variables: Vec<&str> =
-        all("STUB").iter().chain(all("HEADING")).map(|name| &**name).collect();
-    let labels: Vec<&[Cow<'_, str>]> = variables
-        .iter()
-        .map(|name| {
-            values("VALUES", name).or_else(|| values("CODES", name)).map_or(&[][..], Vec::as_slice)
-        })
-        .collect();
-    if variables.is_empty()
-        || variables.len() >= COLUMNS_MAX
-        || labels.iter().any(|labels| labels.is_empty())
-    {
+    let (keywords, data) = Keywords::parse(text).ok_or_else(no_data)?;
+    let names = keywords.values("STUB", "").iter().chain(keywords.values("HEADING", ""));
+    let names: Vec<&str> = names.map(|name| &**name).filter(|name| !name.is_empty()).collect();
+    let are_distinct = names.iter().collect::<BTreeSet<_>>().len() == names.len();
+    if !(1..COLUMNS_MAX).contains(&names.len()) || !are_distinct {
         return Err(incomplete());
     }
-    let keys = variables.iter().take_while(|name| values("KEYS", name).is_some()).count();
-    let places = |(name, labels): (&&str, &&[Cow<'_, str>])| {
-        let by_code = first("KEYS", name).is_some_and(|key| key.eq_ignore_ascii_case("CODES"));
-        let keys = values("CODES", name).filter(|_| by_code).map_or(*labels, Vec::as_slice);
-        keys.iter().enumerate().map(|(place, key)| (key.clone().into_owned(), place)).collect()
-    };
-    let keys = variables.iter().zip(&labels).take(keys).map(places).collect();
-    let cells = Cells { labels: &labels, keys };
-    let (grid, is_whole) = cells.read(data, text.len());
-
-    let describe = |name: &str| {
-        let notes = ["NOTEX", "NOTE"].iter().filter_map(|keyword| first(keyword, name));
-        let notes: Vec<String> = notes.map(|note| note.replace('#', "\n")).collect();
-        (!notes.is_empty()).then(|| notes.join("\n"))
-    };
-    let owned = |text: &Cow<'_, str>| text.clone().into_owned();
-    let mut headings: Vec<Heading> = variables
-        .iter()
-        .map(|name| Heading {
-            name: (*name).to_owned(),
-            description: describe(name),
-            meaning: meaning(&keywords, name),
-            ..Heading::default()
-        })
-        .collect();
-    let contents = first("CONTENTS", "").map_or_else(String::new, owned);
-    headings.push(Heading {
-        name: contents,
-        unit: first("UNITS", "").map(owned),
-        ..Heading::default()
-    });
-
-    let rows: Vec<usize> = (0..grid.rows).collect();
-    let mut table = Table::new(grid, headings, &rows, Marks::Typed);
-    table.title = first("TITLE", "").or_else(|| first("DESCRIPTION", "")).map(owned);
-    if !is_whole {
-        table.note(say(
+    let variables: Vec<Variable> = names.iter().map(|name| variable(&keywords, name)).collect();
+    if variables.iter().any(|variable| variable.labels.is_empty()) {
+        return Err(incomplete());
+    }
+    let left = cube::allowance(text.len(), variables.len());
+    let mut cube = Cube::new(&variables, vec![measure(&keywords, &variables)], left);
+    let fits = fill(&mut cube, &keywords, &variables, data);
+    let mut table = cube.into_table();
+    let title = keywords.first("TITLE", "").or_else(|| keywords.first("DESCRIPTION", ""));
+    table.title = title.map(str::to_owned);
+    if !fits {
+        let message = say(
             "Filen har inte ett tal för varje kombination av värden: den är skadad eller avkortad.",
             "The file does not have a number for each combination of values: it is damaged or cut \
              off.",
-        ));
+        );
+        table.warn(Warning::new("cell-count", message));
     }
-    for (keyword, swedish, english) in [
-        ("NOTEX", "Anmärkning", "Note"),
-        ("NOTE", "Anmärkning", "Note"),
-        ("SOURCE", "Källa", "Source"),
-    ] {
-        if let Some(text) = first(keyword, "").map(|text| excerpt(text)) {
-            table.note(say(format!("{swedish}: {text}"), format!("{english}: {text}")));
-        }
-    }
+    let source = keywords.values("SOURCE", "").join(" ").replace('#', ", ");
+    footnotes(&keywords, &variables).record_in(&mut table, &source);
     Ok(table)
 }
 
-/// Finds how the rows of a variable's values become one.
-fn meaning(keywords: &Keywords<'_>, name: &str) -> Meaning {
-    let values = |keyword, of: &str| keywords.get(&(keyword, of.to_owned()));
-    let never_added =
-        values("CONTVARIABLE", "").is_some_and(|names| names.iter().any(|one| one == name));
-    let total = values("ELIMINATION", name).and_then(|values| values.first());
-    let total = total.filter(|total| !["YES", "NO"].contains(&&***total));
-    let totals = total.map(ToString::to_string).into_iter().collect();
-    Meaning { totals, never_added, ..Meaning::default() }
+fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
+    let codes = keywords.values("CODES", name);
+    let values = Some(keywords.values("VALUES", name)).filter(|values| !values.is_empty());
+    let values = values.unwrap_or(codes);
+    let mut labels: Vec<String> = values.iter().map(ToString::to_string).collect();
+    cube::distinguish(&mut labels, codes);
+
+    let elimination = keywords.first("ELIMINATION", name).unwrap_or("NO");
+    let total = values.iter().position(|value| value == elimination);
+    let total = total.or_else(|| codes.iter().position(|code| code == elimination));
+    // NO is also the code of Norway.
+    let total = total.filter(|_| !["YES", "NO"].contains(&elimination));
+    let is_contents = keywords.first("CONTVARIABLE", "") == Some(name);
+    let is_addable = elimination.eq_ignore_ascii_case("YES")
+        && keywords.first("HIERARCHIES", name).is_none()
+        && !is_contents;
+    let unit = |(value, label): (&str, &String)| {
+        Some((label.clone(), keywords.first("UNITS", value)?.to_owned()))
+    };
+    let contents = values.iter().map(|value| &**value).zip(&labels).filter(|_| is_contents);
+    let meaning = Meaning {
+        role: keywords.first("TIMEVAL", name).map(|_| ColumnRole::Time),
+        totals: total.and_then(|total| labels.get(total)).cloned().into_iter().collect(),
+        never_added: !is_addable,
+        units: contents.filter_map(unit).collect(),
+        ..Meaning::default()
+    };
+    let notes = keywords.all("NOTEX", name).chain(keywords.all("NOTE", name));
+    let notes: Vec<String> = notes.map(paragraphs).collect();
+    let description = (!notes.is_empty()).then(|| notes.join("\n"));
+    let heading = Heading { name: name.to_owned(), description, meaning, ..Heading::default() };
+    Variable { heading, labels }
+}
+
+/// Returns the heading of the column with the numbers.
+fn measure(keywords: &Keywords<'_>, variables: &[Variable]) -> Heading {
+    // With units for each content, the table's own unit is merely that of the first.
+    let unit = match variables.iter().find(|one| !one.heading.meaning.units.is_empty()) {
+        Some(contents) => contents.common_unit(),
+        None => keywords.first("UNITS", "").map(str::to_owned),
+    };
+    let forbids_sums = keywords.entries.iter().any(|entry| {
+        entry.keyword == "AGGREGALLOWED"
+            && entry.values.iter().any(|value| value.eq_ignore_ascii_case("NO"))
+    });
+    Heading {
+        name: keywords.first("CONTENTS", "").unwrap_or_default().to_owned(),
+        unit: unit.filter(|unit| !unit.is_empty()),
+        declared: Some(Kind::Number),
+        meaning: Meaning {
+            role: Some(ColumnRole::Measure),
+            summing: if forbids_sums { Summing::Never } else { Summing::WithinPeriods },
+            ..Meaning::default()
+        },
+        ..Heading::default()
+    }
+}
+
+/// Adds a row for each number. Returns whether the numbers fit the variables.
+fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: &str) -> bool {
+    // With KEYS, each line of data begins with the values of the first variables.
+    let keys: Vec<BTreeMap<&str, usize>> =
+        variables.iter().map_while(|variable| keys(keywords, &variable.heading.name)).collect();
+    let others = variables.get(keys.len()..).unwrap_or_default();
+    let mut positions = vec![0; variables.len()];
+    let (mut tokens, mut fits) = (syntax::tokens(data).peekable(), true);
+    while keys.is_empty() || tokens.peek().is_some() {
+        let mut is_known = true;
+        for (keys, position) in keys.iter().zip(&mut positions) {
+            let found = tokens.next().and_then(|token| keys.get(token));
+            is_known &= found.is_some();
+            *position = found.copied().unwrap_or_default();
+        }
+        fits &= is_known;
+        for index in 0..cube::size(others) {
+            let Some(number) = tokens.next() else { return false };
+            cube::locate(index, others, positions.get_mut(keys.len()..).unwrap_or_default());
+            if is_known && !cube.add(&positions, &[number]) {
+                return fits;
+            }
+        }
+        if keys.is_empty() {
+            return tokens.next().is_none();
+        }
+    }
+    fits
+}
+
+/// Returns the position of each key of a variable, if the data have keys for it.
+fn keys<'k>(keywords: &'k Keywords<'_>, name: &str) -> Option<BTreeMap<&'k str, usize>> {
+    let by_code = keywords.first("KEYS", name)?.eq_ignore_ascii_case("CODES");
+    let (codes, values) = (keywords.values("CODES", name), keywords.values("VALUES", name));
+    let count = if values.is_empty() { codes.len() } else { values.len() };
+    let keys = if (by_code && !codes.is_empty()) || values.is_empty() { codes } else { values };
+    Some(keys.iter().map(|key| &**key).zip(0..count).collect())
+}
+
+/// Returns the text of a note, in which `#` is a line break.
+fn paragraphs(entry: &Entry<'_>) -> String {
+    entry.values.join("\n").replace('#', "\n")
+}
+
+fn footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
+    let mut footnotes = Footnotes::default();
+    for entry in &keywords.entries {
+        let is_mandatory = entry.keyword.ends_with('X');
+        let subject = match entry.keyword {
+            // An optional note on a variable is only its description.
+            "NOTE" if !entry.about.is_empty() => continue,
+            "NOTE" | "NOTEX" => entry.about.join(", "),
+            "VALUENOTE" | "VALUENOTEX" => entry.about.join(" = "),
+            "CELLNOTE" | "CELLNOTEX" => {
+                let values = variables.iter().zip(&entry.about).filter(|(_, value)| *value != "*");
+                let values =
+                    values.map(|(one, value)| format!("{} = {value}", excerpt(&one.heading.name)));
+                values.collect::<Vec<_>>().join(", ")
+            }
+            _ => continue,
+        };
+        let text = paragraphs(entry);
+        // A table fetched from PxWeb records its selection in the first line of these notes.
+        let is_extent = entry.keyword == "NOTEX" && Extent::read(&text).is_some();
+        let text = if is_extent { text.split_once('\n').unwrap_or_default().1 } else { &text };
+        footnotes.add(subject, text, is_mandatory);
+    }
+    footnotes
 }
 
 fn incomplete() -> Refusal {
@@ -124,161 +196,22 @@ fn incomplete() -> Refusal {
             "the PC-Axis file does not specify which variables and values its table has",
         ),
         say(
-            "Filen behöver STUB eller HEADING, och VALUES för varje variabel där.",
-            "the file needs STUB or HEADING, and VALUES for each variable that they list",
+            "Filen behöver STUB eller HEADING, där varje variabel står en gång, och VALUES för \
+             varje variabel.",
+            "the file needs STUB or HEADING, which list each variable once, and VALUES for each \
+             variable",
         ),
     )
 }
 
-/// Reads all keywords in the file's own language, and returns them with the data after them.
-fn keywords(text: &str) -> Result<(Keywords<'_>, &str), Refusal> {
-    let mut keywords = Keywords::new();
-    let mut rest = text;
-    while let Some((head, after)) = rest.split_once('=') {
-        let head = head.trim_matches([';', ' ', '\r', '\n', '\t']);
-        if head == "DATA" {
-            return Ok((keywords, after));
-        }
-        let keyword = head.split(['[', '(']).next().unwrap_or_default().trim();
-        let about = head.split_once('(').map(|(_, about)| about.trim_end().trim_end_matches(')'));
-        let about = about.map(|about| strings(about).0.join("\",\"")).unwrap_or_default();
-        let (values, end) = strings(after);
-        if !head.contains('[') {
-            keywords.entry((keyword, about)).or_insert(values);
-        }
-        rest = end;
-    }
-    Err(Refusal::with_hint(
+fn no_data() -> Refusal {
+    Refusal::with_hint(
         say("PC-Axis-filen har inga data.", "the PC-Axis file has no data"),
         say(
             "Skapa den på nytt; kanske blev den avkortad.",
             "export the file again; it may have been cut off",
         ),
-    ))
-}
-
-/// Reads the values up to a semicolon: in quotation marks, those that follow each other
-/// without a comma being one; or bare, as YES is. Returns what comes after.
-fn strings(text: &str) -> (Vec<Cow<'_, str>>, &str) {
-    let mut values: Vec<Cow<'_, str>> = Vec::new();
-    let mut rest = text;
-    let mut is_new = true;
-    loop {
-        rest = rest.trim_start();
-        let Some(first) = rest.chars().next() else { return (values, rest) };
-        if first == ';' {
-            return (values, rest.get(1..).unwrap_or_default());
-        }
-        if first == ',' {
-            is_new = true;
-            rest = rest.get(1..).unwrap_or_default();
-        } else if let Some(quoted) = rest.strip_prefix('"') {
-            let (value, after) = split_quoted(quoted);
-            match values.last_mut() {
-                Some(last) if !is_new => last.to_mut().push_str(value),
-                _ => values.push(value.into()),
-            }
-            is_new = false;
-            rest = after;
-        } else {
-            let end = rest.find([',', ';', '"']).unwrap_or(rest.len());
-            let (value, after) = rest.split_at(end);
-            values.push(value.trim().into());
-            rest = after;
-        }
-    }
-}
-
-/// Divides a text at the quotation mark that ends it: others inside were forgotten there.
-fn split_quoted(text: &str) -> (&str, &str) {
-    let ends = |after: &str| {
-        let next = after.trim_start().chars().next();
-        next.is_none_or(|next| [',', ';', '"', ')'].contains(&next))
-    };
-    let mut marks = text.match_indices('"').map(|(at, _)| (at, text.get(at + 1..).unwrap_or("")));
-    let end = marks.find(|(_, after)| ends(after));
-    end.map_or((text, ""), |(at, after)| (text.get(..at).unwrap_or_default(), after))
-}
-
-/// How the numbers of a file lie.
-struct Cells<'a> {
-    labels: &'a [&'a [Cow<'a, str>]],
-    /// Where combinations are left out, the first variables are named in front of each row:
-    /// which label each of their keys stands for.
-    keys: Vec<BTreeMap<String, usize>>,
-}
-
-impl Cells<'_> {
-    /// Reads one row for each number. Returns whether there were as many as there should be.
-    fn read(&self, data: &str, bytes: usize) -> (Grid, bool) {
-        let variables = self.labels.len();
-        // Each number brings the labels of all its variables, which stand in the file once.
-        let left = Left::of(bytes.saturating_mul(1 + variables.min(VARIABLES_USUAL) / 4));
-        let mut grid = Grid::new(left).with_columns(variables + 1);
-        let mut numbers: Vec<Vec<u32>> = Vec::new();
-        for (draft, labels) in grid.drafts.iter_mut().zip(self.labels) {
-            numbers.push(labels.iter().map(|label| draft.number(label)).collect());
-        }
-        let mut at = vec![0_usize; variables];
-        let mut key = 0;
-        let (mut is_whole, mut is_over) = (true, false);
-        for token in tokens(data) {
-            if let Some(places) = self.keys.get(key) {
-                let place = places.get(token);
-                is_whole &= place.is_some();
-                if let Some(at) = at.get_mut(key) {
-                    *at = place.copied().unwrap_or(0);
-                }
-                key += 1;
-                continue;
-            }
-            if is_over {
-                return (grid, false);
-            }
-            let value = grid.drafts.last_mut().map_or(0, |draft| draft.number(token));
-            let labels =
-                numbers.iter().zip(&at).map(|(numbers, at)| numbers.get(*at).copied().unwrap_or(0));
-            let codes: Vec<u32> = labels.chain([value]).collect();
-            if !grid.add_codes(codes.into_iter()) {
-                return (grid, true);
-            }
-            // The last variable changes fastest; when all of a row have been, the next begins.
-            is_over = true;
-            for (at, labels) in at.iter_mut().zip(self.labels).skip(self.keys.len()).rev() {
-                *at += 1;
-                if *at < labels.len() {
-                    is_over = false;
-                    break;
-                }
-                *at = 0;
-            }
-            if is_over && !self.keys.is_empty() {
-                (key, is_over) = (0, false);
-            }
-        }
-        let ends = if self.keys.is_empty() { is_over } else { key == 0 };
-        (grid, is_whole && ends)
-    }
-}
-
-/// Divides data into numbers and signs such as `".."`.
-fn tokens(data: &str) -> impl Iterator<Item = &str> {
-    let mut rest = data;
-    core::iter::from_fn(move || {
-        rest = rest.trim_start_matches([' ', '\r', '\n', '\t', ',']);
-        if rest.is_empty() || rest.starts_with(';') {
-            return None;
-        }
-        if let Some(quoted) = rest.strip_prefix('"') {
-            let (token, after) = quoted.split_once('"').unwrap_or((quoted, ""));
-            rest = after;
-            return Some(token);
-        }
-        let end = rest.find([' ', '\r', '\n', '\t', ',', ';', '"']).unwrap_or(rest.len());
-        let (token, after) = rest.split_at(end);
-        rest = after;
-        Some(token)
-    })
+    )
 }
 
 #[cfg(test)]

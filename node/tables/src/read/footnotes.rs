@@ -1,0 +1,100 @@
+//! Adds the notes of a statistical table to it: mandatory notes as warnings, others as remarks.
+//!
+//! Invariant: no note is dropped or shortened without a sign of it.
+
+use std::collections::BTreeMap;
+
+use crate::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
+use crate::sentence::{Sentence, beginning, excerpt, say};
+use crate::table::Table;
+use crate::warning::Warning;
+
+/// How many warnings or remarks the notes may become. The rest is left for other messages.
+const MESSAGES_MAX: usize = NOTES_MAX * 2 / 3;
+
+struct Note {
+    text: String,
+    is_mandatory: bool,
+    /// The variables, values or cells that it concerns. Empty for the whole table.
+    subjects: Vec<String>,
+}
+
+/// The notes of one table. A text that concerns several subjects is kept once.
+#[derive(Default)]
+pub(super) struct Footnotes {
+    notes: Vec<Note>,
+    indices: BTreeMap<(String, bool, bool), usize>,
+}
+
+impl Footnotes {
+    /// Adds a note about a subject such as `region = Provby`, or about the table if that is empty.
+    pub(super) fn add(&mut self, subject: String, text: &str, is_mandatory: bool) {
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        if text.is_empty() {
+            return;
+        }
+        let key = (text.clone(), is_mandatory, subject.is_empty());
+        let index = *self.indices.entry(key).or_insert_with(|| {
+            self.notes.push(Note { text, is_mandatory, subjects: Vec::new() });
+            self.notes.len() - 1
+        });
+        if let Some(note) = self.notes.get_mut(index)
+            && !subject.is_empty()
+            && note.subjects.last() != Some(&subject)
+        {
+            note.subjects.push(subject);
+        }
+    }
+
+    pub(super) fn record_in(self, table: &mut Table, source: &str) {
+        let source = excerpt(source);
+        if !source.is_empty() {
+            table.note(say(format!("Källa: {source}"), format!("Source: {source}")));
+        }
+        let (mandatory, others): (Vec<_>, Vec<_>) =
+            self.notes.into_iter().partition(|note| note.is_mandatory);
+        for note in others.iter().take(MESSAGES_MAX) {
+            table.note(sentence(&excerpt(&note.subjects.join("; ")), &excerpt(&note.text)));
+        }
+        if others.len() > MESSAGES_MAX {
+            table.note(more(others.len() - MESSAGES_MAX));
+        }
+        let mut left = MANDATORY_NOTE_BYTES_MAX;
+        let mut sentences = Vec::new();
+        for note in &mandatory {
+            if left == 0 {
+                sentences.push(more(mandatory.len() - sentences.len()));
+                break;
+            }
+            let text = shortened(&note.text, &mut left);
+            sentences.push(sentence(&shortened(&note.subjects.join("; "), &mut left), &text));
+        }
+        for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
+            let (swedish, english): (Vec<&str>, Vec<&str>) =
+                group.iter().map(|one| (one.swedish.as_str(), one.english.as_str())).unzip();
+            table.warn(Warning::new("mandatory-note", say(swedish.join(" "), english.join(" "))));
+        }
+    }
+}
+
+/// Returns as much of a text as fits in the bytes that are left, and subtracts its length.
+fn shortened(text: &str, left: &mut usize) -> String {
+    let shown = beginning(text, *left);
+    *left = left.saturating_sub(text.len());
+    if shown.len() < text.len() { format!("{shown}…") } else { text.to_owned() }
+}
+
+fn sentence(subjects: &str, text: &str) -> Sentence {
+    if subjects.is_empty() {
+        say(format!("Anmärkning: {text}"), format!("Note: {text}"))
+    } else {
+        say(format!("Anmärkning om {subjects}: {text}"), format!("Note on {subjects}: {text}"))
+    }
+}
+
+fn more(count: usize) -> Sentence {
+    say(
+        format!("Filen har {count} anmärkningar till; hämta den för att läsa dem."),
+        format!("The file has {count} more notes; download it to read them."),
+    )
+}

@@ -1,0 +1,276 @@
+//! Reads JSON-stat 1 and 2: datasets, bundles and collections.
+//!
+//! Invariant: no sum is allowed, because the format does not say which values may be added.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::value::RawValue;
+
+use super::raw::{self, Members};
+use crate::column::Heading;
+use crate::grid::Left;
+use crate::kind::Kind;
+use crate::limits::{COLUMNS_MAX, JSON_DEPTH_MAX, SPARSE_CELLS_MIN, SPARSE_FILL_MAX, TABLES_MAX};
+use crate::read::cube::{self, Cube, Variable};
+use crate::read::footnotes::Footnotes;
+use crate::schema::{ColumnRole, Meaning};
+use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::table::Table;
+
+/// Returns the datasets in a document with their paths. It is JSON-stat if there are any.
+pub(super) fn datasets<'a>(root: &Members<'a>) -> Vec<(String, Members<'a>)> {
+    if is_dataset(root) {
+        return vec![(String::new(), Members(root.0.clone()))];
+    }
+    let mut found = Vec::new();
+    if root.text("class") == "collection" {
+        collect(root, "", JSON_DEPTH_MAX, &mut found);
+    } else {
+        let bundle = root.0.iter().filter_map(|(name, value)| {
+            Members::of(value).filter(is_dataset).map(|dataset| (name.to_string(), dataset))
+        });
+        found.extend(bundle.take(TABLES_MAX + 1));
+    }
+    found
+}
+
+fn is_dataset(object: &Members<'_>) -> bool {
+    let has_shape = |it: &Members<'_>| !it.items("id").is_empty() && !it.items("size").is_empty();
+    object.find("dimension").is_some_and(|dimensions| dimensions.get().starts_with('{'))
+        && (has_shape(object) || has_shape(&object.object("dimension")))
+}
+
+/// Finds the datasets that are embedded in a collection.
+fn collect<'a>(of: &Members<'a>, path: &str, depth: usize, all: &mut Vec<(String, Members<'a>)>) {
+    for (index, item) in of.object("link").items("item").into_iter().enumerate() {
+        let Some(item) = Members::of(item).filter(|_| all.len() <= TABLES_MAX) else { continue };
+        let path = format!("{path}link/item/{index}");
+        if is_dataset(&item) && item.find("value").is_some() {
+            all.push((path, item));
+        } else if depth > 0 {
+            collect(&item, &format!("{path}/"), depth - 1, all);
+        }
+    }
+}
+
+/// Reads a dataset, and subtracts its cells from what its file has left.
+pub(super) fn read(dataset: &Members<'_>, left: &mut Left) -> Result<Table, Refusal> {
+    let mut footnotes = Footnotes::default();
+    let flags = dataset.object("extension").object("noteMandatory");
+    add_notes(&mut footnotes, "", dataset.find("note"), &flags);
+    let variables = variables(dataset, &mut footnotes).ok_or_else(bad_dimensions)?;
+    let size = cube::size(&variables);
+    let values = dataset.find("value").and_then(Cells::of).unwrap_or(Cells::Dense(Vec::new()));
+    match &values {
+        Cells::Dense(all) if all.len() == size => {}
+        Cells::Sparse(some) if some.keys().all(|index| *index < size) => {}
+        _ => return Err(bad_values(size)),
+    }
+    let statuses = dataset.find("status").and_then(Cells::of).filter(Cells::has_any);
+    let mut others = vec![measure(&variables, &values)];
+    others.extend(statuses.as_ref().map(|_| status_heading(dataset)));
+    let mut cube = Cube::new(&variables, others, *left);
+
+    let stated: BTreeSet<usize> =
+        values.keys().chain(statuses.iter().flat_map(Cells::keys)).collect();
+    let is_filled = matches!(values, Cells::Dense(_))
+        || size <= SPARSE_CELLS_MIN.max(stated.len().saturating_mul(SPARSE_FILL_MAX));
+    let all = 0..if is_filled { size } else { 0 };
+    let mut positions = vec![0; variables.len()];
+    for index in all.chain(stated.into_iter().filter(|_| !is_filled)) {
+        let status = statuses.as_ref().map(|statuses| statuses.text(index)).unwrap_or_default();
+        if cube::locate(index, &variables, &mut positions)
+            && !cube.add(&positions, &[&values.text(index), &status])
+        {
+            break;
+        }
+    }
+    *left = cube.grid.left;
+    let mut table = cube.into_table();
+    table.title = dataset.first_text(&["label"]).map(|label| excerpt(&label));
+    if !is_filled {
+        table.note(say(
+            "Kombinationer som saknar värde i filen har ingen rad.",
+            "Combinations that have no value in the file have no row.",
+        ));
+    }
+    footnotes.record_in(&mut table, &dataset.text("source"));
+    Ok(table)
+}
+
+/// The values or statuses of a dataset.
+enum Cells<'a> {
+    Dense(Vec<&'a RawValue>),
+    Sparse(BTreeMap<usize, &'a RawValue>),
+}
+
+impl<'a> Cells<'a> {
+    fn of(value: &'a RawValue) -> Option<Self> {
+        let Some(members) = Members::of(value) else {
+            return Some(Self::Dense(raw::items(value).unwrap_or_else(|| vec![value])));
+        };
+        let cells = members.0.iter().map(|(index, cell)| Some((index.parse().ok()?, *cell)));
+        cells.collect::<Option<_>>().map(Self::Sparse)
+    }
+
+    /// Returns the text of a cell. A single status applies to all cells.
+    fn text(&self, index: usize) -> Cow<'a, str> {
+        let cell = match self {
+            Self::Dense(all) if all.len() == 1 => all.first(),
+            Self::Dense(all) => all.get(index),
+            Self::Sparse(some) => some.get(&index),
+        };
+        cell.map(|cell| raw::text(cell)).unwrap_or_default()
+    }
+
+    /// Returns the indices of sparse cells.
+    fn keys(&self) -> impl Iterator<Item = usize> {
+        let sparse = if let Self::Sparse(some) = self { Some(some) } else { None };
+        sparse.into_iter().flat_map(|some| some.keys().copied())
+    }
+
+    fn any(&self, holds: impl Fn(&RawValue) -> bool) -> bool {
+        match self {
+            Self::Dense(all) => all.iter().any(|cell| holds(cell)),
+            Self::Sparse(some) => some.values().any(|cell| holds(cell)),
+        }
+    }
+
+    fn has_any(&self) -> bool {
+        self.any(|cell| !is_blank(&raw::text(cell)))
+    }
+}
+
+fn measure(variables: &[Variable], values: &Cells<'_>) -> Heading {
+    let mut with_units = variables.iter().filter(|one| !one.heading.meaning.units.is_empty());
+    Heading {
+        name: "value".to_owned(),
+        unit: with_units.next().filter(|_| with_units.count() == 0).and_then(Variable::common_unit),
+        declared: (!values.any(raw::is_string)).then_some(Kind::Number),
+        meaning: Meaning { role: Some(ColumnRole::Measure), ..Meaning::default() },
+        ..Heading::default()
+    }
+}
+
+fn status_heading(dataset: &Members<'_>) -> Heading {
+    let labels = dataset.object("extension").object("status").object("label");
+    let labels: Vec<String> =
+        labels.0.iter().map(|(code, label)| format!("{code}: {}", raw::text(label))).collect();
+    Heading {
+        name: "status".to_owned(),
+        description: (!labels.is_empty()).then(|| labels.join("\n")),
+        declared: Some(Kind::Text),
+        meaning: Meaning { role: Some(ColumnRole::Other), ..Meaning::default() },
+        ..Heading::default()
+    }
+}
+
+fn by_name(members: Members<'_>) -> BTreeMap<Cow<'_, str>, &RawValue> {
+    members.0.into_iter().collect()
+}
+
+/// Returns `None` if the dimensions contradict their stated names or sizes.
+fn variables(dataset: &Members<'_>, footnotes: &mut Footnotes) -> Option<Vec<Variable>> {
+    let dimensions = dataset.object("dimension");
+    // Version 1 has the shape of the cube among the dimensions.
+    let shape = if dataset.find("size").is_some() { dataset } else { &dimensions };
+    let (ids, sizes) = (shape.items("id"), shape.items("size"));
+    if ids.len() != sizes.len() || !(1..COLUMNS_MAX - 1).contains(&ids.len()) {
+        return None;
+    }
+    let times: BTreeSet<_> =
+        shape.object("role").items("time").into_iter().map(raw::text).collect();
+    let mut dimensions = by_name(dimensions);
+    let variables = ids.into_iter().zip(sizes).map(|(id, size)| {
+        let id = raw::text(id);
+        let mut variable = variable(&id, &Members::of(dimensions.remove(&id)?)?, footnotes)?;
+        variable.heading.meaning.role = times.contains(&id).then_some(ColumnRole::Time);
+        (raw::text(size).parse() == Ok(variable.labels.len())).then_some(variable)
+    });
+    variables.collect()
+}
+
+/// Returns the codes of a dimension's categories in their order.
+fn codes<'a>(category: &Members<'a>) -> Option<Vec<Cow<'a, str>>> {
+    let Some(index) = category.find("index") else {
+        return Some(category.object("label").0.into_iter().map(|(code, _)| code).collect());
+    };
+    if let Some(codes) = raw::items(index) {
+        return Some(codes.into_iter().map(raw::text).collect());
+    }
+    let position = |(code, at)| Some((raw::text(at).parse::<usize>().ok()?, code));
+    let mut codes = Members::of(index)?.0.into_iter().map(position).collect::<Option<Vec<_>>>()?;
+    codes.sort_unstable();
+    codes.into_iter().enumerate().map(|(due, (at, code))| (at == due).then_some(code)).collect()
+}
+
+fn variable(id: &str, dimension: &Members<'_>, footnotes: &mut Footnotes) -> Option<Variable> {
+    let name = dimension.first_text(&["label"]).map_or_else(|| id.to_owned(), Cow::into_owned);
+    let (category, extension) = (dimension.object("category"), dimension.object("extension"));
+    let codes = codes(&category)?;
+    let [mut names, mut units, children, mut notes] =
+        ["label", "unit", "child", "note"].map(|member| by_name(category.object(member)));
+    let mut label = |code: &Cow<'_, str>| {
+        let label = names.remove(&**code).map(raw::text).filter(|label| !is_blank(label));
+        label.map_or_else(|| code.to_string(), Cow::into_owned)
+    };
+    let mut labels: Vec<String> = codes.iter().map(&mut label).collect();
+    cube::distinguish(&mut labels, &codes);
+
+    // PxWeb marks totals and mandatory notes in extensions.
+    let total = extension.first_text(&["eliminationValueCode"]);
+    let mut flags = by_name(extension.object("categoryNoteMandatory"));
+    let subject = excerpt(&name);
+    add_notes(footnotes, &subject, dimension.find("note"), &extension.object("noteMandatory"));
+    let mut meaning = Meaning { never_added: true, ..Meaning::default() };
+    for (code, label) in codes.iter().zip(&labels) {
+        if children.contains_key(code) || total.as_ref() == Some(code) {
+            meaning.totals.push(label.clone());
+        }
+        let unit = units.remove(code).and_then(Members::of);
+        if let Some(unit) = unit.and_then(|unit| unit.first_text(&["label", "base", "symbol"])) {
+            meaning.units.insert(label.clone(), excerpt(&unit));
+        }
+        if let Some(notes) = notes.remove(code) {
+            let flags = flags.remove(code).and_then(Members::of).unwrap_or_default();
+            add_notes(footnotes, &format!("{subject} = {}", excerpt(label)), Some(notes), &flags);
+        }
+    }
+    Some(Variable { heading: Heading { name, meaning, ..Heading::default() }, labels })
+}
+
+/// Adds a list of notes. `flags` tells which of them are mandatory, by index.
+fn add_notes(all: &mut Footnotes, subject: &str, notes: Option<&RawValue>, flags: &Members<'_>) {
+    let mandatory = flags.0.iter().filter(|(_, flag)| flag.get() == "true");
+    let mandatory: BTreeSet<usize> = mandatory.filter_map(|(at, _)| at.parse().ok()).collect();
+    let notes = notes.map(|notes| raw::items(notes).unwrap_or_else(|| vec![notes]));
+    for (index, note) in notes.into_iter().flatten().enumerate() {
+        all.add(subject.to_owned(), &raw::text(note), mandatory.contains(&index));
+    }
+}
+
+fn bad_dimensions() -> Refusal {
+    Refusal::with_hint(
+        say(
+            "JSON-stat-filens dimensioner saknas eller stämmer inte med ”id” och ”size”.",
+            "the dimensions of the JSON-stat file are missing or do not match “id” and “size”",
+        ),
+        say("Skapa filen på nytt.", "export the file again"),
+    )
+}
+
+fn bad_values(size: usize) -> Refusal {
+    Refusal::with_hint(
+        say(
+            format!("JSON-stat-filens värden saknas eller stämmer inte med dess {size} celler."),
+            format!(
+                "the values of the JSON-stat file are missing or do not match its {size} cells"
+            ),
+        ),
+        say(
+            "Hämta tabellen på nytt, med data och inte bara metadata.",
+            "export the table again, with its data and not only its metadata",
+        ),
+    )
+}

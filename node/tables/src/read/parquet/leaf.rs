@@ -1,0 +1,108 @@
+//! Turns the schema of a file into columns: their names, types and nesting.
+
+use parquet::basic::{ConvertedType, Repetition, Type as Physical};
+use parquet::schema::types::{ColumnDescPtr, SchemaDescriptor, Type};
+use serde_json::Value;
+
+use super::encoding::Width;
+use super::value::Format;
+use crate::column::Heading;
+use crate::grid::Draft;
+use crate::kind::Kind;
+
+/// Longer integers cannot be compared exactly as numbers.
+const EXACT_DIGITS: usize = 15;
+
+/// A field with a primitive type.
+pub(super) struct Leaf {
+    /// The names of its groups and of itself, such as `address.street`.
+    pub(super) name: String,
+    pub(super) descriptor: ColumnDescPtr,
+    pub(super) format: Format,
+    pub(super) width: Width,
+    /// For each list or map around it, the definition level at which that has items.
+    pub(super) lists: Vec<u32>,
+    /// The definition level of a value that is present.
+    pub(super) defined: u32,
+}
+
+/// The position of a field in the schema.
+#[derive(Clone, Default)]
+struct Path<'a> {
+    names: Vec<&'a str>,
+    lists: Vec<u32>,
+    defined: u32,
+}
+
+/// Returns all leaves in the order of the column chunks. `geo` describes the geometry columns.
+pub(super) fn all(schema: &SchemaDescriptor, geo: &Value) -> Vec<Leaf> {
+    let mut paths = Vec::new();
+    for field in schema.root_schema().get_fields() {
+        visit(field, Path::default(), Wrapping::None, &mut paths);
+    }
+    let leaf = |(path, descriptor): (Path<'_>, &ColumnDescPtr)| {
+        let name = path.names.join(".");
+        let encoding = geo.get(&name).and_then(|column| column.get("encoding")?.as_str());
+        let width = match descriptor.physical_type() {
+            Physical::BOOLEAN => Width::Bit,
+            Physical::INT32 | Physical::FLOAT => Width::Bytes(4),
+            Physical::INT64 | Physical::DOUBLE => Width::Bytes(8),
+            Physical::INT96 => Width::Bytes(12),
+            Physical::BYTE_ARRAY => Width::Variable,
+            Physical::FIXED_LEN_BYTE_ARRAY => {
+                Width::Bytes(usize::try_from(descriptor.type_length()).unwrap_or(usize::MAX))
+            }
+        };
+        let format = Format::of(descriptor, encoding == Some("WKB"));
+        let Path { lists, defined, .. } = path;
+        Leaf { name, descriptor: descriptor.clone(), format, width, lists, defined }
+    };
+    paths.into_iter().zip(schema.columns()).map(leaf).collect()
+}
+
+/// Whether a field only serves to represent a list or a map, so that its name means nothing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wrapping {
+    None,
+    Repeated,
+    Element,
+}
+
+fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mut Vec<Path<'a>>) {
+    let about = field.get_basic_info();
+    if wrapping == Wrapping::None {
+        path.names.push(field.name());
+    }
+    let repetition = if about.has_repetition() { about.repetition() } else { Repetition::REQUIRED };
+    path.defined += u32::from(repetition != Repetition::REQUIRED);
+    if repetition == Repetition::REPEATED {
+        path.lists.push(path.defined);
+    }
+    if field.is_primitive() {
+        return paths.push(path);
+    }
+    let children = field.get_fields();
+    let inner = match about.converted_type() {
+        _ if children.len() > 1 => Wrapping::None,
+        ConvertedType::LIST | ConvertedType::MAP => Wrapping::Repeated,
+        _ if wrapping == Wrapping::Repeated && field.name() != "array" => Wrapping::Element,
+        _ => Wrapping::None,
+    };
+    for child in children {
+        visit(child, path.clone(), inner, paths);
+    }
+}
+
+impl Leaf {
+    /// Returns the heading of the column, whose values are in `draft`.
+    pub(super) fn heading(&self, draft: &Draft) -> Heading {
+        let is_long = |number| draft.values.text(number).trim_matches('-').len() > EXACT_DIGITS;
+        let declared = match self.format {
+            _ if !self.lists.is_empty() => Some(Kind::Text),
+            // Inference takes them for identifiers.
+            Format::Integer { .. } if (0..draft.values.len()).any(is_long) => None,
+            format => Some(format.kind()),
+        };
+        Heading { name: self.name.clone(), declared, ..Heading::default() }
+    }
+}

@@ -1,0 +1,88 @@
+//! Converts a geometry from well-known binary to GeoJSON.
+
+use super::encoding::Input;
+use crate::limits::NESTING_MAX;
+use crate::read::geometry::{list, object, position};
+
+/// Returns `None` for a damaged geometry, and for curves and surfaces, which GeoJSON lacks.
+pub(super) fn geojson(bytes: &[u8]) -> Option<String> {
+    Reader { input: Input(bytes), is_little_endian: true, has_z: false, has_m: false }
+        .geometry(NESTING_MAX)
+}
+
+struct Reader<'a> {
+    input: Input<'a>,
+    is_little_endian: bool,
+    has_z: bool,
+    has_m: bool,
+}
+
+impl Reader<'_> {
+    fn geometry(&mut self, depth: usize) -> Option<String> {
+        let depth = depth.checked_sub(1)?;
+        Some(match self.header()? {
+            // An empty point has NaN as its coordinates.
+            1 => object("Point", &self.point()?.unwrap_or_else(|| "[]".to_owned())),
+            2 => object("LineString", &self.coordinates(2)?),
+            3 => object("Polygon", &self.coordinates(3)?),
+            4 => object("MultiPoint", &self.parts(1)?),
+            5 => object("MultiLineString", &self.parts(2)?),
+            6 => object("MultiPolygon", &self.parts(3)?),
+            7 => {
+                let parts = self.list(|reader| reader.geometry(depth))?;
+                format!(r#"{{"type":"GeometryCollection","geometries":{parts}}}"#)
+            }
+            _ => return None,
+        })
+    }
+
+    /// Reads the byte order and the type, in the ISO or the extended form.
+    fn header(&mut self) -> Option<u32> {
+        self.is_little_endian = self.input.byte()? == 1;
+        let code = u32::from_le_bytes(self.bytes()?);
+        let (flags, code) = (code >> 29, code & 0x1fff_ffff);
+        self.has_z = flags & 4 != 0 || matches!(code / 1_000, 1 | 3);
+        self.has_m = flags & 2 != 0 || matches!(code / 1_000, 2 | 3);
+        let has_srid = flags & 1 != 0;
+        self.input.take(if has_srid { 4 } else { 0 })?;
+        Some(code % 1_000)
+    }
+
+    fn parts(&mut self, kind: u32) -> Option<String> {
+        self.list(|reader| {
+            reader.header().filter(|found| *found == kind)?;
+            reader.coordinates(kind)
+        })
+    }
+
+    /// Reads a point (1), a list of points (2) or a list of rings (3).
+    fn coordinates(&mut self, kind: u32) -> Option<String> {
+        if kind == 1 { self.point()? } else { self.list(|reader| reader.coordinates(kind - 1)) }
+    }
+
+    fn list(&mut self, mut item: impl FnMut(&mut Self) -> Option<String>) -> Option<String> {
+        let count = u32::from_le_bytes(self.bytes()?);
+        list((0..count).map(|_| item(self)))
+    }
+
+    #[expect(clippy::option_option, reason = "a point can be cut off, or be whole and empty")]
+    fn point(&mut self) -> Option<Option<String>> {
+        let (x, y) = (self.number()?, self.number()?);
+        let z = if self.has_z { Some(self.number()?) } else { None };
+        self.input.take(if self.has_m { 8 } else { 0 })?;
+        Some(position(x, y, z))
+    }
+
+    fn number(&mut self) -> Option<f64> {
+        self.bytes().map(f64::from_le_bytes)
+    }
+
+    /// Reads a number's bytes in little-endian order.
+    fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
+        let mut bytes = self.input.array()?;
+        if !self.is_little_endian {
+            bytes.reverse();
+        }
+        Some(bytes)
+    }
+}

@@ -1,0 +1,154 @@
+//! Splits a PC-Axis file into its keywords and its data.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+/// One statement, such as `VALUES("region")="Provby","Exempelby";`.
+pub(super) struct Entry<'a> {
+    pub(super) keyword: &'a str,
+    /// The names in parentheses.
+    pub(super) about: Vec<Cow<'a, str>>,
+    pub(super) values: Vec<Cow<'a, str>>,
+}
+
+/// The statements in the file's default language.
+#[derive(Default)]
+pub(super) struct Keywords<'a> {
+    pub(super) entries: Vec<Entry<'a>>,
+    /// The entries for each keyword and the names in its parentheses.
+    indices: BTreeMap<(&'a str, String), Vec<usize>>,
+}
+
+impl<'a> Keywords<'a> {
+    /// Parses the statements, and returns them with the data. Returns `None` without `DATA=`.
+    pub(super) fn parse(text: &'a str) -> Option<(Self, &'a str)> {
+        let (mut keywords, mut rest, mut is_translation) = (Self::default(), text, false);
+        loop {
+            rest = rest.trim_start_matches(|mark: char| mark == ';' || mark.is_whitespace());
+            if rest.starts_with('"') {
+                // A text after a semicolon continues the statement before it.
+                let (values, after) = strings(rest, ';');
+                if let Some(last) = keywords.entries.last_mut().filter(|_| !is_translation) {
+                    last.values.extend(values);
+                }
+                rest = after;
+                continue;
+            }
+            let (name, after) = rest.split_at(rest.find(['(', '=', ';'])?);
+            let (about, after) =
+                after.strip_prefix('(').map_or((Vec::new(), after), |names| strings(names, ')'));
+            let Some(after) = after.trim_start().strip_prefix('=') else {
+                rest = after;
+                continue;
+            };
+            // Lines without a statement may precede the keyword.
+            let keyword = name.trim().lines().next_back().unwrap_or_default().trim();
+            if keyword == "DATA" {
+                return Some((keywords, after));
+            }
+            let (values, after) = strings(after, ';');
+            is_translation = keyword.contains('[');
+            if !is_translation {
+                let key = (keyword, about.join("\n"));
+                keywords.indices.entry(key).or_default().push(keywords.entries.len());
+                keywords.entries.push(Entry { keyword, about, values });
+            }
+            rest = after;
+        }
+    }
+
+    /// Returns every statement with a keyword about a name, or with `""` about the table.
+    pub(super) fn all(&self, keyword: &'a str, about: &str) -> impl Iterator<Item = &Entry<'a>> {
+        let indices = self.indices.get(&(keyword, about.to_owned()));
+        indices.into_iter().flatten().filter_map(|index| self.entries.get(*index))
+    }
+
+    /// Returns the values of the first such statement.
+    pub(super) fn values(&self, keyword: &'a str, about: &str) -> &[Cow<'a, str>] {
+        self.all(keyword, about).next().map_or(&[], |entry| &entry.values)
+    }
+
+    pub(super) fn first(&self, keyword: &'a str, about: &str) -> Option<&str> {
+        self.values(keyword, about).first().map(|value| &**value)
+    }
+}
+
+/// Reads values up to the mark `end`, and returns them with the text after it. A value is bare, as
+/// YES is, or consists of quoted parts without a comma between them.
+fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
+    let mut values: Vec<Cow<'_, str>> = Vec::new();
+    let (mut rest, mut is_new) = (text, true);
+    loop {
+        let is_new_line = rest.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
+        rest = rest.trim_start();
+        if let Some(after) = rest.strip_prefix(end) {
+            return (values, after);
+        }
+        // The second case is a statement whose semicolon was forgotten.
+        if rest.is_empty() || rest.starts_with(';') || (is_new_line && begins_statement(rest)) {
+            return (values, rest);
+        }
+        if let Some(after) = rest.strip_prefix(',') {
+            (rest, is_new) = (after, true);
+        } else if let Some(quoted) = rest.strip_prefix('"') {
+            let (value, after) = split_quoted(quoted);
+            match values.last_mut() {
+                Some(last) if !is_new => last.to_mut().push_str(value),
+                _ => values.push(value.into()),
+            }
+            (rest, is_new) = (after, false);
+        } else {
+            let length = rest.find([',', ';', '"', '\r', '\n', end]).unwrap_or(rest.len());
+            let (value, after) = rest.split_at(length);
+            values.push(value.trim().into());
+            rest = after;
+        }
+    }
+}
+
+/// Returns whether a text begins with a keyword that is followed by a language, names or values.
+pub(super) fn begins_statement(text: &str) -> bool {
+    let is_of_keyword =
+        |mark: char| mark.is_ascii_uppercase() || mark.is_ascii_digit() || mark == '-';
+    let after = text.trim_start_matches(is_of_keyword);
+    after.len() < text.len()
+        && after.trim_start_matches(' ').starts_with(['=', '(', '['])
+        && !text.starts_with("TLIST")
+}
+
+/// Splits a text at its closing quotation mark. Authors also put quotation marks inside texts.
+fn split_quoted(text: &str) -> (&str, &str) {
+    let closes = |after: &str| {
+        let next = after.trim_start();
+        let is_new_line = after.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
+        next.is_empty()
+            || next.starts_with([',', ';', '"', ')'])
+            || (is_new_line && begins_statement(next))
+    };
+    let mut marks = text.match_indices('"').map(|(at, _)| (at, text.get(at + 1..).unwrap_or("")));
+    let end = marks.find(|(_, after)| closes(after));
+    end.map_or((text, ""), |(at, after)| (text.get(..at).unwrap_or_default(), after))
+}
+
+/// Splits data into numbers and symbols such as `".."`. Old files have semicolons between them.
+pub(super) fn tokens(data: &str) -> impl Iterator<Item = &str> {
+    const SEPARATORS: [char; 7] = [' ', '\r', '\n', '\t', ',', ';', '\0'];
+    // Text may follow the semicolon that ends the data.
+    let mut rest = match data.rsplit_once(';') {
+        Some((before, after)) if after.trim_start().starts_with(char::is_alphabetic) => before,
+        _ => data,
+    };
+    core::iter::from_fn(move || {
+        rest = rest.trim_start_matches(SEPARATORS);
+        let (token, after) = match rest.strip_prefix('"') {
+            _ if rest.is_empty() => return None,
+            Some(quoted) => quoted.split_once('"').unwrap_or((quoted, "")),
+            None => {
+                let end = rest.find(|mark| mark == '"' || SEPARATORS.contains(&mark));
+                rest.split_at(end.unwrap_or(rest.len()))
+            }
+        };
+        rest = after;
+        Some(token)
+    })
+}

@@ -1,0 +1,133 @@
+//! Lists in JSON, its common deviations, and GeoJSON.
+
+use dela_tables::limits::TABLES_MAX;
+use dela_tables::{Hint, read_with};
+
+use super::{assert_refused, codes, lines, remarks, table, tables, warnings};
+
+#[test]
+fn every_list_is_a_table_and_the_longest_is_first() {
+    let all = tables(
+        r#"{"links":[{"a":1},{"a":2},{"a":3},{"a":4}],"badplatser":[{"namn":"Åsa"}],"år":[2024],
+            "data":{"vatten":{"prover":[{"temp":18},{"temp":19}]}},"tom":[]}"#,
+    );
+    let sources: Vec<String> = all.iter().map(|table| table.schema().source).collect();
+    assert_eq!(sources, ["data/vatten/prover", "badplatser", "links"]);
+    assert_eq!(crate::shown(&all[0]), ["prover", "temp", "18", "19"]);
+    assert_eq!(crate::shown(&all[1]), ["badplatser", "namn", "Åsa"]);
+    assert!(all.iter().all(|table| table.warnings().is_empty()));
+}
+
+#[test]
+fn lists_with_the_same_path_get_different_sources() {
+    let all = tables(r#"{"a/b":[{"x":1}],"a":{"b":[{"y":2}]}}"#);
+    assert_ne!(all[0].schema().source, all[1].schema().source);
+}
+
+#[test]
+fn a_list_of_column_names_is_not_a_table() {
+    let table = table(r#"{"fields":[{"id":"a"},{"id":"b"}],"records":[[1,"x"]]}"#);
+    assert_eq!(lines(&table), ["a|b", "1|x"]);
+}
+
+#[test]
+fn what_is_left_out_gives_a_warning() {
+    assert_eq!(codes(&table(r#"[{"a":1},7,null]"#)), ["items-left-out"]);
+    let lists: Vec<String> =
+        (0..3 * TABLES_MAX).map(|n| format!(r#""l{n}":[{{"a":1}}]"#)).collect();
+    let all = crate::tables(format!("{{{}}}", lists.join(",")).as_bytes());
+    assert_eq!((all.len(), codes(&all[0])), (TABLES_MAX, vec!["tables-left-out"]));
+}
+
+#[test]
+fn common_deviations_give_the_same_rows_and_a_remark() {
+    let (first, second) = (r#"{"a":"NaN, // ]","b":1}"#, r#"{"a":"x\"","b":null}"#);
+    let expected = lines(&table(format!("[{first},{second}]")));
+    assert_eq!(expected, ["a|b", "NaN, // ]|1", "x\"|"]);
+    for file in [
+        format!("[{first},{}]", second.replace("null", "NaN")),
+        format!("[{first},{},\n]", second.replace("null", "null, ")),
+        format!("// Prov\n[{first}, /* två\n rader */ {second} // slut\n]"),
+        format!("# Prov\n{{\"rader\":[{first},{second}]}}"),
+        format!("```json\r\n[{first},{second}]\r\n```\r\n"),
+        format!("{first}\n{}\n", second.replace("null", "NaN")),
+    ] {
+        let table = table(&file);
+        assert_eq!(lines(&table), expected, "{file}");
+        assert!(remarks(&table)[0].contains("not strict JSON"), "{file}");
+    }
+    let infinite = table(r#"[{"a":Infinity},{"a":-Infinity},{"a":-1e-3}]"#);
+    assert_eq!(lines(&infinite), ["a", "Infinity", "-Infinity", "-1e-3"]);
+}
+
+#[test]
+fn an_error_names_its_line_and_cause() {
+    for (file, line, cause) in [
+        ("\n[{\"a\":1},\n{\"a\":", 3, "cut off"),
+        ("[\n{'a':1}]", 2, "single quotation marks"),
+        ("/* x\n */[{\"a\":NaN},\n{a:1}]", 3, "lacks quotation marks"),
+        ("[{\"a\":1}\n{\"a\":2}]", 2, "comma"),
+        ("{\"a\":1}\n{\"a\":2}\n{\"a\":None}\n{\"a\":4}", 3, "not a JSON value"),
+    ] {
+        let message = assert_refused(file, cause).message.english;
+        assert!(message.contains(&format!("at line {line},")), "{message}");
+    }
+}
+
+#[test]
+fn a_comment_above_delimited_text_is_not_json() {
+    assert_eq!(lines(&table("// Prov\n[m];Plats\n1;Åsa\n2;Ön\n"))[0], "[m]|Plats");
+}
+
+#[test]
+fn a_schema_chooses_the_header_of_a_list_of_rows() {
+    let file = r#"{"rader":[["a","b"],["Plats","Djup"],["Åsa","djupt"],["Ön","grunt"]]}"#;
+    let mut schema = table(file).schema();
+    schema.columns.clear();
+    (schema.dialect.header_rows, schema.dialect.first_row) = (Some(vec![2]), None);
+    let read = read_with(file.as_bytes(), Hint::default(), &[schema]).unwrap();
+    assert_eq!(lines(&read[0]), ["Plats|Djup", "Åsa|djupt", "Ön|grunt"]);
+}
+
+#[test]
+fn a_schema_chooses_the_encoding_of_a_named_list() {
+    let file = b"{\"orter\":[{\"namn\":\"R\xeega\"}]}";
+    let mut schema = table(file).schema();
+    for (encoding, name) in [("windows-1257", "Rīga"), ("windows-1252", "Rîga")] {
+        schema.dialect.encoding = Some(encoding.to_owned());
+        let read = read_with(file, Hint::default(), &[schema.clone()]).unwrap();
+        assert_eq!(lines(&read[0]), ["namn", name]);
+    }
+}
+
+#[test]
+fn numbers_in_strings_have_no_known_decimal_mark() {
+    assert_eq!(codes(&table(r#"[{"a":1.250},{"a":2.500}]"#)), [""; 0]);
+    assert_eq!(codes(&table(r#"[{"a":"1,250"},{"a":"2,500"}]"#)), ["ambiguous-number"]);
+}
+
+fn geojson(crs: &str, position: &str) -> dela_tables::Table {
+    table(format!(
+        r#"{{"type":"FeatureCollection","crs":{crs},"features":[{{"type":"Feature",
+        "properties":{{"a":1}},"geometry":{{"type":"Point","coordinates":[{position}]}}}}]}}"#
+    ))
+}
+
+#[test]
+fn the_coordinate_system_is_named_by_its_code() {
+    let named = |name: &str| format!(r#"{{"type":"name","properties":{{"name":"{name}"}}}}"#);
+    for crs in [
+        named("urn:ogc:def:crs:EPSG:6.9:3006"),
+        named("EPSG:3006"),
+        named("http://www.opengis.net/def/crs/EPSG/0/3006"),
+        r#"{"type":"EPSG","properties":{"code":3006}}"#.to_owned(),
+    ] {
+        let table = geojson(&crs, "674032,6580822");
+        assert_eq!(remarks(&table), ["The coordinates use EPSG 3006, not WGS 84."], "{crs}");
+    }
+    assert!(geojson(&named("urn:ogc:def:crs:OGC:1.3:CRS84"), "18,59").notes().is_empty());
+    let other = geojson(&named("urn:ogc:def:crs:EPSG::25832"), "597000,6643000");
+    assert!(warnings(&other)[0].contains("EPSG 25832"));
+    assert_eq!(codes(&geojson("null", "674032,6580822")), ["coordinate-system"]);
+    assert_eq!(codes(&geojson("null", "59,18")), ["coordinate-order"]);
+}
