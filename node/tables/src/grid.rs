@@ -1,13 +1,16 @@
 //! The raw rows of a file, before they are classified as titles, headers, data or notes.
 //!
-//! Invariant: memory use is proportional to the size of the file. Each distinct value in a column
-//! is stored once, and cells after a column's last value take no space.
+//! Invariants: memory use is proportional to the size of the file. Each distinct value in a column
+//! is stored once, and cells after a column's last value take no space. Values are stored in Unicode
+//! normalisation form C, without NUL padding.
 
 use core::hash::{Hash as _, Hasher as _};
 use core::ops::Range;
+use std::borrow::Cow;
 use std::hash::DefaultHasher;
 
 use hashbrown::HashTable;
+use unicode_normalization::{UnicodeNormalization as _, is_nfc};
 
 use crate::column::Values;
 use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX};
@@ -41,6 +44,20 @@ pub(crate) enum Marks {
 /// The number of the empty value in every draft.
 const EMPTY: u32 = 0;
 
+/// Removes NUL padding, and composes letters such as `A` followed by a combining ring.
+pub(crate) fn normalise(text: &str) -> Cow<'_, str> {
+    /// The first byte of U+0300 in UTF-8. Text of lower characters is always composed.
+    const FIRST_COMBINING: u8 = 0xcc;
+    if text.bytes().all(|byte| (1..FIRST_COMBINING).contains(&byte)) {
+        return Cow::Borrowed(text);
+    }
+    let mut text = text.trim_start_matches('\0');
+    if text.trim_end_matches(' ').ends_with('\0') {
+        text = text.trim_end_matches(['\0', ' ']);
+    }
+    if is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
+}
+
 impl Draft {
     fn new() -> Self {
         let mut draft = Self::default();
@@ -50,8 +67,13 @@ impl Draft {
 
     /// Returns the number of a value, and adds it if it is new.
     pub(crate) fn number(&mut self, text: &str) -> u32 {
-        // Its keys are known, so a file can be made to collide: that takes its author
-        // days and the reader's process its seconds.
+        self.intern(&normalise(text))
+    }
+
+    /// Does the same as [`Draft::number`] for a value that is already normalised.
+    fn intern(&mut self, text: &str) -> u32 {
+        // The hasher's keys are public, so collisions can be crafted. That takes days of work,
+        // and costs the reader's process a few seconds.
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
         let hash = u32::try_from(hasher.finish() >> 32).unwrap_or_default();
@@ -106,8 +128,10 @@ pub(crate) struct Grid {
     pub(crate) rows: usize,
     /// How many columns the widest row has, with or without values.
     pub(crate) width: usize,
-    /// The rows that stand below an empty one, in order.
+    /// The rows that follow a blank row, in order.
     pub(crate) below_gaps: Vec<usize>,
+    /// The number in the file of each row in `below_gaps`.
+    gap_numbers: Vec<usize>,
     is_below_gap: bool,
     /// How many rows were added, including blank ones.
     rows_seen: usize,
@@ -126,6 +150,7 @@ impl Grid {
             rows: 0,
             width: 0,
             below_gaps: Vec::new(),
+            gap_numbers: Vec::new(),
             is_below_gap: false,
             rows_seen: 0,
             left,
@@ -139,7 +164,7 @@ impl Grid {
         if self.is_cut {
             return false;
         }
-        self.rows_seen += 1;
+        self.rows_seen = self.rows_seen.saturating_add(1);
         let mut has_value = false;
         // Where spaces were put, which are no values in a row that has nothing else.
         let mut blanks = Vec::new();
@@ -149,6 +174,7 @@ impl Grid {
                 continue;
             }
             self.width = self.width.max(column + 1);
+            let text = &*normalise(text);
             if text.is_empty() {
                 continue;
             }
@@ -166,6 +192,7 @@ impl Grid {
         } else if has_value {
             if self.is_below_gap {
                 self.below_gaps.push(self.rows);
+                self.gap_numbers.push(self.rows_seen);
             }
             self.is_below_gap = false;
             self.rows += 1;
@@ -188,6 +215,25 @@ impl Grid {
         }
     }
 
+    /// Returns the number of a row as a spreadsheet shows it: from 1, counting blank rows.
+    pub(crate) fn row_number(&self, row: usize) -> usize {
+        let gap = self.below_gaps.partition_point(|below| *below <= row).checked_sub(1);
+        let known = gap.and_then(|gap| self.below_gaps.get(gap).zip(self.gap_numbers.get(gap)));
+        known.map_or(row + 1, |(below, number)| number.saturating_add(row - below))
+    }
+
+    /// Returns the first non-blank row that has this number or a higher one.
+    pub(crate) fn row_from(&self, number: usize) -> Option<usize> {
+        let gap = self.gap_numbers.partition_point(|below| *below <= number);
+        let known = gap.checked_sub(1);
+        let known = known.and_then(|gap| self.below_gaps.get(gap).zip(self.gap_numbers.get(gap)));
+        let row = known.map_or(number.saturating_sub(1), |(below, first)| {
+            below.saturating_add(number - first)
+        });
+        let row = self.below_gaps.get(gap).map_or(row, |next| row.min(*next));
+        (row < self.rows).then_some(row)
+    }
+
     /// Records that a cell of type text was added to a column, in a format with typed cells.
     pub(crate) fn mark_text(&mut self, column: usize, text: &str) {
         let digits = text.trim_start().trim_start_matches(['-', '+', '\u{2212}']);
@@ -207,7 +253,7 @@ impl Grid {
         let Some(draft) = self.drafts.get_mut(column) else { return false };
         let added = (self.rows + 1).saturating_sub(draft.codes.len());
         let before = draft.values.ends.len();
-        let number = draft.number(text);
+        let number = draft.intern(text);
         let bytes = if draft.values.ends.len() > before { text.len() } else { 0 };
         if !self.left.take(added, bytes) {
             self.is_cut = true;
@@ -292,6 +338,19 @@ mod tests {
         }
         assert!(grid.is_cut);
         assert!(rows * COLUMNS_MAX < 1_100_000, "{rows} rows");
+    }
+
+    #[test]
+    fn row_numbers_count_blank_rows() {
+        let mut grid = Grid::new(Left::of(100));
+        for index in [2, 3, 7, 9] {
+            grid.skip_to(index);
+            grid.add([(0, "a")].into_iter());
+        }
+        assert_eq!([0, 1, 2, 3].map(|row| grid.row_number(row)), [3, 4, 8, 10]);
+        let rows = [1, 3, 4, 5, 8, 9, 10, 11, usize::MAX].map(|number| grid.row_from(number));
+        let expected = [Some(0), Some(0), Some(1), Some(2), Some(2), Some(3), Some(3), None, None];
+        assert_eq!(rows, expected);
     }
 
     #[test]

@@ -60,8 +60,30 @@ pub const SAMPLE_BYTES: usize = 1024 * 1024;
 /// a table fits on a page.
 pub const HEAD_ROWS: usize = 60;
 
-/// How many rows at the end may be notes.
-pub const FOOT_ROWS: usize = 60;
+/// How many rows at the end may be notes. Exports of official statistics can have over a hundred.
+pub const FOOT_ROWS: usize = 200;
+
+/// The most rows that together name the columns. Printed tables have up to four levels.
+pub const HEADER_ROWS_MAX: usize = 8;
+
+/// How many rows are compared with a possible header or note: enough to see what is usual.
+pub const LAYOUT_SAMPLE_ROWS: usize = 200;
+
+/// How many columns are examined to find the header and the notes. More add time, not evidence.
+pub const LAYOUT_SAMPLE_COLUMNS: usize = 128;
+
+/// How many of a file's first rows are kept for choosing a header: those that are searched for
+/// one, and some data below them.
+pub const HEAD_PREVIEW_ROWS: usize = HEAD_ROWS + 10;
+
+/// How many cells of each such row are kept: as many as fit on a page.
+pub const HEAD_PREVIEW_CELLS: usize = 12;
+
+/// How many characters of each such cell are kept: enough to recognise a column name.
+pub const HEAD_PREVIEW_CHARS: usize = 60;
+
+/// How much non-ASCII text is given to the encoding detector, which tries 27 encodings on it.
+pub const ENCODING_SAMPLE_BYTES: usize = 32 * 1024;
 
 /// The most lines of one cell in quotes. Whatever is longer began with a quotation mark
 /// that was never closed.

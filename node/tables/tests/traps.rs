@@ -29,7 +29,7 @@ const TRAPS: [Trap; 59] = [
     (
         "a space after each comma",
         b"a, b, c\n1, \"x, y\", 2\n",
-        &["-", "a|b|c", "1|x, y| 2"],
+        &["-", "a|b|c", "1|x, y|2"],
         "",
     ),
     (
@@ -56,7 +56,7 @@ const TRAPS: [Trap; 59] = [
         &["-", "a|b|c", "1|2|3", "4|5|6"],
         "Source: Provby",
     ),
-    ("a row of totals", b"a;b\nx;2\ny;3\nSumma;5\n", &["-", "a|b", "x|2", "y|3", "Summa|5"], "Summa"),
+    ("a row of totals", b"a;b\nx;2\ny;3\nSumma;5\n", &["-", "a|b", "x|2", "y|3", "Summa|5"], "looks like a total"),
     ("columns of one name", b"a;a;a_2\n1;2;3\n", &["-", "a|a_2|a_2_3", "1|2|3"], "given a number"),
     ("a column without a name", b"a;;c\n1;2;3\n", &["-", "a|column_2|c", "1|2|3"], "no name"),
     ("a delimiter too many", b"a;b;\n1;2;\n3;4;\n", &["-", "a|b", "1|2", "3|4"], ""),
@@ -84,7 +84,7 @@ const TRAPS: [Trap; 59] = [
     ("one column of sentences", b"Text\nJa, det gick\nNej\nKanske\nJo, ja, nej\nAldrig\n", &["-", "Text", "Ja, det gick", "Nej", "Kanske", "Jo, ja, nej", "Aldrig"], "only one column"),
     ("columns without anything", b"a;;b;;\n1;;2;;\n3;;4;;\n", &["-", "a|b", "1|2", "3|4"], ""),
     ("errors of a workbook", b"a;b\nx;1\ny;#DIVISION/0!\nz;#SAKNAS!\n", &["-", "a|b", "x|1", "y|#DIVISION/0!", "z|#SAKNAS!"], ""),
-    ("cells filled with zeros", b"a;b\nx\0\0;1\ny\0\0;2\n", &["-", "a|b", "x\0\0|1", "y\0\0|2"], ""),
+    ("cells filled with zeros", b"a;b\nx\0\0;1\ny\0\0;2\n", &["-", "a|b", "x|1", "y|2"], ""),
     ("a mark of the end of DOS", b"a;b\n1;2\n\x1a", &["-", "a|b", "1|2"], ""),
     ("features before what they are", b"{\"features\":[{\"geometry\":{\"coordinates\":[18.1,59.3],\"type\":\"Point\"},\"properties\":{\"a\":\"01\"},\"type\":\"Feature\"}],\"type\":\"FeatureCollection\"}", &["-", "a|geometry", "01|{\"coordinates\":[18.1,59.3],\"type\":\"Point\"}"], ""),
     ("north before east", b"{\"type\":\"FeatureCollection\",\"features\":[{\"type\":\"Feature\",\"properties\":{\"a\":1},\"geometry\":{\"type\":\"Point\",\"coordinates\":[59.3,18.1]}}]}", &["-", "a|geometry", "1|{\"type\":\"Point\",\"coordinates\":[59.3,18.1]}"], "wrong order"),
@@ -99,7 +99,7 @@ const TRAPS: [Trap; 59] = [
     ("a row that is longer than the names", b"a,b\n1,5,x\n2,5,y\n", &["-", "a|b|column_3", "1|5|x", "2|5|y"], "no name"),
     ("decimal commas between commas", b"namn,lat,lon\nA,59,3,18,1\nB,58,9,17,9\n", &["-", "namn|lat|lon|column_4|column_5", "A|59|3|18|1", "B|58|9|17|9"], "probably split"),
     ("a table below another", b"a;n\nx;1\ny;2\n\nb;m\nz;3\n", &["-", "a|n", "x|1", "y|2", "b|m", "z|3"], "another table"),
-    ("units below the names", "Dag;Temp;Vind\n;°C;m/s\n2024-01-01;1,5;3\n2024-01-02;2,5;4\n".as_bytes(), &["-", "Dag|Temp|Vind", "2024-01-01|1,5|3", "2024-01-02|2,5|4"], ""),
+    ("units below the names", "Dag;Temp;Vind\n;°C;m/s\n2024-01-01;1,5;3\n2024-01-02;2,5;4\n".as_bytes(), &["-", "Dag|Temp|Vind", "2024-01-01|1,5|3", "2024-01-02|2,5|4"], "units"),
     ("lines of objects", b"{\"a\":\"01\"}\n{\"a\":\"02\"}\n", &["-", "a", "01", "02"], ""),
 ];
 
@@ -207,7 +207,7 @@ fn a_table_with_too_many_columns_shows_the_first_and_says_so() {
 #[test]
 fn packed_tables_are_read_and_those_made_to_burst_are_not() {
     let packed = |text: &[u8]| {
-        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
         encoder.write_all(text).unwrap();
         encoder.finish().unwrap()
     };

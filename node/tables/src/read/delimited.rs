@@ -1,4 +1,4 @@
-//! Parses CSV and other text delimited by `;`, `,`, tabs or `|`.
+//! Parses delimited text such as CSV, and detects its delimiter and quoting.
 //!
 //! Invariants: a field is returned exactly as written, without its enclosing quotation marks. An
 //! unclosed quotation mark affects one cell, not the rest of the file. This recovery is the reason
@@ -11,36 +11,37 @@ use std::collections::BTreeMap;
 use crate::limits::{CELL_LINES_MAX, COLUMNS_MAX, SAMPLE_BYTES};
 use crate::sentence::{beginning, is_blank};
 
-/// The marks that are tried, the most trustworthy first.
+/// The delimiters that are tried, the most trustworthy first.
 const DELIMITERS: [u8; 4] = [b'\t', b';', b'|', b','];
 
-/// Finds the mark between cells: the one that stands equally often in most rows.
-/// Nothing, if there is only one column.
+/// How the cells of a file are written.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Syntax {
+    /// The character between cells, or `None` if each line is one cell.
+    pub(crate) delimiter: Option<char>,
+    /// Whether `\"` is a quotation mark and `\\` a backslash.
+    pub(crate) backslash_escapes: bool,
+    /// Whether the spaces after a delimiter belong to the delimiter.
+    pub(crate) skips_spaces: bool,
+}
+
+impl Syntax {
+    pub(crate) fn new(delimiter: Option<char>) -> Self {
+        Self { delimiter, ..Self::default() }
+    }
+}
+
+/// Finds the delimiter that occurs equally often in most rows. `None` means one column.
 pub(crate) fn delimiter(text: &str) -> Option<u8> {
     let sample = beginning(text, SAMPLE_BYTES);
+    let escapes: &[bool] = if sample.contains("\\\"") { &[false, true] } else { &[false] };
     let mut best = (0, None);
-    for delimiter in DELIMITERS {
-        let mut rows = 0_usize;
-        let mut lengths: BTreeMap<usize, usize> = BTreeMap::new();
-        let mut reader = Rows::new(sample, delimiter);
-        let mut cells = Vec::new();
-        while reader.read(&mut cells) {
-            if cells.iter().all(|cell| is_blank(cell)) {
-                continue;
-            }
-            rows += 1;
-            // Decimal commas stand between digits, and divide no cells where others do.
-            let decimals = if delimiter == b',' && best.0 > 0 { decimals(&cells) } else { 0 };
-            *lengths.entry(cells.len() - decimals).or_default() += 1;
-        }
-        let several = || lengths.iter().filter(|(cells, _)| **cells > 1);
-        let most = several().max_by_key(|(_, rows)| **rows);
-        // Commas in the sentences of a few rows divide nothing.
-        let is_prose = delimiter == b','
-            && most.is_none_or(|(cells, _)| *cells < 4)
-            && several().map(|(_, rows)| rows).sum::<usize>() * 2 < rows;
-        let most = most.filter(|_| !is_prose);
-        let share = most.map_or(0, |(_, usual)| usual * 100 / rows.max(1));
+    for delimiter in DELIMITERS.into_iter().filter(|mark| sample.as_bytes().contains(mark)) {
+        let shares = escapes.iter().map(|&backslash_escapes| {
+            let syntax = Syntax { backslash_escapes, ..Syntax::new(Some(delimiter.into())) };
+            even_share(sample, syntax, best.1.map(char::from))
+        });
+        let share = shares.max().unwrap_or(0);
         // A later one must be clearly better.
         if share > best.0 + 10 || (best.0 == 0 && share > 0) {
             best = (share, Some(delimiter));
@@ -49,7 +50,56 @@ pub(crate) fn delimiter(text: &str) -> Option<u8> {
     best.1
 }
 
-/// Counts the marks that stand between two digits.
+/// Returns the percentage of rows that have the most common number of cells, if that is above one.
+/// `rival` is the best delimiter so far. A row counts half if it has a stray quotation mark or could
+/// be a sentence.
+fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
+    let is_comma = syntax.delimiter == Some(',');
+    let (mut rows, mut split_rows) = (0_usize, 0_usize);
+    let mut lengths: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut reader = Rows::new(sample, syntax);
+    let mut cells = Vec::new();
+    while reader.read(&mut cells) {
+        if cells.iter().all(|cell| is_blank(cell)) {
+            continue;
+        }
+        rows += 1;
+        // In a row that has another delimiter too, commas between digits are decimal commas.
+        let has_rival = || rival.is_some_and(|mark| cells.iter().any(|cell| cell.contains(mark)));
+        let decimals = if is_comma && has_rival() { decimals(&cells) } else { 0 };
+        let is_sentence =
+            is_comma && rival.is_some() && cells.iter().skip(1).all(|cell| cell.starts_with(' '));
+        let halves =
+            if core::mem::take(&mut reader.has_stray_quote) || is_sentence { 1 } else { 2 };
+        *lengths.entry(cells.len() - decimals).or_default() += halves;
+        split_rows += usize::from(cells.len() - decimals > 1);
+    }
+    let several = lengths.iter().filter(|(cells, _)| **cells > 1);
+    let most = several.max_by_key(|(_, halves)| **halves);
+    // Commas in the sentences of a few rows are no delimiters.
+    let is_prose = is_comma
+        && most.is_none_or(|(cells, _)| *cells < 4)
+        && split_rows * 2 < rows
+        && !has_even_block(sample, syntax);
+    most.filter(|_| !is_prose).map_or(0, |(_, usual)| (usual * 50).div_ceil(rows.max(1)))
+}
+
+/// Returns whether three adjacent rows have equally many cells and no space after a delimiter, as
+/// a short table among many lines of notes has.
+fn has_even_block(sample: &str, syntax: Syntax) -> bool {
+    let (mut reader, mut cells) = (Rows::new(sample, syntax), Vec::new());
+    let (mut length, mut run) = (0, 0);
+    while run < 3 && reader.read(&mut cells) {
+        let is_row = cells.len() > 1 && !cells.iter().any(|cell| cell.starts_with(' '));
+        // The header has no decimal commas, so they cannot begin a block.
+        let begins = usize::from(is_row && decimals(&cells) == 0);
+        run = if is_row && run > 0 && cells.len() == length { run + 1 } else { begins };
+        length = cells.len();
+    }
+    run == 3
+}
+
+/// Counts the delimiters between two digits.
 fn decimals(cells: &[Cow<'_, str>]) -> usize {
     let pairs = cells.windows(2).filter(|pair| {
         let [before, after] = pair else { return false };
@@ -59,8 +109,71 @@ fn decimals(cells: &[Cow<'_, str>]) -> usize {
     pairs.count()
 }
 
-/// Returns what a cell shows that is written as a formula, `="0164"`, so that spreadsheets
-/// leave it as it is.
+/// Finds another delimiter that splits as many adjacent rows evenly, and into more cells.
+pub(crate) fn rival(text: &str, chosen: Syntax) -> Option<char> {
+    // A doubt of this kind shows in the first rows.
+    let sample = beginning(text, SAMPLE_BYTES / 16);
+    // Commas in one column of sentences are no reason for doubt.
+    if chosen.delimiter.is_none() && count_faults(sample, chosen).0 == 0 {
+        return None;
+    }
+    let (rows, cells) = longest_block(sample, chosen);
+    let others = DELIMITERS.into_iter().map(char::from);
+    others.filter(|mark| Some(*mark) != chosen.delimiter && sample.contains(*mark)).find(|mark| {
+        let other = longest_block(sample, Syntax { delimiter: Some(*mark), ..chosen });
+        other.0 >= rows.max(2) && (other.1 > cells || rows < 2)
+    })
+}
+
+/// Returns the rows and cells of the longest run of well-formed rows that have the same number of
+/// cells, more than one. A row with decimal commas cannot begin a run, because a header has none.
+fn longest_block(sample: &str, syntax: Syntax) -> (usize, usize) {
+    let (mut reader, mut cells) = (Rows::new(sample, syntax), Vec::new());
+    let (mut longest, mut run, mut length) = ((0, 0), 0, 0);
+    while reader.read(&mut cells) {
+        let is_row = !core::mem::take(&mut reader.has_stray_quote) && cells.len() > 1;
+        let begins = is_row && (syntax.delimiter != Some(',') || decimals(&cells) == 0);
+        run = if is_row && run > 0 && cells.len() == length { run + 1 } else { begins.into() };
+        length = cells.len();
+        longest = longest.max((run, length));
+    }
+    longest
+}
+
+/// Returns whether a delimiter splits any row at the beginning of a text.
+pub(crate) fn splits(text: &str, delimiter: char) -> bool {
+    let mut rows = Rows::new(beginning(text, SAMPLE_BYTES), Syntax::new(Some(delimiter)));
+    let mut cells = Vec::new();
+    while rows.read(&mut cells) {
+        if cells.len() > 1 {
+            return true;
+        }
+    }
+    false
+}
+
+/// Returns whether a space follows every delimiter at the beginning of a text.
+pub(crate) fn is_spaced(text: &str, syntax: Syntax) -> bool {
+    let (mut rows, mut cells) = (Rows::new(beginning(text, SAMPLE_BYTES), syntax), Vec::new());
+    while !rows.has_unspaced_cell && rows.read(&mut cells) {}
+    !rows.has_unspaced_cell
+}
+
+/// Counts the stray quotation marks and the changes of row length when a text has this syntax.
+pub(crate) fn count_faults(text: &str, syntax: Syntax) -> (usize, usize) {
+    let (mut rows, mut cells) = (Rows::new(text, syntax), Vec::new());
+    let (mut stray, mut changes, mut length) = (0, 0, None);
+    while rows.read(&mut cells) {
+        stray += usize::from(core::mem::take(&mut rows.has_stray_quote));
+        if cells.len() > 1 {
+            changes += usize::from(length.replace(cells.len()).is_some_and(|n| n != cells.len()));
+        }
+    }
+    (stray, changes)
+}
+
+/// Returns the text of a cell that is written as a formula, `="0164"`, to protect it from
+/// spreadsheets.
 fn without_formula(cell: Cow<'_, str>) -> Cow<'_, str> {
     let shown = cell.strip_prefix("=\"").and_then(|cell| cell.strip_suffix('"'));
     match shown.filter(|shown| !shown.contains('"')).map(str::len) {
@@ -72,45 +185,100 @@ fn without_formula(cell: Cow<'_, str>) -> Cow<'_, str> {
     }
 }
 
-/// Takes off the quotation marks around whole lines: CSV that was taken for one column, and
-/// saved so. `None` where the lines have not all the same three cells or more.
+/// Resolves `\"`, `\\` and an escaped delimiter. Also returns whether a quotation mark was not
+/// escaped.
+fn unescape(cell: &str, delimiter: Option<char>) -> (String, bool) {
+    let (mut text, mut has_stray) = (String::with_capacity(cell.len()), false);
+    let mut characters = cell.chars().peekable();
+    while let Some(character) = characters.next() {
+        has_stray |= character == '"';
+        let is_escaped = |next: &char| {
+            character == '\\' && (matches!(next, '"' | '\\') || Some(*next) == delimiter)
+        };
+        text.push(characters.next_if(is_escaped).unwrap_or(character));
+    }
+    (text, has_stray)
+}
+
+/// Removes the quotation marks around whole lines, which CSV has after it was opened as one column
+/// and saved. Returns `None` unless all lines then have the same number of cells, at least three.
 pub(crate) fn unwrapped(text: &str) -> Option<String> {
     let mut lines = String::new();
-    for line in text.lines().filter(|line| !is_blank(line)) {
+    for line in text.lines() {
         let inside = line.strip_prefix('"').and_then(|line| line.strip_suffix('"'));
         lines.push_str(&inside.unwrap_or(line).replace("\"\"", "\""));
         lines.push('\n');
     }
-    let mut rows = Rows::new(&lines, delimiter(&lines)?);
+    let mut rows = Rows::new(&lines, Syntax::new(Some(delimiter(&lines)?.into())));
     let (mut cells, mut usual) = (Vec::new(), None);
     while rows.read(&mut cells) {
-        if cells.len() < 3 || *usual.get_or_insert(cells.len()) != cells.len() {
+        let is_empty = cells.iter().all(|cell| is_blank(cell));
+        if !is_empty && (cells.len() < 3 || *usual.get_or_insert(cells.len()) != cells.len()) {
             return None;
         }
     }
     Some(lines)
 }
 
-/// Reads rows one after the other.
+/// A reader of rows.
 #[derive(Debug)]
 pub(crate) struct Rows<'a> {
     text: &'a str,
     at: usize,
-    delimiter: u8,
+    syntax: Syntax,
+    /// The first byte of the delimiter.
+    lead: u8,
     line: usize,
-    /// The next quotation mark that can close one, and its line: looked for once.
+    /// The position and line of the next closing quotation mark, so that it is searched for once.
     closing: Option<(usize, usize)>,
     /// Whether a quotation mark was never closed.
     pub(crate) has_open_quote: bool,
+    /// Whether a cell had a quotation mark that was neither doubled nor escaped.
+    has_stray_quote: bool,
+    /// Whether a cell began directly after a delimiter.
+    has_unspaced_cell: bool,
 }
 
 impl<'a> Rows<'a> {
-    pub(crate) fn new(text: &'a str, delimiter: u8) -> Self {
-        Self { text, at: 0, delimiter, line: 0, closing: None, has_open_quote: false }
+    pub(crate) fn new(text: &'a str, syntax: Syntax) -> Self {
+        let mut lead = [0; 4];
+        syntax.delimiter.unwrap_or('\n').encode_utf8(&mut lead);
+        Self {
+            text,
+            at: 0,
+            syntax,
+            lead: lead[0],
+            line: 0,
+            closing: None,
+            has_open_quote: false,
+            has_stray_quote: false,
+            has_unspaced_cell: false,
+        }
     }
 
     fn byte(&self, at: usize) -> Option<u8> {
         self.text.as_bytes().get(at).copied()
+    }
+
+    /// Returns whether a delimiter, the end of a line or the end of the text is at a position.
+    fn is_boundary(&self, at: usize) -> bool {
+        match self.byte(at) {
+            None | Some(b'\n' | b'\r') => true,
+            Some(byte) if byte != self.lead => false,
+            Some(byte) => {
+                byte.is_ascii()
+                    || self.text.get(at..).and_then(|rest| rest.chars().next())
+                        == self.syntax.delimiter
+            }
+        }
+    }
+
+    /// Returns the first position from this one that has no space, unless spaces are delimiters.
+    fn after_spaces(&self, mut at: usize) -> usize {
+        while self.lead != b' ' && self.byte(at) == Some(b' ') {
+            at += 1;
+        }
+        at
     }
 
     /// Reads the next row into `cells`. Returns whether there was one.
@@ -119,49 +287,67 @@ impl<'a> Rows<'a> {
         if self.at >= self.text.len() {
             return false;
         }
-        // A mark of byte order in the middle is where two files were put together.
+        // A byte order mark in the middle is where two files were concatenated.
         while self.text.get(self.at..).is_some_and(|rest| rest.starts_with('\u{feff}')) {
             self.at += '\u{feff}'.len_utf8();
         }
         loop {
-            let cell = self.quoted().unwrap_or_else(|| Cow::Borrowed(self.bare()));
-            // Nobody keeps more, and a line can have a hundred million.
+            let cell = self.quoted().unwrap_or_else(|| self.bare());
+            // A line can have a hundred million cells, and the grid keeps no more than this.
             if cells.len() <= COLUMNS_MAX {
                 cells.push(without_formula(cell));
             }
             match self.byte(self.at) {
-                Some(byte) if byte == self.delimiter => self.at += 1,
-                Some(end) => {
+                None => return true,
+                Some(end @ (b'\n' | b'\r')) => {
                     let has_two = end == b'\r' && self.byte(self.at + 1) == Some(b'\n');
                     self.at += if has_two { 2 } else { 1 };
                     self.line += 1;
                     return true;
                 }
-                None => return true,
+                Some(_) => self.at += self.syntax.delimiter.map_or(1, char::len_utf8),
+            }
+            if self.syntax.skips_spaces {
+                self.at = self.after_spaces(self.at);
+            } else if !self.has_unspaced_cell {
+                self.has_unspaced_cell =
+                    self.byte(self.at) != Some(b' ') && !self.is_boundary(self.at);
             }
         }
     }
 
-    /// Reads to the next mark or the end of the line.
-    fn bare(&mut self) -> &'a str {
-        let rest = self.text.get(self.at..).unwrap_or_default();
-        let end = rest
-            .bytes()
-            .position(|byte| byte == self.delimiter || byte == b'\n' || byte == b'\r')
-            .unwrap_or(rest.len());
-        self.at += end;
-        rest.get(..end).unwrap_or_default()
+    /// Reads to the next delimiter or the end of the line.
+    fn bare(&mut self) -> Cow<'a, str> {
+        let (start, lead, escapes) = (self.at, self.lead, self.syntax.backslash_escapes);
+        let (mut has_quote, mut has_escape) = (false, false);
+        loop {
+            let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
+            let is_special =
+                |byte: &u8| *byte == lead || matches!(byte, b'\n' | b'\r' | b'"' | b'\\');
+            self.at += rest.iter().position(is_special).unwrap_or(rest.len());
+            if self.is_boundary(self.at) {
+                break;
+            }
+            let byte = self.byte(self.at);
+            has_quote |= byte == Some(b'"');
+            self.at += 1;
+            if escapes && byte == Some(b'\\') {
+                has_escape = true;
+                self.at += usize::from(!matches!(self.byte(self.at), None | Some(b'\n' | b'\r')));
+            }
+        }
+        let cell = self.text.get(start..self.at).unwrap_or_default();
+        self.has_stray_quote |= has_quote && !cell.starts_with('=');
+        if has_escape { unescape(cell, self.syntax.delimiter).0.into() } else { cell.into() }
     }
 
-    /// Reads a cell in quotation marks, if here is one that ends.
+    /// Reads a quoted cell, if one begins here and is closed.
     fn quoted(&mut self) -> Option<Cow<'a, str>> {
-        // Some put a space after each mark.
-        let rest = self.text.as_bytes().get(self.at..)?;
-        let spaces = rest.iter().take_while(|byte| **byte == b' ').count();
-        if rest.get(spaces) != Some(&b'"') {
+        let opening = self.after_spaces(self.at);
+        if self.byte(opening) != Some(b'"') {
             return None;
         }
-        let start = self.at + spaces + 1;
+        let start = opening + 1;
         let (end, line) = match self.closing {
             Some(closing) if closing.0 >= start => closing,
             _ => self.find_closing(start),
@@ -174,51 +360,59 @@ impl<'a> Rows<'a> {
         let cell = self.text.get(start..end)?;
         self.at = self.ends_cell(end + 1)?;
         self.line = line;
+        if self.syntax.backslash_escapes && cell.contains(['\\', '"']) {
+            let (text, has_stray) = unescape(cell, None);
+            self.has_stray_quote |= has_stray;
+            return Some(text.into());
+        }
         if !cell.contains('"') {
             return Some(cell.into());
         }
-        // Where they were not doubled, all stand as they are meant.
-        let single = cell.replace("\"\"", "");
-        Some(if single.contains('"') { cell.into() } else { cell.replace("\"\"", "\"").into() })
+        // If one quotation mark is not doubled, none is.
+        let has_stray = cell.replace("\"\"", "").contains('"');
+        self.has_stray_quote |= has_stray;
+        Some(if has_stray { cell.into() } else { cell.replace("\"\"", "\"").into() })
     }
 
-    /// Finds the next quotation mark that can close one, and the line it stands in.
+    /// Returns the position and line of the next quotation mark that can close a cell.
     fn find_closing(&self, start: usize) -> (usize, usize) {
-        let bytes = self.text.as_bytes();
+        let (bytes, escapes) = (self.text.as_bytes(), self.syntax.backslash_escapes);
+        let is_special = |byte: &u8| *byte == b'"' || (escapes && *byte == b'\\');
         let (mut at, mut are_doubled) = (start, true);
-        while let Some(found) =
-            bytes.get(at..).and_then(|rest| rest.iter().position(|byte| *byte == b'"'))
-        {
+        while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(is_special)) {
             let mut quote = at + found;
-            if self.byte(quote + 1) == Some(b'"') {
+            if self.byte(quote) == Some(b'\\') {
+                at = quote + 2;
+                continue;
+            }
+            if !escapes && self.byte(quote + 1) == Some(b'"') {
                 if are_doubled || self.ends_cell(quote + 2).is_none() {
                     at = quote + 2;
                     continue;
                 }
-                quote += 1; // A word in quotation marks at the very end.
+                quote += 1; // The cell ends with a quoted word.
             }
             if self.ends_cell(quote + 1).is_some() {
                 let cell = bytes.get(start..quote).unwrap_or_default();
                 return (quote, self.line + cell.split(|byte| *byte == b'\n').count() - 1);
             }
-            // Inches, or a quotation mark that was not doubled.
+            // This is an inch mark, or a quotation mark that was not doubled.
             (at, are_doubled) = (quote + 1, false);
         }
         (usize::MAX, usize::MAX)
     }
 
-    /// Returns where a cell ends whose closing quotation mark was just before: spaces may
-    /// follow it.
+    /// Returns the end of a cell whose closing quotation mark is just before `from`. Spaces and NUL
+    /// padding may follow the mark.
     fn ends_cell(&self, from: usize) -> Option<usize> {
         let mut at = from;
-        loop {
-            match self.byte(at) {
-                None | Some(b'\n' | b'\r') => return Some(at),
-                Some(byte) if byte == self.delimiter => return Some(at),
-                Some(b' ') => at += 1,
-                Some(_) => return None,
+        while !self.is_boundary(at) {
+            if !matches!(self.byte(at), Some(b' ' | 0)) {
+                return None;
             }
+            at += 1;
         }
+        Some(at)
     }
 }
 
@@ -230,7 +424,7 @@ mod tests {
 
     fn rows(text: &str, delimiter: u8) -> Vec<Vec<String>> {
         let (mut reader, mut cells, mut rows) =
-            (Rows::new(text, delimiter), Vec::new(), Vec::new());
+            (Rows::new(text, Syntax::new(Some(delimiter.into()))), Vec::new(), Vec::new());
         while reader.read(&mut cells) {
             rows.push(cells.iter().map(|cell| cell.clone().into_owned()).collect());
         }

@@ -1,97 +1,187 @@
-//! Reads a delimited text file as a table: its comments, its delimiter and its rows.
+//! Reads a delimited text file as a table: chooses its syntax, and fills a grid with its rows.
+//!
+//! Invariant: every line is a row of the grid, also a comment, so a dialect can name any of them.
 
+mod preamble;
+
+use super::as_other;
+use super::delimited::{self, Rows, Syntax};
 use super::layout::{self, Surroundings};
-use super::{as_other, delimited};
 use crate::grid::{Grid, Left, Marks};
-use crate::kind::Kind;
 use crate::schema::Dialect;
 use crate::sentence::{Refusal, is_blank, say};
 use crate::table::Table;
+use crate::warning::Warning;
+use preamble::Parts;
 
-/// Reads rows of cells with marks between them.
+/// Lines of one cell that are longer than this on average are prose.
+const PROSE_LINE_BYTES: usize = 300;
+
+/// Reads delimited text.
 pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
-    let (comments, named, body) = preamble(file);
-    let delimiter = named.or_else(|| delimited::delimiter(body));
-    if delimiter.is_none()
-        && body.starts_with('"')
-        && let Some(lines) = delimited::unwrapped(body)
+    let stated = dialect.delimiter.filter(|mark| !['\0', '"', '\n', '\r'].contains(mark));
+    let parts = preamble::split(file, stated);
+    let is_one_column = dialect.delimiter == Some('\0');
+    let splits = stated.is_some_and(|mark| delimited::splits(parts.body, mark));
+    if parts.delimiter.is_none()
+        && !(is_one_column || splits)
+        && parts.body.starts_with('"')
+        && let Some(lines) = delimited::unwrapped(parts.body)
     {
-        return read(&lines, dialect);
+        let file = [parts.preamble, &lines].concat();
+        return read_parts(&preamble::split(&file, stated), dialect);
     }
-    let mut grid = Grid::new(Left::of(body.len()));
-    let mut rows = delimited::Rows::new(body, delimiter.unwrap_or(b'\0'));
-    let mut cells = Vec::new();
-    while rows.read(&mut cells) {
-        if !grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-            break;
-        }
-    }
-    let is_prose = delimiter.is_none() && body.len() > 300 * grid.rows.max(1);
-    if grid.rows == 0 || is_prose {
+    read_parts(&parts, dialect)
+}
+
+fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
+    let mut warnings = Vec::new();
+    let mut syntax = Syntax::new(choose_delimiter(parts, dialect.delimiter, &mut warnings));
+    syntax.backslash_escapes =
+        choose_escapes(parts.body, syntax, dialect.backslash_escapes, &mut warnings);
+    syntax.skips_spaces = syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
+    let is_unsplit = syntax.delimiter.is_none() && dialect.delimiter.is_none();
+    let marks = if syntax.delimiter == Some(',') { Marks::PointLikely } else { Marks::CommaLikely };
+    let mut around = Surroundings { marks, dialect, ..Surroundings::default() };
+    let grid = fill(parts, syntax, &mut around, &mut warnings);
+    let rows = grid.rows.saturating_sub(around.above.len());
+    if rows == 0 || (is_unsplit && parts.body.len() / rows > PROSE_LINE_BYTES) {
         let message = say("Filen är text utan kolumner.", "the file is text without columns");
         return Err(Refusal::with_hint(message, as_other()));
     }
-    let marks = if delimiter == Some(b',') { Marks::PointLikely } else { Marks::CommaLikely };
-    let around = Surroundings { name: None, marks, dialect, above: comments };
+    if around.dialect.delimiter.is_none() {
+        warnings.extend(delimiter_doubt(parts.body, syntax));
+    }
     let mut table = layout::table(grid, around)
         .ok_or_else(|| Refusal::new(say("Filen är tom.", "the file is empty")))?;
-    if delimiter == Some(b',') && has_divided_numbers(&table) {
-        table.note(say(
-            "Raderna har fler värden än det finns namn på kolumner: tal med decimalkomma har nog \
-             delats. Sätt semikolon mellan kolumnerna, eller citattecken runt talen.",
-            "The rows have more values than there are column names: numbers with a decimal comma \
-             were probably split. Separate the columns with semicolons, or put the numbers in \
-             quotation marks.",
-        ));
-    }
-    if rows.has_open_quote {
-        table.note(say(
-            "Ett citattecken öppnas men stängs aldrig; det lästes som ett vanligt tecken.",
-            "A quotation mark is opened and never closed; it was read as an ordinary character.",
-        ));
+    table.dialect.delimiter = Some(syntax.delimiter.unwrap_or('\0'));
+    table.dialect.backslash_escapes = Some(syntax.backslash_escapes);
+    for warning in warnings {
+        table.warn(warning);
     }
     Ok(table)
 }
 
-/// Returns whether commas may have divided numbers, not columns: the last ones have numbers and
-/// no names, though others have, or something stands above them.
-fn has_divided_numbers(table: &Table) -> bool {
-    let columns = table.columns();
-    let nameless = columns.iter().rev().take_while(|column| is_blank(column.name())).count();
-    let has_names = nameless < columns.len() || table.title().is_some();
-    let mut last = columns.iter().rev().take(nameless);
-    nameless > 0 && has_names && last.all(|column| column.kind() == Kind::Number)
-}
-
-/// Divides a file into comments above its table, the delimiter if it names one, and the rest.
-fn preamble(file: &str) -> (Vec<String>, Option<u8>, &str) {
-    let mut rest = file;
-    let (mut comments, mut named) = (Vec::new(), None);
-    loop {
-        let end = rest.find(['\n', '\r']).unwrap_or(rest.len());
-        let line = rest.get(..end).unwrap_or_default();
-        let next = rest.get(end..).unwrap_or_default().trim_start_matches(['\n', '\r']);
-        let says = line.trim_matches('"').strip_prefix("sep=").filter(|_| comments.is_empty());
-        if let Some(mark) = says {
-            named = mark.bytes().next().filter(u8::is_ascii);
-        } else if line.starts_with("//") || is_comment(line, next) {
-            comments.push(line.trim_start_matches(['/', '#', ' ']).to_owned());
-        } else {
-            return (comments, named, rest);
-        }
-        if next.is_empty() {
-            return (Vec::new(), named, file); // All of it are comments: show them.
-        }
-        rest = next;
+/// Puts all rows into a grid, and records the comments and the length of each row.
+fn fill(
+    parts: &Parts<'_>,
+    syntax: Syntax,
+    around: &mut Surroundings,
+    warnings: &mut Vec<Warning>,
+) -> Grid {
+    let mut grid = Grid::new(Left::of(parts.preamble.len() + parts.body.len()));
+    let mut cells = Vec::new();
+    for (_, line) in preamble::lines(parts.preamble) {
+        Rows::new(line, syntax).read(&mut cells);
+        grid.add(cells.iter().map(|cell| &**cell).enumerate());
+        around.above.resize_with(grid.rows, || preamble::comment(line));
+        around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
     }
+    let (mut rows, mut open_quote) = (Rows::new(parts.body, syntax), None);
+    while rows.read(&mut cells) && grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
+        around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
+        if rows.has_open_quote && open_quote.is_none() {
+            open_quote = Some(grid.row_number(grid.rows.saturating_sub(1)));
+        }
+    }
+    if let Some(row) = open_quote {
+        let message = say(
+            format!(
+                "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken."
+            ),
+            format!(
+                "A quotation mark in row {row} is never closed; it was read as an ordinary \
+                 character."
+            ),
+        );
+        warnings.push(Warning::new("quote-unclosed", message));
+    }
+    grid
 }
 
-/// Returns whether a line that begins with `#` is a comment, not the names of columns: those
-/// have the marks that the next line has.
-fn is_comment(line: &str, next: &str) -> bool {
-    let next = next.lines().next().unwrap_or_default();
-    let count = |text: &str| {
-        [b'\t', b';', b'|', b','].map(|mark| text.bytes().filter(|byte| *byte == mark).count())
+/// Returns the delimiter that the schema states, unless the file clearly has another.
+fn choose_delimiter(
+    parts: &Parts<'_>,
+    stated: Option<char>,
+    warnings: &mut Vec<Warning>,
+) -> Option<char> {
+    let mark = match stated {
+        None => return parts.delimiter,
+        Some('\0') => return None,
+        Some(mark) => mark,
     };
-    line.starts_with('#') && (next.starts_with('#') || count(line) != count(next))
+    let has_no_other = parts.delimiter.is_none_or(|found| found == mark);
+    if !['"', '\n', '\r'].contains(&mark) && (has_no_other || delimited::splits(parts.body, mark)) {
+        return stated;
+    }
+    let message = say(
+        format!(
+            "Filens kolumner skiljs inte åt av {mark:?}. Avgränsaren fick avgöras av innehållet."
+        ),
+        format!("The file's columns are not separated by {mark:?}. The delimiter was inferred."),
+    );
+    warnings.push(Warning::new("schema-misfit", message));
+    parts.delimiter
+}
+
+/// Returns whether backslashes escape quotation marks. They do if that gives fewer faults.
+fn choose_escapes(
+    body: &str,
+    syntax: Syntax,
+    stated: Option<bool>,
+    warnings: &mut Vec<Warning>,
+) -> bool {
+    if !body.contains("\\\"") && (stated != Some(true) || !body.contains('"')) {
+        return stated.unwrap_or(false);
+    }
+    let [plain, escaped] = [false, true].map(|backslash_escapes| {
+        delimited::count_faults(body, Syntax { backslash_escapes, ..syntax })
+    });
+    let escapes = stated.unwrap_or(escaped < plain);
+    let (chosen, other) = if escapes { (escaped, plain) } else { (plain, escaped) };
+    let is_doubtful = match stated {
+        Some(_) => chosen.0 > 0 && other.0 == 0,
+        None => chosen.0 > 0 || chosen == other,
+    };
+    if is_doubtful {
+        let message = say(
+            "Det är oklart om citattecken inne i värden skrivs \\\" eller \"\". Värden med \
+             citattecken eller omvända snedstreck kan ha lästs fel.",
+            "It is unclear whether quotation marks inside values are written \\\" or \"\". Values \
+             with quotation marks or backslashes may have been misread.",
+        );
+        warnings.push(Warning::new("quotes-irregular", message));
+    }
+    escapes
+}
+
+/// Returns a warning if an inferred delimiter may be wrong.
+fn delimiter_doubt(body: &str, syntax: Syntax) -> Option<Warning> {
+    let rival = delimited::rival(body, syntax);
+    let message = match (syntax.delimiter, rival) {
+        (Some(chosen), Some(rival)) => say(
+            format!("Kolumnerna skildes åt vid {chosen:?}, men avgränsaren kan vara {rival:?}."),
+            format!("The columns were split at {chosen:?}, but the delimiter may be {rival:?}."),
+        ),
+        (None, _) if rival.is_some() || has_other_delimiter(body) => say(
+            "Filen lästes som en enda kolumn, men raderna verkar bestå av flera värden. Ange \
+             vilket tecken som skiljer dem åt.",
+            "The file was read as a single column, but its rows seem to have several values. \
+             State the character that separates them.",
+        ),
+        _ => return None,
+    };
+    Some(Warning::new("delimiter-guessed", message))
+}
+
+/// Returns whether the first lines all split into equally many parts at an unusual delimiter.
+fn has_other_delimiter(body: &str) -> bool {
+    const LINES: usize = 20;
+    let lines = preamble::lines(body).map(|(_, line)| line).filter(|line| !is_blank(line));
+    let lines: Vec<&str> = lines.take(LINES).collect();
+    [' ', ':', '^', '~', '¦', '§', '\u{1f}'].into_iter().any(|mark| {
+        let count = |line: &&str| line.split(mark).filter(|part| !part.is_empty()).count();
+        let first = lines.first().map_or(0, count);
+        lines.len() > 2 && first > 1 && lines.iter().all(|line| count(line) == first)
+    })
 }

@@ -1,76 +1,157 @@
 //! Detects the character encoding of a file and decodes it.
 //!
-//! Invariants: valid UTF-8 is always read as UTF-8, every byte decodes to some character, and a
-//! guessed encoding is reported.
-//!
-//! Statistical detection, as in browsers, is unnecessary. A file that is neither UTF-8 nor UTF-16
-//! is read as Windows-1252, unless it has å, ä and ö at their DOS or classic Mac byte values.
+//! Invariants: a byte order mark and valid UTF-8 decide the encoding, whatever a schema says. Every
+//! byte decodes to some character. A guess is reported if another plausible encoding reads the file
+//! differently.
+
+mod guess;
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, MACINTOSH, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-use crate::sentence::{Sentence, say};
+use crate::sentence::{Sentence, excerpt, say};
+use crate::table::Table;
+use crate::warning::Warning;
 
-/// A file's text, and what was odd about its bytes.
-#[derive(Debug)]
-pub(crate) struct Text<'a> {
-    pub(crate) text: Cow<'a, str>,
-    pub(crate) notes: Vec<Sentence>,
+/// A character encoding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Charset {
+    /// An encoding of the WHATWG Encoding Standard.
+    Web(&'static Encoding),
+    /// Code page 850, which that standard lacks.
+    Dos,
 }
 
-impl Text<'_> {
+impl Charset {
+    fn from_label(label: &str) -> Option<Self> {
+        match label.trim().to_ascii_lowercase().replace('_', "-").as_str() {
+            "ibm850" | "cp850" => Some(Self::Dos),
+            "mac-roman" | "macroman" => Some(Self::Web(MACINTOSH)),
+            "latin-1" => Some(Self::Web(WINDOWS_1252)),
+            // UTF-32 is recognised by its byte order mark before a label is used.
+            "utf-8-sig" | "utf-32" => Some(Self::Web(UTF_8)),
+            _ => Encoding::for_label_no_replacement(label.as_bytes()).map(Self::Web),
+        }
+    }
+
+    fn name(self) -> String {
+        match self {
+            Self::Web(encoding) => encoding.name().to_ascii_lowercase(),
+            Self::Dos => "ibm850".to_owned(),
+        }
+    }
+
+    fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
+        match self {
+            Self::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
+            Self::Dos => Cow::Owned(bytes.iter().copied().map(dos).collect()),
+        }
+    }
+
+    fn read(self, bytes: &[u8]) -> Text<'_> {
+        let mut text = Text::new(self.decode(bytes), &self.name());
+        let legacy = match self {
+            Self::Dos => "DOS (850)",
+            Self::Web(encoding) if encoding == MACINTOSH => "Mac OS Roman",
+            Self::Web(_) => return text,
+        };
+        text.remark = Some(say(
+            format!("Filen lästes med den äldre teckenkodningen {legacy}."),
+            format!("The file was read in the legacy character encoding {legacy}."),
+        ));
+        text
+    }
+}
+
+/// The text of a file, with its encoding and any doubts about it.
+#[derive(Debug)]
+#[expect(clippy::struct_field_names, reason = "the other fields only describe the text")]
+pub(crate) struct Text<'a> {
+    pub(crate) text: Cow<'a, str>,
+    encoding: String,
+    remark: Option<Sentence>,
+    warnings: Vec<Warning>,
+}
+
+impl<'a> Text<'a> {
+    fn new(text: Cow<'a, str>, encoding: &str) -> Self {
+        Self { text, encoding: encoding.to_owned(), remark: None, warnings: Vec::new() }
+    }
+
     /// Records the encoding, and any doubt about it, in a table that was read from this text.
-    pub(crate) fn record_in(&self, table: &mut crate::table::Table) {
-        for note in &self.notes {
-            table.note(note.clone());
+    pub(crate) fn record_in(&self, table: &mut Table) {
+        table.dialect.encoding = Some(self.encoding.clone());
+        if let Some(remark) = &self.remark {
+            table.note(remark.clone());
+        }
+        for warning in &self.warnings {
+            table.warn(warning.clone());
         }
     }
 }
 
-/// Reads bytes as text in the encoding that a schema names, or else in the one that they have.
-pub(crate) fn decode_as<'a>(bytes: &'a [u8], _encoding: Option<&str>) -> Option<Text<'a>> {
-    decode(bytes)
-}
-
-/// Reads bytes as text, or says that they are none.
+/// Decodes a file in the encoding that it has. Returns `None` if it is not text.
 pub(crate) fn decode(bytes: &[u8]) -> Option<Text<'_>> {
-    let plain = |text| Some(Text { text, notes: Vec::new() });
-    if let Some(text) = widest(bytes) {
-        return plain(text.into());
-    }
-    if let Some((encoding, length)) = Encoding::for_bom(bytes)
-        && encoding != encoding_rs::UTF_8
-    {
-        return plain(encoding.decode_without_bom_handling(bytes.get(length..)?).0);
-    }
-    let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-    if let Some(encoding) = wide(bytes) {
-        return plain(encoding.decode_without_bom_handling(bytes).0);
-    }
-    // Some old systems fill cells with zeros; other signs without a form are no text.
-    if bytes.contains(&0) && bytes.iter().any(|byte| matches!(byte, 1..=8 | 14..=25 | 27..=31)) {
-        return None;
-    }
-    match core::str::from_utf8(bytes) {
-        Ok(text) => plain(Cow::Borrowed(text)),
-        Err(_) => Some(narrow(bytes)),
-    }
+    decode_as(bytes, None)
 }
 
-/// Reads UTF-32 by its mark, which begins as that of UTF-16 does.
-fn widest(bytes: &[u8]) -> Option<String> {
+/// Decodes a file in the encoding that a schema names, unless the file clearly has another.
+pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text<'a>> {
+    let stated = label.and_then(Charset::from_label);
+    let (mut text, fits) = match unicode(bytes, stated) {
+        Some(text) => (text, true),
+        None => narrow(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
+    };
+    if let Some(label) = label.filter(|_| stated.is_none() || !fits) {
+        let (label, used) = (excerpt(label), &text.encoding);
+        let message = say(
+            format!("Filen kan inte läsas med teckenkodningen ”{label}”. Den lästes som {used}."),
+            format!("The file cannot be read in the encoding “{label}”. It was read as {used}."),
+        );
+        text.warnings.push(Warning::new("schema-misfit", message));
+    }
+    Some(text)
+}
+
+/// Decodes UTF-16, UTF-32, and UTF-8 that has a byte order mark.
+fn unicode(bytes: &[u8], stated: Option<Charset>) -> Option<Text<'_>> {
+    if let Some(text) = utf32(bytes) {
+        return Some(text);
+    }
+    let (marked, length) = Encoding::for_bom(bytes).unzip();
+    let bytes = bytes.get(length.unwrap_or(0)..)?;
+    let is_true = |mark: &&Encoding| *mark != UTF_8 || is_utf8_text(bytes);
+    let named = [UTF_16LE, UTF_16BE].into_iter().find(|wide| {
+        stated == Some(Charset::Web(wide)) && bytes.len().is_multiple_of(2) && bytes.contains(&0)
+    });
+    let encoding = marked.filter(is_true).or_else(|| utf16(bytes)).or(named)?;
+    Some(Charset::Web(encoding).read(bytes))
+}
+
+fn is_utf8_text(bytes: &[u8]) -> bool {
+    utf16(bytes).is_none() && !is_binary(bytes) && core::str::from_utf8(bytes).is_ok()
+}
+
+/// Some old systems pad cells with NUL, so a file is binary only if it has other control bytes too.
+fn is_binary(bytes: &[u8]) -> bool {
+    bytes.contains(&0) && bytes.iter().any(|byte| matches!(byte, 1..=8 | 14..=25 | 27..=31))
+}
+
+/// Decodes UTF-32 by its byte order mark, which begins like that of UTF-16.
+fn utf32(bytes: &[u8]) -> Option<Text<'static>> {
     let (order, rest): (fn([u8; 4]) -> u32, _) = match bytes.split_first_chunk()? {
         (b"\xff\xfe\0\0", rest) => (u32::from_le_bytes, rest),
         (b"\0\0\xfe\xff", rest) => (u32::from_be_bytes, rest),
         _ => return None,
     };
     let letters = rest.chunks_exact(4).filter_map(|four| four.first_chunk().copied().map(order));
-    Some(letters.map(|letter| char::from_u32(letter).unwrap_or('\u{fffd}')).collect())
+    let text = letters.map(|letter| char::from_u32(letter).unwrap_or('\u{fffd}')).collect();
+    Some(Text::new(Cow::Owned(text), "utf-32"))
 }
 
-/// Recognises UTF-16 without a mark: every other byte of Latin letters is zero.
-fn wide(bytes: &[u8]) -> Option<&'static Encoding> {
+/// Recognises UTF-16 without a byte order mark: every other byte of Latin letters is zero.
+fn utf16(bytes: &[u8]) -> Option<&'static Encoding> {
     let sample = bytes.get(..bytes.len().min(4_096)).unwrap_or_default();
     let zeros =
         |from: usize| sample.iter().skip(from).step_by(2).filter(|byte| **byte == 0).count();
@@ -87,52 +168,66 @@ fn wide(bytes: &[u8]) -> Option<&'static Encoding> {
     }
 }
 
-/// Reads bytes that are not, or not all, UTF-8.
-fn narrow(bytes: &[u8]) -> Text<'_> {
-    // Letters such as å begin with this byte in UTF-8. In Windows-1252 it is Ã, which hardly
-    // ever stands before a sign.
-    const LATIN: u8 = 0xc3;
-    if bytes.utf8_chunks().any(|chunk| chunk.valid().as_bytes().contains(&LATIN)) {
-        // Files of two origins, put together: mend what is not UTF-8.
-        let mut text = String::with_capacity(bytes.len());
-        for chunk in bytes.utf8_chunks() {
-            text.push_str(chunk.valid());
-            text.push_str(&WINDOWS_1252.decode_without_bom_handling(chunk.invalid()).0);
-        }
-        let note = say(
-            "Filen blandar teckenkodningar: en del är UTF-8, en del Windows-1252.",
-            "The file mixes character encodings: some of it is UTF-8, some is Windows-1252.",
-        );
-        return Text { text: Cow::Owned(text), notes: vec![note] };
+/// Decodes text in which ASCII has one byte a character. Also returns whether the stated encoding
+/// could apply.
+fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
+    if is_binary(bytes) {
+        return None;
     }
-    if let Some(encoding) = named(bytes) {
-        return Text { text: encoding.decode_without_bom_handling(bytes).0, notes: Vec::new() };
+    let is_unicode =
+        |charset: &Charset| [UTF_8, UTF_16LE, UTF_16BE].map(Charset::Web).contains(charset);
+    let legacy = stated.filter(|charset| !is_unicode(charset));
+    if let Ok(text) = core::str::from_utf8(bytes) {
+        let text = match legacy {
+            Some(charset) if text.is_ascii() => charset.read(bytes),
+            _ => Text::new(Cow::Borrowed(text), "utf-8"),
+        };
+        return Some((text, true));
     }
-    let (name, text) = match by_letters(bytes) {
-        Old::Windows => {
-            return Text {
-                text: WINDOWS_1252.decode_without_bom_handling(bytes).0,
-                notes: Vec::new(),
-            };
-        }
-        Old::Mac => ("Mac OS Roman", MACINTOSH.decode_without_bom_handling(bytes).0),
-        Old::Dos => ("DOS (850)", Cow::Owned(bytes.iter().map(|byte| dos(*byte)).collect())),
-    };
-    let note = say(
-        format!(
-            "Filen har en gammal teckenkodning, {name}; den lästes så att å, ä och ö blev rätt."
-        ),
-        format!(
-            "The file uses the legacy character encoding {name}; it was converted so that å, ä \
-             and ö display correctly."
-        ),
-    );
-    Text { text, notes: vec![note] }
+    if legacy.is_none_or(|charset| charset == Charset::Web(WINDOWS_1252)) && is_mixed(bytes) {
+        return Some((mixed(bytes), true));
+    }
+    let read = legacy.map(|charset| charset.read(bytes));
+    if let Some(text) = read.filter(|read| !read.text.contains('\u{fffd}')) {
+        return Some((text, true));
+    }
+    if let Some(encoding) = declared(bytes) {
+        return Some((Charset::Web(encoding).read(bytes), false));
+    }
+    let (charset, warning) = guess::guess(bytes);
+    let mut text = charset.read(bytes);
+    text.warnings.extend(warning);
+    Some((text, false))
 }
 
-/// Returns the encoding that a file says it has, as pages, XML and PC-Axis do: only if it is
-/// not the usual one, which many say of all their files.
-fn named(bytes: &[u8]) -> Option<&'static Encoding> {
+/// Returns whether a file that is not valid UTF-8 has a word with a letter such as å in UTF-8. In
+/// Windows-1252 that is Ã before a symbol, which hardly ever occurs.
+fn is_mixed(bytes: &[u8]) -> bool {
+    bytes.windows(3).any(|three| match three {
+        [letter, 0xc3, 0x80..=0xbf] | [0xc3, 0x80..=0xbf, letter] => letter.is_ascii_alphabetic(),
+        _ => false,
+    })
+}
+
+/// Decodes concatenated files, of which some are UTF-8 and some Windows-1252.
+fn mixed(bytes: &[u8]) -> Text<'_> {
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.push_str(&WINDOWS_1252.decode_without_bom_handling(chunk.invalid()).0);
+    }
+    let message = say(
+        "Filen blandar teckenkodningar: det som inte är UTF-8 lästes som Windows-1252.",
+        "The file mixes character encodings: the parts that are not UTF-8 were read as \
+         Windows-1252.",
+    );
+    let warnings = vec![Warning::new("encoding-mixed", message)];
+    Text { warnings, ..Text::new(Cow::Owned(text), "utf-8") }
+}
+
+/// Returns the encoding that an HTML, XML or PC-Axis file declares. Windows-1252 is ignored, because
+/// many programs declare it for all their files.
+fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
     const BEGINNING: usize = 2_000;
     let begin = bytes.get(..bytes.len().min(BEGINNING)).unwrap_or_default();
     let begin = String::from_utf8_lossy(begin).to_ascii_lowercase();
@@ -144,39 +239,6 @@ fn named(bytes: &[u8]) -> Option<&'static Encoding> {
         Encoding::for_label(label.as_bytes())
     });
     named.filter(|encoding| encoding.is_single_byte() && *encoding != WINDOWS_1252)
-}
-
-/// Encodings with one byte a letter.
-#[derive(Debug, PartialEq, Eq)]
-enum Old {
-    Windows,
-    Mac,
-    Dos,
-}
-
-/// Finds out by where å, ä and ö stand. In Windows-1252 the bytes that others use for them
-/// are quotation marks and the like, which never stand between two letters.
-fn by_letters(bytes: &[u8]) -> Old {
-    let (mut windows, mut mac, mut dos) = (0_usize, 0_usize, 0_usize);
-    for three in bytes.windows(3) {
-        let [before, byte, after] = three else { continue };
-        if !before.is_ascii_alphabetic() && !after.is_ascii_alphabetic() {
-            continue;
-        }
-        match byte {
-            0xe5 | 0xe4 | 0xf6 | 0xc5 | 0xc4 | 0xd6 => windows += 1,
-            0x8c | 0x8a | 0x9a => mac += 1,
-            0x86 | 0x84 | 0x94 => dos += 1,
-            _ => {}
-        }
-    }
-    if mac > windows && mac > dos {
-        Old::Mac
-    } else if dos > windows {
-        Old::Dos
-    } else {
-        Old::Windows
-    }
 }
 
 /// Returns a character of code page 850.
@@ -225,7 +287,7 @@ mod tests {
             let file = ["Växjö\n".repeat(ours).into_bytes(), b"G\xe4vle\n".repeat(theirs)].concat();
             let read = decode(&file).unwrap();
             assert_eq!(read.text, "Växjö\n".repeat(ours) + &"Gävle\n".repeat(theirs));
-            assert_eq!(read.notes.len(), 1);
+            assert_eq!(read.warnings.len(), 1);
         }
     }
 

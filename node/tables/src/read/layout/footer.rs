@@ -1,0 +1,116 @@
+//! Infers where the notes below a table begin.
+//!
+//! Invariant: rows are taken for notes without a warning only if they are plainly notes.
+
+use core::ops::Range;
+
+use super::doubt::Doubt;
+use super::sample::{Look, Profile, Row, Sheet};
+use crate::limits::FOOT_ROWS;
+
+/// Words that notes begin with.
+const NOTE_WORDS: &str = "källa|källor|source|sources|not|noter|note|notes|anm|anmärkning|\
+    anmärkningar|fotnot|fotnoter|footnote|footnotes|kommentar|kommentarer|obs|senast|senaste|\
+    uppdaterad|last|updated|kilde|quelle|lähde";
+
+const TOTAL_WORDS: &str = "summa|totalt|total|sum|samtliga|totalsumma|grand total|totaal|totale|\
+    gesamt|insgesamt|i alt|yhteensä";
+
+fn begins_with_note_word(text: &str) -> bool {
+    let word = text.split([' ', ':', '.', '!', '(']).next().unwrap_or_default().to_lowercase();
+    NOTE_WORDS.split('|').any(|note| note == word)
+}
+
+/// Returns whether a row begins as only notes do: with `Source:`, a star or a footnote number.
+fn is_marked(row: &Row<'_>) -> bool {
+    let text = row.label();
+    let after_number = text.trim_start_matches(|mark: char| mark.is_ascii_digit());
+    let is_footnote =
+        (1..=2).contains(&(text.len() - after_number.len())) && after_number.starts_with(')');
+    let is_symbol = text.starts_with(['*', '©', '¹', '²', '³', '†']) || text.starts_with("# ");
+    (begins_with_note_word(text) && text.contains([':', '!']))
+        || (row.count == 1 && (is_footnote || is_symbol || text.starts_with("---")))
+}
+
+fn is_prose(row: &Row<'_>) -> bool {
+    row.label().split_whitespace().nth(2).is_some()
+}
+
+/// Returns whether a row is labelled as the sum of the others.
+pub(super) fn is_total(row: &Row<'_>) -> bool {
+    let label = row.label().trim_end_matches(':').to_lowercase();
+    let is_word = |text: &str| TOTAL_WORDS.split('|').any(|word| word == text);
+    let has_amount = row.has(Look::Number) || row.has(Look::Period);
+    has_amount && (is_word(&label) || label.starts_with("summa ") || label.ends_with(" totalt"))
+}
+
+/// Returns whether a row resembles the rows of a table.
+pub(super) fn looks_like_data(row: &Row<'_>, profile: &Profile) -> bool {
+    let amounts = profile.amounts().count();
+    let fits = |column: &usize| !matches!(row.cell(*column).look, Look::Blank | Look::Words);
+    let fitting = profile.amounts().filter(fits).count();
+    let is_full = row.count >= profile.count;
+    !is_marked(row)
+        && if amounts == 0 {
+            is_full
+        } else {
+            fitting > 0
+                && (is_full
+                    || (row.count > 1 && (row.count * 2 > profile.count || fitting * 2 >= amounts)))
+        }
+}
+
+/// Returns whether a row has the shape of a note: one cell, or text where the table has amounts.
+fn may_be_note(row: &Row<'_>, profile: &Profile) -> bool {
+    let values = || profile.amounts().filter(|column| *column > profile.first());
+    let has_value =
+        values().any(|column| !matches!(row.cell(column).look, Look::Blank | Look::Words));
+    let is_labelled = row.label().ends_with(':') && row.count < profile.count;
+    is_marked(row)
+        || (row.count == 2 && is_labelled)
+        || (!has_value && (row.count == 1 || (row.count == 2 && values().count() > 0)))
+}
+
+/// Returns the end of the data among some rows.
+pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doubt>) -> usize {
+    let sample = sheet.sample(rows.clone());
+    let profile = Profile::new(&sample);
+    let is_one_column = sample.iter().all(|row| row.count < 2);
+    let tail = (rows.start + 1..rows.end).rev().take(FOOT_ROWS).map(|index| sheet.row(index));
+    let mut tail: Vec<Row<'_>> = tail.take_while(|row| may_be_note(row, &profile)).collect();
+    tail.reverse();
+    let body_end = tail.first().map_or(rows.end, |row| row.index);
+    let has_headings = sample.iter().any(|row| row.index < body_end && row.count == 1);
+    let begins_notes = |row: &&Row<'_>| {
+        let is_sentence = is_prose(row) && row.label().ends_with('.') && !has_headings;
+        let is_hinted = row.count == 1 && (is_sentence || begins_with_note_word(row.label()));
+        if is_one_column {
+            row.is_below_gap && is_marked(row)
+        } else {
+            row.is_below_gap || is_marked(row) || is_hinted
+        }
+    };
+    let first = tail.iter().find(begins_notes);
+    let end = first.map_or(rows.end, |row| row.index);
+    if let Some(row) = first {
+        let is_text = row.count == 1 && (is_prose(row) || row.label().ends_with(':'));
+        let is_sure = is_marked(row) || (row.is_below_gap && is_text);
+        doubts.extend((!is_sure).then_some(Doubt::NotesMayBeData(end)));
+    }
+    let is_lone_text = |row: &&Row<'_>| {
+        row.index < end && row.count == 1 && is_prose(row) && !has_headings && !is_one_column
+    };
+    let odd = tail.iter().find(is_lone_text).map(|row| row.index);
+    let odd = odd.or_else(|| odd_last_block(sheet, rows.start..end, &profile));
+    doubts.extend(odd.map(Doubt::DataMayBeNotes));
+    end
+}
+
+/// Returns the first row after the last blank row, if nothing from there on resembles the table.
+fn odd_last_block(sheet: &Sheet<'_>, rows: Range<usize>, profile: &Profile) -> Option<usize> {
+    let first =
+        *sheet.gaps().iter().rfind(|row| **row < rows.end).filter(|row| **row > rows.start)?;
+    let is_odd =
+        |row: &Row<'_>| !looks_like_data(row, profile) || (row.count == 1 && is_prose(row));
+    sheet.sample(first..rows.end).iter().all(is_odd).then_some(first)
+}

@@ -1,0 +1,238 @@
+//! Infers which rows name the columns, below any titles and lines of facts.
+
+use super::doubt::Doubt;
+use super::evidence::{Verdict, is_label, judge};
+use super::sample::{Look, Profile, Row, Sheet, after, block, median};
+use super::{Layout, names, units};
+use crate::limits::{HEAD_ROWS, HEADER_ROWS_MAX, LAYOUT_SAMPLE_ROWS};
+
+/// Infers the header, the units and the first row of data. The data runs to the end of the sheet.
+pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
+    let rows = sheet.rows(sheet.start..sheet.start + HEAD_ROWS + LAYOUT_SAMPLE_ROWS);
+    let layout = |header: Vec<usize>, units, first: usize| Layout {
+        header,
+        units,
+        data: sheet.start + first..sheet.grid.rows,
+    };
+    let mut first = first_full_row(&rows);
+    for position in first + 1..rows.len().min(HEAD_ROWS) {
+        if rows.get(first..position).is_some_and(|facts| are_facts(facts, &rows, position)) {
+            first = position;
+        }
+    }
+    let (last, is_plain) = last_header_row(&rows, first);
+    let verdict = match rows.get(first) {
+        Some(_) if last > first && is_plain => Verdict::Header,
+        Some(_) if last > first => Verdict::Doubtful,
+        Some(row) if units::is_unit_row(after(&rows, first)) => judge(row, after(&rows, first + 1)),
+        Some(row) => judge(row, after(&rows, first)),
+        None => Verdict::Data,
+    };
+    if verdict == Verdict::Data {
+        doubts.push(Doubt::NoHeader(sheet.start + first));
+        return layout(Vec::new(), None, first);
+    }
+    let top = first_header_row(&rows, first, last);
+    // Group names above a row confirm that it is a header.
+    let verdict = if top < first && is_plain { Verdict::Header } else { verdict };
+    let first = top;
+    let header = rows.get(first..=last).unwrap_or_default();
+    let units = units::is_unit_row(after(&rows, last)).then_some(sheet.start + last + 1);
+    let begin = last + 1 + usize::from(units.is_some());
+    let data = rows.get(begin..).unwrap_or_default();
+    let chosen = sheet.start + last;
+    let rival = rival_above(sheet, rows.get(..first).unwrap_or_default(), header, verdict)
+        .or_else(|| rival_below(header, data));
+    match rival {
+        Some(rival) => doubts.push(Doubt::OtherHeader { chosen, rival }),
+        None if verdict == Verdict::Doubtful => doubts.push(Doubt::HeaderMayBeData(chosen)),
+        None => {}
+    }
+    doubts.extend(units.map(Doubt::Units));
+    layout(header.iter().map(|row| row.index).collect(), units, begin)
+}
+
+/// Finds the first row that is more than half as full as the rows below it.
+fn first_full_row(rows: &[Row<'_>]) -> usize {
+    /// A single row of two cells further down in one column of text is no header.
+    const TITLES_MAX: usize = 5;
+    let is_full = |(position, row): (usize, &Row<'_>)| {
+        let below = after(rows, position);
+        let usual = median(below.iter().map(|row| row.count)).unwrap_or(row.count);
+        let is_alone = below.iter().all(|row| row.count < 2);
+        let is_stray = is_alone && !row.is_below_gap && position > TITLES_MAX;
+        row.count > 1 && row.count * 2 > usual && !is_stray
+    };
+    rows.iter().take(HEAD_ROWS).enumerate().position(is_full).unwrap_or(0)
+}
+
+/// Returns whether a row is a label with a colon and its value.
+fn is_labelled_fact(row: &Row<'_>) -> bool {
+    let colons = row.filled().filter(|(_, cell)| cell.text.ends_with(':')).count();
+    row.count == 2 && colons == 1 && row.label().ends_with(':')
+}
+
+/// Returns whether some rows are facts about the table whose header follows them, at `position`.
+fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
+    /// More pairs of name and value than this are a table of their own.
+    const PAIRS_MAX: usize = 12;
+    let (Some(row), Some((top, others))) = (rows.get(position), facts.split_first()) else {
+        return false;
+    };
+    let widest = facts.iter().map(Row::extent).max().unwrap_or(0);
+    let have_colons = facts.iter().all(|fact| fact.count == 1 || is_labelled_fact(fact));
+    let is_set_off = row.is_below_gap || have_colons || widest < row.extent();
+    if !is_set_off
+        || row.count < 2
+        || row.has(Look::Number)
+        || row.cells == top.cells
+        || is_labelled_fact(row)
+    {
+        return false;
+    }
+    let below = block(after(rows, position));
+    let profile = Profile::new(below);
+    if !row.has_only_names(&profile) || row.count * 2 <= profile.count || profile.count < 2 {
+        return false;
+    }
+    let contrasts = row.contrasts(&profile).count();
+    if have_colons {
+        return true;
+    }
+    // Names above a column of numbers are a table already.
+    let own = || others.iter().take_while(|other| !other.is_below_gap);
+    let is_table = own().count() > 1
+        && top.filled().any(|(column, _)| own().all(|row| row.cell(column).look == Look::Number));
+    let is_wider =
+        widest < row.extent() && median(below.iter().map(Row::extent)).is_some_and(|n| n > widest);
+    let are_pairs = widest == 2 && facts.len() <= PAIRS_MAX;
+    let names_all = contrasts > 0 && contrasts == profile.amounts().count();
+    !is_table
+        && ((is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1))
+            || (row.is_below_gap && names_all && (are_pairs || below.len() >= 3 * facts.len())))
+}
+
+/// Counts the distinct names that some header rows give the columns.
+fn distinct_names(header: &[Row<'_>]) -> usize {
+    let mut names = joined(header);
+    names.retain(|name| !name.is_empty());
+    names.sort_unstable();
+    names.dedup();
+    names.len()
+}
+
+fn joined(header: &[Row<'_>]) -> Vec<String> {
+    let texts = header.iter().map(|row| row.cells.iter().map(|cell| cell.text).collect());
+    names::join(&texts.collect::<Vec<Vec<&str>>>())
+}
+
+/// Returns whether two different rows share a cell, as they do if it is merged across both.
+fn share_cell(upper: &Row<'_>, lower: &Row<'_>) -> bool {
+    upper.cells != lower.cells && upper.filled().any(|(column, cell)| lower.cell(column) == cell)
+}
+
+/// Follows a header downwards. Returns its last row, and whether each added row was clearly needed.
+fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
+    let (mut last, mut is_plain) = (first, true);
+    while last + 1 - first < HEADER_ROWS_MAX
+        && let Some([.., upper, next]) = rows.get(first..=last + 1)
+        && let Some(header) = rows.get(first..=last)
+        && !(next.is_below_gap || upper.has(Look::Number) || next.cells == upper.cells)
+    {
+        let profile = Profile::new(after(rows, last + 1));
+        let (names, contrasts) = (joined(header), next.contrasts(&profile).count());
+        let is_unnamed = |column: usize| names.get(column).is_none_or(String::is_empty);
+        let is_ambiguous = |column: usize| {
+            is_unnamed(column)
+                || names.iter().filter(|name| Some(*name) == names.get(column)).count() > 1
+        };
+        let is_needed = (contrasts > 1 && next.contrasts(&profile).any(is_ambiguous))
+            || (contrasts > 0 && share_cell(upper, next))
+            || (next.filled().all(|(column, _)| is_unnamed(column))
+                && (contrasts > 0 || is_label(next.label())));
+        let is_likely = contrasts > 1
+            && next.cell(profile.first()).look == Look::Blank
+            && !next.has_duplicates()
+            && !units::is_unit_row(after(rows, last));
+        if !next.has_only_names(&profile) || !(is_needed || is_likely) {
+            break;
+        }
+        (last, is_plain) = (last + 1, is_plain && is_needed);
+    }
+    (last, is_plain)
+}
+
+/// Adds the rows of group names above a header, and drops full rows that a tall header does not
+/// need.
+fn first_header_row(rows: &[Row<'_>], mut first: usize, last: usize) -> usize {
+    let distinct = |first: usize| distinct_names(rows.get(first..=last).unwrap_or_default());
+    while last + 1 - first < HEADER_ROWS_MAX
+        && let Some([upper, lower]) = first.checked_sub(1).and_then(|above| rows.get(above..=first))
+        && !(lower.is_below_gap || upper.has(Look::Number) || is_labelled_fact(upper))
+        && (upper.count > 1 || upper.cell(0).look == Look::Blank)
+        && (distinct(first - 1) > distinct(first) || share_cell(upper, lower))
+    {
+        first -= 1;
+    }
+    while last - first > 1
+        && let Some([upper, lower]) = rows.get(first..=first + 1)
+        && upper.count >= lower.count
+        && distinct(first + 1) == distinct(first)
+    {
+        first += 1;
+    }
+    first
+}
+
+/// Finds a row above the header that is full enough to be the header instead.
+fn rival_above(
+    sheet: &Sheet<'_>,
+    above: &[Row<'_>],
+    header: &[Row<'_>],
+    verdict: Verdict,
+) -> Option<usize> {
+    let count = header.iter().map(|row| row.count).max()?;
+    let is_rival = |row: &&Row<'_>| {
+        let is_full = row.count * 2 > count || verdict == Verdict::Assumed;
+        row.count > 1 && is_full && !is_labelled_fact(row)
+    };
+    let comment = sheet.start.checked_sub(1).filter(|row| {
+        let is_directly_above = above.is_empty() && verdict != Verdict::Header;
+        is_directly_above && count > 1 && sheet.row(*row).count == count
+    });
+    above.iter().rev().find(is_rival).map(|row| row.index).or(comment)
+}
+
+/// Finds a row at the top of the data that could be the header, or a part of it.
+fn rival_below(header: &[Row<'_>], data: &[Row<'_>]) -> Option<usize> {
+    const ROWS: usize = 10;
+    let (names, profile) = (joined(header), Profile::new(data));
+    // A title above one column differs from a header only by the blank row below it.
+    if names.len() == 1 {
+        return data.iter().take(3).find(|row| row.is_below_gap).map(|row| row.index);
+    }
+    // Group names leave holes in the header, which a row of numbers such as ages may fill.
+    let named = names.iter().position(|name| !name.is_empty()).unwrap_or(0);
+    let holes = profile
+        .amounts()
+        .filter(|column| *column > named && names.get(*column).is_some_and(String::is_empty));
+    let holes: Vec<usize> = holes.collect();
+    if holes.len() > 1 && holes.first() < header.last().map(Row::extent).as_ref() {
+        return data.first().map(|row| row.index);
+    }
+    let position = data.iter().take(ROWS).position(|row| row.has(Look::Number))?.checked_sub(1)?;
+    let (row, below) = (data.get(position)?, block(after(data, position)));
+    let is_name = |column: usize| {
+        let cell = row.cell(column);
+        cell.look == Look::Words
+            && !cell.text.contains(|mark: char| mark.is_ascii_digit())
+            && below.iter().all(|other| other.cell(column).look != Look::Words)
+    };
+    let is_header = row.count > 1
+        && below.len() > 1
+        && !row.has_duplicates()
+        && header.iter().all(|upper| upper.cells != row.cells)
+        && profile.amounts().count() > 0
+        && profile.amounts().all(is_name);
+    is_header.then_some(row.index)
+}

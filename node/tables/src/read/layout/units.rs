@@ -1,0 +1,59 @@
+//! Recognises a row of units below the header.
+//!
+//! Invariant: words in a column of numbers are not enough, because `fewer than 4` is a value.
+
+use super::sample::{Look, Profile, Row};
+
+const UNITS: &str = "kr|tkr|mkr|mnkr|mdkr|kronor|sek|ksek|msek|eur|euro|usd|st|styck|antal|andel|\
+    procent|promille|personer|år|dagar|dygn|timmar|tim|h|min|minuter|s|sek.|mm|cm|dm|m|km|meter|m2|\
+    m3|km2|kvm|ha|hektar|l|ml|liter|mg|g|kg|t|ton|w|kw|mw|kwh|mwh|gwh|twh|v|hpa|pa|kpa|bar|mbar|\
+    dbar|db|dba|c|k|degc|deg|grader|ppm|ppb|psu|ntu|fnu|index|count|number|percent|persons|years|\
+    days|hours|tonnes|degrees|utc|text|åååå-mm-dd|yyyy-mm-dd";
+
+/// What the row is called in the column of labels.
+const CAPTIONS: [&str; 4] = ["enhet", "enheter", "unit", "units"];
+
+const UNIT_CHARS_MAX: usize = 20;
+
+/// Returns whether a text stands for "no unit".
+pub(super) fn is_placeholder(text: &str) -> bool {
+    text.chars().all(|mark| ['-', '–', '—'].contains(&mark))
+        || CAPTIONS.contains(&text.trim_end_matches(':').to_lowercase().as_str())
+}
+
+fn is_unit(text: &str) -> bool {
+    let lower = text.to_lowercase();
+    let is_known = |word: &str| UNITS.split('|').any(|unit| unit == word);
+    let is_bracketed = text.starts_with(['(', '[']) && text.ends_with([')', ']']);
+    let is_value = text.starts_with(|first: char| first.is_ascii_digit() || "<>".contains(first));
+    !is_value
+        && (is_bracketed
+            || text.contains(['%', '‰', '°', '²', '³', 'µ', '€', '$'])
+            || is_known(&lower)
+            || (lower.contains(['/', ' ']) && lower.split(['/', ' ']).next().is_some_and(is_known)))
+}
+
+/// Returns whether the first of some rows has the units of the others.
+pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
+    let Some((row, below)) = rows.split_first().filter(|(_, below)| !below.is_empty()) else {
+        return false;
+    };
+    if row.filled().any(|(_, cell)| cell.look.is_amount() || cell.text.len() > 4 * UNIT_CHARS_MAX) {
+        return false;
+    }
+    let profile = Profile::new(below);
+    let words: Vec<_> = row.filled().filter(|(_, cell)| !is_placeholder(cell.text)).collect();
+    if words.is_empty() {
+        return row.count > 1 && row.cell(profile.first()).look != Look::Blank;
+    }
+    let is_captioned = row.label().contains(char::is_alphabetic) && is_placeholder(row.label());
+    let known = words.iter().filter(|(_, cell)| is_unit(cell.text)).count();
+    let all_fit = words.iter().all(|(column, cell)| {
+        cell.text.chars().count() <= UNIT_CHARS_MAX
+            && (profile.look(*column) != Look::Words || is_unit(cell.text))
+    });
+    let has_measure = words.iter().any(|(column, cell)| {
+        profile.look(*column).is_amount() && (is_captioned || is_unit(cell.text))
+    });
+    all_fit && has_measure && (is_captioned || known * 2 >= words.len())
+}

@@ -1,0 +1,91 @@
+//! Finds the lines before the table of a text file: a `sep=` line and comments.
+//!
+//! Invariant: a line that begins with `#` is no comment if it has the cells of the rows below it.
+
+use crate::read::delimited::{self, Rows, Syntax};
+use crate::sentence::{excerpt, is_blank};
+
+/// A text file, split where its table begins.
+#[derive(Debug)]
+pub(super) struct Parts<'a> {
+    /// The `sep=` line, the comments and the blank lines among them.
+    pub(super) preamble: &'a str,
+    pub(super) body: &'a str,
+    /// The delimiter that the file names or appears to have.
+    pub(super) delimiter: Option<char>,
+}
+
+/// Returns the lines of a text, each with its offset. A line ends with LF, CR or CR LF.
+pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let mut at = 0;
+    core::iter::from_fn(move || {
+        let rest = text.get(at..).filter(|rest| !rest.is_empty())?;
+        let (line, end) = rest.split_at(rest.find(['\n', '\r']).unwrap_or(rest.len()));
+        let start = at;
+        at += line.len() + if end.starts_with("\r\n") { 2 } else { 1 };
+        Some((start, line))
+    })
+}
+
+/// Returns the delimiter that a `sep=` line names.
+fn named_delimiter(line: &str) -> Option<char> {
+    let rest = line.strip_prefix('"').unwrap_or(line).strip_prefix("sep=")?;
+    rest.chars().next().filter(|mark| *mark != '"' && !mark.is_alphanumeric())
+}
+
+/// Returns the text of a comment, which is empty for a `sep=` line.
+pub(super) fn comment(line: &str) -> String {
+    match named_delimiter(line) {
+        Some(_) => String::new(),
+        None => excerpt(line.trim_start_matches(['/', '#', ' '])),
+    }
+}
+
+/// Splits a file. `stated` is the delimiter that a schema names.
+pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
+    let (mut named, mut first_comment, mut end) = (None, None, None);
+    for (at, line) in lines(file).filter(|(_, line)| !is_blank(line)) {
+        if let Some(mark) = named_delimiter(line).filter(|_| first_comment.is_none()) {
+            named = Some(mark);
+        } else if line.starts_with('#') || line.starts_with("//") {
+            first_comment.get_or_insert(at);
+        } else {
+            end = Some(at);
+            break;
+        }
+    }
+    // A file of nothing but comments is shown as a table.
+    let (preamble, body) = file.split_at(end.or(first_comment).unwrap_or(0));
+    let delimiter = named.or_else(|| delimited::delimiter(body).map(char::from));
+    let syntax = Syntax::new(stated.or(delimiter));
+    let (preamble, body) = file.split_at(table_start(preamble, body, syntax));
+    Parts { preamble, body, delimiter }
+}
+
+/// Returns the offset of the first `#` line at the end of the preamble that is a row of the table.
+fn table_start(preamble: &str, body: &str, syntax: Syntax) -> usize {
+    let shape = |text: &str| {
+        let mut cells = Vec::new();
+        Rows::new(text, syntax).read(&mut cells);
+        let filled = cells.iter().filter(|cell| !is_blank(cell)).count();
+        let is_number = |cell: &str| cell.trim().starts_with(|first: char| first.is_ascii_digit());
+        (cells.len(), filled, cells.iter().any(|cell| is_number(cell)))
+    };
+    let (usual_cells, usual_filled, has_numbers) = shape(body);
+    let mut start = None;
+    for (at, line) in lines(preamble).filter(|(_, line)| !is_blank(line)) {
+        let (cells, filled, _) = shape(line);
+        let fits = filled > 1 && (cells == usual_cells || filled == usual_filled);
+        // `# x,y` is a header above numbers, but a comment above other names.
+        let is_prose = line.starts_with("# ")
+            && !line
+                .trim_start_matches(['#', ' '])
+                .starts_with(|next| Some(next) == syntax.delimiter);
+        start = match (fits && line.starts_with('#'), is_prose) {
+            (true, false) => start.or(Some(at)),
+            (true, true) if has_numbers => Some(at),
+            _ => None,
+        };
+    }
+    start.unwrap_or(preamble.len())
+}

@@ -1,0 +1,223 @@
+//! Guesses the legacy encoding of a file that is not Unicode.
+//!
+//! `chardetng` proposes an encoding. It lacks the DOS and Mac encodings, needs more text than a
+//! short table has, and does not say how sure it is. Its proposal is therefore checked against
+//! alphabets: a reading is plausible if nearly all its letters belong to one language.
+//!
+//! Invariant: a Swedish file in Windows-1252 is read as such, without a warning.
+
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{
+    Encoding, ISO_8859_2, ISO_8859_15, MACINTOSH, WINDOWS_1250, WINDOWS_1252, WINDOWS_1254,
+    WINDOWS_1257,
+};
+
+use super::Charset;
+use crate::limits::ENCODING_SAMPLE_BYTES;
+use crate::sentence::{excerpt, say};
+use crate::warning::Warning;
+
+const NORDIC: &str = "åäöæøéüß";
+const WESTERN: &[&str] = &[
+    NORDIC,
+    "àâæçéèêëîïôœùûü",
+    "áéíñóúüªº",
+    "áàâãçéêíóôõúªº",
+    "àèéìòù",
+    "áéèëïóöü",
+    "áðéíóúýþæö",
+    "õäöüšž",
+];
+const BALTIC: &[&str] = &["ąčęėįšųūž", "āčēģīķļņšūž", "õäöüšž"];
+const CENTRAL: &[&str] =
+    &["ąćęłńóśźż", "áčďéěíňóřšťúůýž", "áäčďéíľňóôšťúýž", "áéíóöőúüű", "čćđšž", "ăâîşţ"];
+const SWEDISH: &[&str] = &["åäöéü"];
+
+/// Symbols that can touch a letter on both sides, on one side, and only on their left.
+const JOINERS: &str = "’´–—·×µ°\u{a0}\u{ad}";
+const PUNCTUATION: &str = "‘“”„«»…•€£§©®±÷";
+const SUFFIXES: &str = "²³¹¼½¾‰";
+
+/// The percentage of non-ASCII characters that must fit for a reading to be plausible.
+const PLAUSIBLE: usize = 90;
+
+/// With fewer non-ASCII characters than this, `chardetng` often confuses Latin encodings.
+const EVIDENCE_MIN: usize = 20;
+
+/// How often a byte occurs, by its neighbours.
+#[derive(Debug, Clone, Copy, Default)]
+struct Occurrences {
+    all: usize,
+    before_letter: usize,
+    between_letters: usize,
+    after_lower_case: usize,
+}
+
+/// The non-ASCII bytes of a file.
+#[derive(Debug)]
+struct Census {
+    bytes: Vec<(u8, Occurrences)>,
+    total: usize,
+    /// How many have a non-ASCII neighbour and no ASCII letter beside them, as in Cyrillic words.
+    in_runs: usize,
+}
+
+impl Census {
+    fn new(bytes: &[u8]) -> Self {
+        let mut counts = [Occurrences::default(); 256];
+        let (mut total, mut in_runs) = (0, 0);
+        for (at, byte) in bytes.iter().enumerate().filter(|(_, byte)| !byte.is_ascii()) {
+            let [before, after] =
+                [at.wrapping_sub(1), at + 1].map(|at| bytes.get(at).copied().unwrap_or(b' '));
+            let Some(count) = counts.get_mut(usize::from(*byte)) else { continue };
+            let (follows, precedes) = (before.is_ascii_alphabetic(), after.is_ascii_alphabetic());
+            count.all += 1;
+            count.before_letter += usize::from(precedes);
+            count.between_letters += usize::from(follows && precedes);
+            count.after_lower_case += usize::from(before.is_ascii_lowercase());
+            total += 1;
+            in_runs += usize::from(!(follows || precedes || (before | after).is_ascii()));
+        }
+        let bytes = (0..=u8::MAX).zip(counts).filter(|(_, count)| count.all > 0).collect();
+        Self { bytes, total, in_runs }
+    }
+
+    /// Returns each byte as a character of a single-byte encoding, with letters in lower case.
+    /// A capital is not counted where it follows a small letter.
+    fn characters(&self, charset: Charset) -> Vec<(char, Occurrences)> {
+        let bytes: Vec<u8> = self.bytes.iter().map(|(byte, _)| *byte).collect();
+        let text = charset.decode(&bytes);
+        let lower = |(letter, (_, count)): (char, &(u8, Occurrences))| {
+            let misplaced = if letter.is_uppercase() { count.after_lower_case } else { 0 };
+            let count = Occurrences { all: count.all - misplaced, ..*count };
+            (letter.to_lowercase().next().unwrap_or(letter), count)
+        };
+        text.chars().zip(&self.bytes).map(lower).collect()
+    }
+
+    fn reading(&self, charset: Charset, alphabets: &[&str]) -> Reading {
+        let characters = self.characters(charset);
+        // The DOS letters ä and ö are quotation marks in Windows-1252, but do not come in pairs.
+        let quotes = || characters.iter().filter(|(mark, _)| "“”„".contains(*mark));
+        let are_paired = quotes().map(|(_, count)| count.all).sum::<usize>().is_multiple_of(2)
+            && quotes().any(|(_, count)| count.before_letter > count.between_letters);
+        let fitting = |alphabet: &str| -> usize {
+            let fit = |&(character, count): &(char, Occurrences)| match character {
+                _ if alphabet.contains(character) || JOINERS.contains(character) => count.all,
+                '”' | '„' if !are_paired => 0,
+                _ if PUNCTUATION.contains(character) => count.all - count.between_letters,
+                _ if SUFFIXES.contains(character) => count.all - count.before_letter,
+                _ => 0,
+            };
+            characters.iter().map(fit).sum()
+        };
+        let count = |letters: &str| -> usize {
+            let found = characters.iter().filter(|(letter, _)| letters.contains(*letter));
+            found.map(|(_, count)| count.all).sum()
+        };
+        let best = alphabets.iter().map(|alphabet| fitting(alphabet)).max().unwrap_or(0);
+        let percent = best.saturating_mul(100) / self.total.max(1);
+        Reading { charset, fitting: best, percent, swedish: count("åäö"), rings: count("å") }
+    }
+}
+
+/// How well a file reads in one encoding.
+#[derive(Debug, Clone, Copy)]
+struct Reading {
+    charset: Charset,
+    /// How many non-ASCII characters are usual symbols or letters of the best alphabet.
+    fitting: usize,
+    percent: usize,
+    /// How many are å, ä or ö.
+    swedish: usize,
+    /// How many are å, which Estonian and German lack.
+    rings: usize,
+}
+
+/// Returns the most likely encoding, and a warning if another plausible one reads differently.
+pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
+    let (census, usual) = (Census::new(bytes), Charset::Web(WINDOWS_1252));
+    let nordic = census.reading(usual, &[NORDIC]);
+    let is_runs = census.in_runs * 2 > census.total;
+    let is_mostly_swedish = nordic.swedish * 2 >= census.total && !is_runs;
+    if nordic.fitting == census.total || (is_mostly_swedish && nordic.rings > 0) {
+        return (usual, None);
+    }
+    let detected = Charset::Web(detect(bytes));
+    let western = census.reading(usual, WESTERN);
+    let others = [
+        (Charset::Web(MACINTOSH), SWEDISH),
+        (Charset::Dos, SWEDISH),
+        (Charset::Web(WINDOWS_1257), BALTIC),
+        (Charset::Web(WINDOWS_1250), CENTRAL),
+        (Charset::Web(ISO_8859_2), CENTRAL),
+        (Charset::Web(WINDOWS_1254), &["çğıiöşüâîû"]),
+        (Charset::Web(ISO_8859_15), WESTERN),
+    ]
+    .map(|(charset, alphabets)| census.reading(charset, alphabets));
+    let is_legacy = |one: &Reading| [Charset::Dos, Charset::Web(MACINTOSH)].contains(&one.charset);
+    let is_candidate = |one: &&Reading| {
+        if is_legacy(one) {
+            one.swedish > western.swedish
+        } else {
+            one.percent >= PLAUSIBLE || (one.charset == detected && !is_mostly_swedish)
+        }
+    };
+    let candidates = || others.iter().filter(is_candidate);
+    let rank = |one: &&Reading| (one.fitting, one.swedish, one.charset == detected);
+    // Of equal readings, `max_by_key` returns the last.
+    let best = candidates().rev().chain([&western]).max_by_key(rank).unwrap_or(&western);
+    let doubt = |chosen, rival| warning(bytes, chosen, rival);
+    if is_runs && detected != usual && best.percent < PLAUSIBLE {
+        return (detected, doubt(detected, usual));
+    }
+    if is_legacy(best) {
+        let is_sure = best.percent >= PLAUSIBLE && western.percent < PLAUSIBLE;
+        return (best.charset, if is_sure { None } else { doubt(best.charset, usual) });
+    }
+    if let Some(warning) = doubt(best.charset, usual) {
+        return (best.charset, Some(warning));
+    }
+    let is_sure = is_mostly_swedish || (detected == usual && census.total >= EVIDENCE_MIN);
+    let rivals = candidates().filter(|one| !is_sure && one.fitting >= best.fitting);
+    let rivals = rivals.map(|one| one.charset);
+    let is_poor = best.percent < PLAUSIBLE && !is_sure;
+    (usual, rivals.chain(is_poor.then_some(detected)).find_map(|rival| doubt(usual, rival)))
+}
+
+/// Splits a file at bytes that are not part of a character in any encoding, and returns the pieces
+/// that are not ASCII.
+fn words(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let is_break = |byte: &u8| *byte <= b' ' || matches!(byte, b';' | b',' | b'"' | b'<' | b'>');
+    bytes.split(is_break).filter(|word| !word.is_ascii())
+}
+
+fn detect(bytes: &[u8]) -> &'static Encoding {
+    let spaced = words(bytes).flat_map(|word| word.iter().chain(b" "));
+    let sample: Vec<u8> = spaced.take(ENCODING_SAMPLE_BYTES).copied().collect();
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(&sample, false);
+    detector.guess(None, Utf8Detection::Deny)
+}
+
+/// Returns a warning with the first word that two encodings read differently, if there is one.
+fn warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
+    if chosen == rival {
+        return None;
+    }
+    let word = words(bytes).find(|word| chosen.decode(word) != rival.decode(word))?;
+    let [ours, theirs] = [chosen, rival]
+        .map(|charset| excerpt(&charset.decode(word).replace(char::is_control, "\u{fffd}")));
+    let (chosen, rival) = (chosen.name(), rival.name());
+    let message = say(
+        format!(
+            "Teckenkodningen är osäker. Filen lästes som {chosen}, vilket ger ”{ours}”; som \
+             {rival} blir det ”{theirs}”."
+        ),
+        format!(
+            "The character encoding is uncertain. The file was read as {chosen}, which gives \
+             “{ours}”; {rival} would give “{theirs}”."
+        ),
+    );
+    Some(Warning::new("encoding-guessed", message))
+}
