@@ -164,17 +164,21 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         let dimensions = dimensions.filter_map(|(index, column)| {
             Dimension::new(index, column, table.status, trusts_names)
         });
+        let (mut dimensions, amounts) = (dimensions.collect::<Vec<_>>(), Amounts::new(measure));
+        for dimension in dimensions.iter_mut().filter(|_| how == How::Sum) {
+            dimension.is_addable &= !dimension.parts_exceed_totals(table.rows, &amounts);
+        }
         Some(Self {
             rows,
             wish,
             chooser,
-            dimensions: dimensions.collect(),
+            dimensions,
             only: Vec::new(),
             summing,
             is_declared: table.status == Status::Declared,
             is_subject_unclear,
             measure_index: measure.and_then(|one| table.column_index(&one.key)).unwrap_or_default(),
-            amounts: Amounts::new(measure),
+            amounts,
             how,
         })
     }
@@ -224,6 +228,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
                 {
                     6
                 }
+                Role::Category if one.has_unread_numbers() => return None,
                 Role::Time if used > 2 => u8::from(one.column.kind() != Kind::Date),
                 Role::Scale if used > 2 => 2,
                 Role::Time | Role::Scale => 6,

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use dela_tables::schema::{ChartChoice, ColumnRole, Operation, TableSchema};
+use dela_tables::schema::{ChartChoice, ColumnRole, Operation, Status, TableSchema};
 use dela_tables::{Chart, Hint, How, Query, Step, Table, Wish, read_with};
 use serde_json::{Value, json};
 
@@ -202,18 +202,51 @@ fn overlapping_categories_are_fixed() {
     assert!(lines.series.iter().all(|line| line.name.is_some()), "no line adds the others");
 }
 
+/// A PC-Axis file of a country, its county and their two municipalities, by sex, in two years.
+fn statistics_file(keywords: &str) -> String {
+    format!(
+        r#"CHARSET="ANSI";
+MATRIX="F1";
+CONTENTS="Population";
+UNITS="persons";
+STUB="region","sex";
+HEADING="period";
+VALUES("region")="Provland","County","East","West";
+VALUES("sex")="men","women";
+VALUES("period")="2023","2024";
+TIMEVAL("period")=TLIST(A1),"2023","2024";
+{keywords}
+DATA=
+30 33 40 43
+30 33 40 43
+20 22 25 27
+10 11 15 16;
+"#
+    )
+}
+
 #[test]
-fn a_declared_total_does_not_allow_adding_the_other_values() {
-    let mut text = "År;Region;Antal\n".to_owned();
-    for year in 2022..2025 {
-        for region in 0..8 {
-            writeln!(text, "{year};R{region};{}", 80 - region).unwrap();
-        }
+fn a_statistics_file_declares_what_may_be_added() {
+    let allowed = r#"ELIMINATION("region")="Provland";ELIMINATION("sex")=YES;"#;
+    let table = inferred(&statistics_file(allowed));
+    assert_eq!(default(&table), "Sum of Population along region, period is 2024; all: 76 49 27");
+    let years = Wish { by: Some("-"), ..along("period") };
+    let country = "Sum of Population along period, region is Provland; all: 70 76";
+    assert_eq!(describe(chart(&table, &[], &years)), country);
+    // Without the total, the county must still not be added to its municipalities.
+    let rest = chart(&table, &[("region__differs", "Provland")], &years);
+    assert_eq!(describe(rest), country.replace("Provland", "County"));
+
+    let mut schema = table.schema();
+    schema.status = Status::Confirmed;
+    let table = read_by(&statistics_file(allowed), json!(schema));
+    let rest = chart(&table, &[("region__differs", "Provland")], &years);
+    assert_eq!(describe(rest), country.replace("Provland", "County"), "nor once it is confirmed");
+
+    for keywords in [format!("{allowed}AGGREGALLOWED=NO;"), String::new()] {
+        let chart = chart(&inferred(&statistics_file(&keywords)), &[], &years).unwrap();
+        assert_eq!(chart.series[0].values, [Some(30.0), Some(33.0)], "{keywords}");
     }
-    let columns = [summed("Antal", "within_periods"), json!({"name": "Region", "totals": ["R0"]})];
-    let table = read_by(&text, json!({ "status": "declared", "columns": columns }));
-    let rest = chart(&table, &[("Region__differs", "R0")], &Wish::default());
-    assert_eq!(describe(rest), "Each of Antal along År, Region is R1; all: 79 79 79");
 }
 
 #[test]

@@ -60,11 +60,15 @@ const FILES: [Expected; 18] = [
 /// What a chart of all rows shows, and how many rows are on a map.
 const PICTURES: [Picture; 18] = [
     ("BE0101A1hier.px", "Sum of Population along period, region is 00 Sweden", 0),
-    ("COVID-19-Todesfaelle_Bundeslaender.csv", "Sum of Todesfaelle along Datum", 0),
-    ("Fotnoter.px", "Sum of Migration along period, region is 00 Sweden, type is Inmigrated", 0),
+    ("COVID-19-Todesfaelle_Bundeslaender.csv", "Each of Todesfaelle along Datum", 0),
+    (
+        "Fotnoter.px",
+        "Sum of Migration along period, type is Inmigrated, region is 00 Sweden, age is 0",
+        0,
+    ),
     ("Fylker-S.geojson", "nothing", 15),
     // Its places all are the same, which a test made up.
-    ("a_test_file.csv", "Count of - along NOMEPCI", 0),
+    ("a_test_file.csv", "nothing", 0),
     ("allmarkusedfootnotes.csv", "nothing", 0),
     ("ctd_profile_SBE09_0745_20181209_1122_34_01_0173.txt", "nothing", 0),
     ("dataset_popolazione.csv", "Each of Tot_Pop along Anno", 0),
@@ -72,16 +76,21 @@ const PICTURES: [Picture; 18] = [
     ("file.xls", "nothing", 0),
     ("file.xlsx", "nothing", 0),
     ("mapping_station.txt", "nothing", 0),
-    ("parameeter.csv", "Count of - along maakond", 0), // typos: svenska
-    ("sharkweb_data_2017_B1.txt", "nothing", 0),
-    ("sparse_with_column_errors.csv", "nothing", 0),
-    ("station.txt", "Count of - along MEDIA", 3377),
     (
-        "utf-16le_encoded.csv",
-        "Sum of Total_informal_admissions along Organisation_classification",
+        "parameeter.csv", // typos: svenska
+        "Each of vaartus along haldusasutus, \
+         parameeter is Elekter (summa esimese leibkonnaliikme kohta), mod_kpv is 2017-11-27", // typos: svenska
         0,
     ),
-    ("viario.csv", "Count of - along DUG", 0),
+    ("sharkweb_data_2017_B1.txt", "nothing", 0),
+    ("sparse_with_column_errors.csv", "nothing", 0),
+    ("station.txt", "nothing", 3377),
+    (
+        "utf-16le_encoded.csv",
+        "Each of Total_informal_admissions along Organisation_name, Reporting_period is 2010-11",
+        0,
+    ),
+    ("viario.csv", "nothing", 0),
 ];
 
 /// Pairs each case with its folder: the fixtures, then the extra cases if `DELA_FILES` is set.

@@ -60,6 +60,32 @@ impl<'t> Dimension<'t> {
         self.column.kind() == Kind::Text
     }
 
+    /// Returns whether it is text only because its numbers could not be read, and so has no names.
+    pub(super) fn has_unread_numbers(&self) -> bool {
+        let is_number = |text: &&str| {
+            let digits = text.trim().trim_start_matches('-');
+            digits.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
+        };
+        let values = (0..self.column.ranked).map(|code| self.column.values.text(code));
+        self.is_text()
+            && self.column.meaning().role.is_none()
+            && !self.column.is_scale()
+            && values.filter(is_number).count() * 2 > self.column.ranked as usize
+    }
+
+    /// Returns whether the other values add up to more than the stated totals in a whole table, as
+    /// counties and their municipalities do beside the country.
+    pub(super) fn parts_exceed_totals(&self, table_rows: usize, amounts: &Amounts<'_>) -> bool {
+        if self.stated_totals.is_empty() {
+            return false;
+        }
+        let rows: Vec<u32> = (0..).take(table_rows).collect();
+        let sums = amounts.sums(self.column, &rows);
+        let totals: f64 =
+            self.stated_totals.iter().filter_map(|code| sums.get(*code as usize)).sum();
+        (sums.iter().sum::<f64>() - totals).abs() > totals.abs() * 1.02
+    }
+
     /// Returns the totals among some rows: those that are stated, and those that look like a total
     /// and also equal the sum of the other values.
     pub(super) fn totals(&self, rows: &[u32], amounts: &Amounts<'_>) -> Vec<u32> {
