@@ -34,6 +34,7 @@ use crate::sentence::{Refusal, Sentence, excerpt, say};
 use object::Object;
 use report::Report;
 
+pub use crate::limits::SCHEMA_BYTES_MAX;
 pub use export::export;
 
 /// The contents of a schema file.
