@@ -5,7 +5,8 @@ use std::io::{self, Read as _, Write as _};
 
 use clap::Args;
 use dela_protocol::api::UploadNotices;
-use dela_tables::exchange::{self, SCHEMA_BYTES_MAX};
+use dela_tables::exchange;
+use dela_tables::limits::SCHEMA_BYTES_MAX;
 use serde_json::Value;
 
 use super::tables;
