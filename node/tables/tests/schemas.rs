@@ -63,8 +63,12 @@ fn a_table_read_by_its_own_schema_is_the_same() {
         include_bytes!("fixtures/flyttningar.px"),
     ];
     for file in files {
-        let inferred = tables(file);
+        let mut inferred = tables(file);
         let schemas: Vec<TableSchema> = inferred.iter().map(Table::schema).collect();
+        if inferred[0].warnings().iter().map(|one| &one.code).eq(["header-missing"]) {
+            // The schema states that there is no header, so that is no longer a guess.
+            inferred[0].set_warnings(Vec::new());
+        }
         assert_eq!(read_with(file, Hint::default(), &schemas).unwrap(), inferred);
     }
 }
