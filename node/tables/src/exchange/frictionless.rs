@@ -94,7 +94,7 @@ pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Describe
     let mut table = Described::new(object, schema);
     if is_resource {
         let paths = object.texts("path")?.unwrap_or_default();
-        table.path = paths.first().copied().unwrap_or_default().to_owned();
+        paths.first().copied().unwrap_or_default().clone_into(&mut table.path);
         table.part = object.string("innerpath")?.unwrap_or_default();
     }
     dialect::apply_encoding(object, &mut table.schema.dialect, report)?;
