@@ -21,7 +21,7 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     // Some ledgers have the sign behind. Behind a whole number it may be "since".
     let behind = text.strip_suffix('-').filter(|rest| rest.contains(decimal));
     let (sign, text) = match text.strip_prefix(MINUS).or(behind) {
-        Some(rest) => ("-", rest),
+        Some(rest) => ("-", rest.trim_start_matches([' ', '\u{a0}'])),
         None => ("", text.strip_prefix('+').unwrap_or(text)),
     };
     if !text.starts_with(|first: char| first.is_ascii_digit() || first == '.' || first == ',') {
@@ -170,6 +170,7 @@ mod tests {
             ("4,358e+02", "4.358e+02"),
             ("+3", "3"),
             ("–3", "-3"),
+            ("- 1", "-1"),
             ("1.234,50-", "-1234.50"),
             ("1,0E5", "1.0e5"),
         ] {

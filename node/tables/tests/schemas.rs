@@ -218,6 +218,19 @@ fn tables_match_by_source_and_else_by_position() {
 }
 
 #[test]
+fn a_single_schema_gives_its_layout_to_a_sheet_with_another_name() {
+    let mut schema = TableSchema::default();
+    (schema.source, schema.dialect.header_rows) = ("Nov".into(), Some(Vec::new()));
+    let schemas = [schema];
+    let is_borrowed = |table: &Table| warnings(table).contains(&"borrowed-layout -".to_owned());
+    let renamed = read_by(&workbook(&["Dec"]), &schemas);
+    assert_eq!((renamed[0].rows(), is_borrowed(&renamed[0])), (2, false));
+    let both = read_by(&workbook(&["Info", "Nov"]), &schemas);
+    let borrowed: Vec<_> = both.iter().map(|table| (table.source(), is_borrowed(table))).collect();
+    assert_eq!(borrowed, [("Nov", false), ("Info", true)]);
+}
+
+#[test]
 fn only_a_confirmed_schema_replaces_what_the_file_declares() {
     let file = include_bytes!("fixtures/flyttningar.px");
     let declared = tables(file).remove(0);

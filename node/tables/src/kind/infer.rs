@@ -304,7 +304,11 @@ impl Tally {
 
     /// Infers the type. A type that the file declares is taken if the cells fit it.
     pub(crate) fn infer(&self, heading: &Heading, clues: Clues, stated: Stated) -> Typing {
-        if let Some(typing) = heading.declared.and_then(|kind| self.fit(kind, clues, stated)) {
+        // Typed formats often hold dates and geometries in columns of strings.
+        let is_more_than_text =
+            self.numbers == 0 && (self.is_all(self.dates) || self.is_all(self.geometries));
+        let declared = heading.declared.filter(|kind| *kind != Kind::Text || !is_more_than_text);
+        if let Some(typing) = declared.and_then(|kind| self.fit(kind, clues, stated)) {
             return typing;
         }
         // Labels and identifiers that only partly look like numbers or dates are text.
@@ -433,10 +437,11 @@ impl Tally {
             Votes::All(is_comma) if is_comma == has_comma => Some(is_comma),
             Votes::All(is_comma) => {
                 // Files with decimal commas often have decimal points too, as in coordinates.
-                let may_be_thousands = has_comma || self.numbers > self.point.either;
+                let may_be_thousands =
+                    self.ungrouped == 0 && (has_comma || self.numbers > self.point.either);
                 let is_grouped = clues.table.point_groups == Votes::All(is_comma)
                     || (usual == Some(is_comma) && may_be_thousands);
-                (is_grouped && self.ungrouped == 0).then_some(is_comma)
+                is_grouped.then_some(is_comma)
             }
             Votes::None | Votes::Split => {
                 usual.filter(|usual| *usual == has_comma && !self.looks_grouped(has_comma))
@@ -531,12 +536,16 @@ mod tests {
 
     #[test]
     fn a_declared_kind_holds_if_the_cells_fit_it() {
-        let mut tally = Tally::default();
-        tally.add("1480", None, 1);
-        let declared = |declared| {
+        for (value, declared, expected) in [
+            ("1480", Kind::Code, Kind::Code),
+            ("1480", Kind::Date, Kind::Number),
+            ("20240131", Kind::Text, Kind::Text),
+            ("2024-01-31", Kind::Text, Kind::Date),
+        ] {
+            let mut tally = Tally::default();
+            tally.add(value, None, 1);
             let heading = Heading { declared: Some(declared), ..Heading::default() };
-            tally.infer(&heading, Clues::default(), Stated::default()).kind
-        };
-        assert_eq!((declared(Kind::Code), declared(Kind::Date)), (Kind::Code, Kind::Number));
+            assert_eq!(tally.infer(&heading, Clues::default(), Stated::default()).kind, expected);
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Describes a table as a schema, and applies a schema to a table.
 //!
-//! Invariants: applying a table's own schema changes nothing. A schema never changes a stored
+//! Invariants: applying a table's own schema changes no column. A schema never changes a stored
 //! value. Wherever a schema and a file differ, a `schema-misfit` warning names the difference.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
