@@ -98,7 +98,7 @@ pub struct ColumnSchema {
     /// A name for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// What the column contains. `None` keeps the description in the file; an empty text removes it.
+    /// What the column contains. `None` keeps the file's description; an empty text removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
     /// The type of its values. `None` leaves it to inference.

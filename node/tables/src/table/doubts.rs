@@ -180,7 +180,8 @@ impl Column {
             count => say(
                 format!(
                     "I kolumnen ”{name}” kan {count} celler inte läsas som {swedish}, till exempel \
-                     ”{example}”. De visas som de står, men ingår inte i jämförelser och beräkningar."
+                     ”{example}”. De visas som de står, men ingår inte i jämförelser och \
+                     beräkningar."
                 ),
                 format!(
                     "In the column “{name}”, {count} cells cannot be read as {english}, for \
