@@ -37,6 +37,24 @@ pub const INFLATED_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// The most files in a packed one that are looked at.
 pub const ENTRIES_MAX: usize = 4_096;
 
+/// The most unreadable members of an archive that are named in warnings. Others are counted, so
+/// that there is room for the warnings about the table itself.
+pub const UNREAD_MEMBERS_NAMED_MAX: usize = 10;
+
+/// The most rows of a table that is taken for notes or field descriptions. Surveys have a few
+/// hundred fields.
+pub const DOCUMENTATION_ROWS_MAX: usize = 1_000;
+
+/// The longest number format that pads a code, since it is repeated in every cell. An IBAN with
+/// spaces has 42 characters.
+pub const CODE_PATTERN_CHARS_MAX: usize = 48;
+
+/// The longest format code that is made of an OpenDocument number style. It is Excel's limit.
+pub const FORMAT_CODE_BYTES_MAX: usize = 255;
+
+/// The longest chain of cell styles that inherit a number format. Real chains have three.
+pub const STYLE_DEPTH_MAX: usize = 8;
+
 /// The most archives and documents inside each other that the privacy check opens. A workbook
 /// embedded in a document in a compressed tar archive in a zip file has five levels.
 pub const PRIVACY_DEPTH_MAX: usize = 8;

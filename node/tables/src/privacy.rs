@@ -2,12 +2,14 @@
 //!
 //! The cells of the file's tables are checked first, so that a finding can name a column and a
 //! row. A second pass covers all other text, independently of the table readers and their
-//! limits. docs/reference/privacy-check.md describes the rules.
+//! limits. If a schema may have skipped or renamed cells, the tables are also checked as they are
+//! read without it. docs/reference/privacy-check.md describes the rules.
 //!
 //! Invariants: a part of the file that was not searched is always reported, as a finding or as a
 //! warning; and no message repeats a number.
 
 mod binary;
+mod dbase;
 mod json;
 mod label;
 mod lines;
@@ -19,11 +21,13 @@ mod walk;
 
 use crate::findings::{self, Finding};
 use crate::person::candidates;
-use crate::read::Unreadable;
+use crate::read::{Hint, Unreadable, read};
+use crate::schema::Status;
 use crate::sentence::Sentence;
 use crate::table::Table;
 
-use tally::{Field, Tally};
+use report::{Log, Place};
+use tally::{Field, Hit, Judged, Tally};
 
 /// The result of the privacy check of one file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -42,7 +46,8 @@ impl PrivacyReport {
     }
 }
 
-/// Checks a file and its name. `tables` is the result of [`read`](fn@crate::read) for the file.
+/// Checks a file and its name. `tables` is the result of [`read`](fn@crate::read) or
+/// [`read_with`](crate::read_with) for the file.
 ///
 /// ```
 /// use dela_tables::{Hint, check_privacy, read};
@@ -56,12 +61,43 @@ pub fn check_privacy(
     name: &str,
     tables: &Result<Vec<Table>, Unreadable>,
 ) -> PrivacyReport {
-    let (in_tables, cells) = findings::in_tables(tables.as_deref().unwrap_or_default());
-    let mut log = walk::search(bytes, name, &cells);
+    let given = tables.as_deref().unwrap_or_default();
+    let (mut in_tables, cells) = findings::in_tables(given);
+    let mut log = walk::search(bytes, name, given, &cells);
+    if given.iter().any(may_differ_from_inference) {
+        let inferred = read(bytes, Hint { name: Some(name), media_type: None });
+        add_missed(&inferred.unwrap_or_default(), &cells, &mut in_tables, &mut log);
+    }
     if let Err(Unreadable(refusal)) = tables {
         log.add_refusal(refusal);
     }
     log.into_report(in_tables)
+}
+
+/// Returns whether a schema may have left rows out of a table or changed its column names.
+fn may_differ_from_inference(table: &Table) -> bool {
+    let dialect = &table.dialect;
+    table.status == Status::Confirmed
+        || dialect.header_rows.as_ref().is_some_and(|rows| *rows != [1])
+        || dialect.unit_row.is_some()
+        || dialect.first_row.is_some_and(|row| row > 2)
+        || dialect.footer_rows.is_some_and(|rows| rows > 0)
+}
+
+/// Reports the hidden content and the numbers that only the inferred tables reveal. A column's
+/// name can be the only evidence that its values are identity numbers.
+fn add_missed(inferred: &[Table], cells: &Judged, findings: &mut Vec<Finding>, log: &mut Log) {
+    let (found, judged) = findings::in_tables(inferred);
+    for finding in found.into_iter().filter(|finding| finding.column.is_none()) {
+        if findings.iter().all(|known| known.message != finding.message) {
+            findings.push(Finding { table: 0, ..finding });
+        }
+    }
+    let missed = judged.reported().iter().filter(|number| {
+        cells.reported().binary_search(number).is_err() && !log.has_reported(**number)
+    });
+    let missed = missed.map(|number| Hit { number: *number, position: 0 }).collect();
+    log.add_numbers(&Place::default(), missed, None);
 }
 
 /// Returns whether a text, such as a description or a name, has a personal identity number.

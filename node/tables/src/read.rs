@@ -6,6 +6,7 @@
 mod archive;
 mod cube;
 pub(crate) mod delimited;
+mod documentation;
 mod footnotes;
 mod geometry;
 pub(crate) mod json;

@@ -3,17 +3,18 @@
 use dela_tables::Hidden;
 
 use crate::privacy::{messages, report};
+use crate::workbooks::writer;
 use crate::{shown, tables};
 
-fn record(form: u16, body: &[u8]) -> Vec<u8> {
+pub(crate) fn record(form: u16, body: &[u8]) -> Vec<u8> {
     [&form.to_le_bytes(), &u16::try_from(body.len()).unwrap().to_le_bytes(), body].concat()
 }
 
-fn words(values: &[u16]) -> Vec<u8> {
+pub(crate) fn words(values: &[u16]) -> Vec<u8> {
     values.iter().flat_map(|value| value.to_le_bytes()).collect()
 }
 
-fn substream(kind: u16, records: &[Vec<u8>]) -> Vec<u8> {
+pub(crate) fn substream(kind: u16, records: &[Vec<u8>]) -> Vec<u8> {
     [record(0x0809, &words(&[0x0600, kind])), records.concat(), record(0x000a, &[])].concat()
 }
 
@@ -94,4 +95,15 @@ fn encryption_and_truncation_are_findings_and_images_are_warnings() {
     assert!(messages(&xls(&[], &[cells()])[..1650], "a.xls")[0].contains("damaged"));
     let with_image = report(&xls(&[record(0x00eb, b"\x1f\0\x01\xf0")], &[cells()]), "a.xls");
     assert_eq!((with_image.findings.len(), with_image.warnings.len()), (0, 1));
+}
+
+#[test]
+fn a_truncated_file_gives_its_first_rows_and_is_still_searched() {
+    let values = ["Text", "Provby", "19121212-1212"].into_iter().chain(["Exempelby"; 500]);
+    let whole = writer::xls(&[("Blad1", values.map(|value| vec![writer::text(value)]).collect())]);
+    let cut = &whole[..whole.len() - 4_096];
+    let table = &tables(cut)[0];
+    assert_eq!(table.columns()[0].value(0), "Provby");
+    assert!(table.warnings().iter().any(|warning| warning.code == "sheet-cut-off"));
+    assert!(messages(cut, "a.xls")[0].contains("column “Text”"));
 }

@@ -4,9 +4,11 @@
 
 use std::io::Write as _;
 
-use dela_tables::{Hint, PrivacyReport, check_privacy, has_identity_number, read};
+use dela_tables::{Hint, PrivacyReport, check_privacy, has_identity_number, read, read_with};
 use oorandom::Rand64;
 
+use crate::archives::{packed_vectors, parquet, shapefile};
+use crate::workbooks::writer::{text, workbooks};
 use crate::workbooks::{packed, workbook};
 use crate::{shown, tables};
 
@@ -58,7 +60,7 @@ fn column(name: &str, values: &[String]) -> String {
     format!("Ort;{name};Belopp\n{}", map(values, |value| format!("Provby;{value};5\n")).concat())
 }
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     encoder.write_all(bytes).unwrap();
     encoder.finish().unwrap()
@@ -332,5 +334,70 @@ fn a_format_that_cannot_be_checked_is_a_warning() {
         let PrivacyReport { findings, warnings, .. } = report(&file, "a.bin");
         assert!(findings.is_empty(), "{findings:?}");
         assert!(matches!(&warnings[..], [only] if only.english.contains(expected)), "{warnings:?}");
+    }
+}
+
+#[test]
+fn parquet_json_stat_and_shapefiles_are_fully_checked() {
+    let json_stat = |label: &str| {
+        format!(
+            r#"{{"version":"2.0","class":"dataset","id":["a"],"size":[2],"value":[1,2],
+            "dimension":{{"a":{{"category":{{"index":["x","y"],"label":{{"x":"{label}"}}}}}}}}}}"#
+        )
+    };
+    let files = |value: &str| {
+        let table = parquet(&["Provby", value]);
+        let shapes = packed_vectors(&shapefile(value));
+        [
+            ("a.parquet.gz", gzip(&table)),
+            ("a.zip", packed(&[("a.parquet", &table)])),
+            ("a.tar", tar("a.parquet", &table)),
+            ("a.parquet", table),
+            ("a.json", json_stat(value).into_bytes()),
+            ("a.dbf", shapefile(value)[2].1.clone()),
+            ("b.tar", tar("a.zip", &shapes)),
+            ("b.zip", shapes),
+        ]
+    };
+    for (name, file) in files("Exempelby") {
+        assert_eq!(report(&file, name), PrivacyReport::default(), "{name}");
+    }
+    for (name, file) in files(NUMBER) {
+        assert_finding(&file, name, "personal identity number");
+        assert_eq!(report(&file, name).warnings, [], "{name}");
+    }
+    let cut = report(&parquet(&["Provby"])[..40], "a.parquet");
+    assert_eq!(cut.warnings.len(), 1, "{cut:?}");
+}
+
+#[test]
+fn deleted_records_of_a_shapefile_are_searched() {
+    let mut members = shapefile(NUMBER);
+    let dbase = &mut members[2].1;
+    let value = dbase.windows(4).position(|four| four == b"1912").unwrap();
+    dbase[value - 1] = b'*';
+    assert_finding(packed_vectors(&members), "a.zip", "“k/BAD.DBF”");
+}
+
+#[test]
+fn rows_that_a_schema_skips_are_still_checked() {
+    // Only the heading shows that nine digits are an identity number.
+    for value in [NUMBER, "101011237"] {
+        let lines = [["Personnummer", "Ort"], [value, "Provby"], ["-", "Ängsby"], [value, "Åby"]];
+        let rows = lines.iter().map(|cells| cells.map(text).to_vec()).collect();
+        let csv = lines.map(|cells| cells.join(";")).join("\n").into_bytes();
+        for (name, file) in workbooks(&[("Blad1", rows)]).into_iter().chain([("csv", csv)]) {
+            let mut schema = tables(&file)[0].schema();
+            schema.columns.clear();
+            schema.dialect.header_rows = Some(vec![1]);
+            (schema.dialect.first_row, schema.dialect.footer_rows) = (Some(3), Some(1));
+            let tables = read_with(&file, Hint::default(), &[schema]);
+            assert_eq!(shown(&tables.as_ref().unwrap()[0])[2..], ["-|Ängsby"], "{name}");
+            let found = check_privacy(&file, name, &tables).findings;
+            assert!(
+                matches!(&found[..], [only] if only.message.english.contains("1 personal")),
+                "{name}, {value}: {found:?}"
+            );
+        }
     }
 }

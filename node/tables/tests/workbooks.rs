@@ -1,5 +1,8 @@
 //! Tests with workbooks from various programs, and with zip bombs.
 
+mod meaning;
+pub(crate) mod writer;
+
 use std::fmt::Write as _;
 use std::io::Write as _;
 
@@ -101,7 +104,7 @@ pub(crate) fn workbook(sheet: &[u8]) -> Vec<u8> {
 /// Returns a workbook with something before its list of sheets, and some shared texts.
 fn workbook_with(before: &str, texts: &str, sheet: &[u8]) -> Vec<u8> {
     let book = format!(
-        r#"<workbook>{before}<sheets><sheet name="Blad1" sheetId="1" r:id="rId1"/></sheets></workbook>"#
+        r#"<workbook>{before}<sheets><sheet name="Blad1" sheetId="1" r:id="rId1"/><sheet name="Module1" r:id=""/></sheets></workbook>"#
     );
     packed(&[
         ("xl/workbook.xml", book.as_bytes()),
@@ -258,7 +261,7 @@ fn tables_packed_together_are_read_one_by_one() {
     let titles: Vec<String> = tables(&file).iter().map(|table| shown(table)[0].clone()).collect();
     assert_eq!(titles, ["routes.txt", "stops.txt"]);
     let refusal = read(&packed(&[("a.shp", b"x")]), Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("Shapefile"), "{refusal}");
+    assert!(refusal.to_string().contains("“a.shp”"), "{refusal}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Searches the readable strings in binary data.
 //!
-//! This covers the records of an xls file. In formats that are not understood, such as dBASE,
-//! SQLite and doc, it finds the numbers that are stored as uncompressed text.
+//! This covers the records of an xls file. In formats that are not understood, such as SQLite and
+//! doc, it finds the numbers that are stored as uncompressed text.
 
 use encoding_rs::{UTF_16LE, WINDOWS_1252};
 

@@ -2,6 +2,8 @@
 //!
 //! Invariant: every name in a message is masked, and the number of messages is bounded.
 
+use std::collections::BTreeSet;
+
 use super::tally::Hit;
 use super::{PrivacyReport, mask_identity_numbers};
 use crate::findings::Finding;
@@ -131,6 +133,8 @@ pub(super) struct Log {
     /// How many findings did not fit.
     omitted: usize,
     has_gap: bool,
+    /// The identity numbers that have been reported.
+    numbers: BTreeSet<u64>,
     /// The first paths of files in an unsupported format, and how many there are.
     unsupported: Vec<String>,
     unsupported_count: usize,
@@ -164,6 +168,7 @@ impl Log {
         hits.sort_unstable_by_key(|hit| hit.number);
         hits.dedup_by_key(|hit| hit.number);
         let count = hits.len();
+        self.numbers.extend(hits.iter().map(|hit| hit.number));
         let location = match (&place.section, text) {
             (Some(section), _) => {
                 say(format!(" i {}", section.swedish), format!(" in {}", section.english))
@@ -189,6 +194,10 @@ impl Log {
                 "Delete the numbers. They can also be in headings, footnotes and hidden parts.",
             ),
         ));
+    }
+
+    pub(super) fn has_reported(&self, number: u64) -> bool {
+        self.numbers.contains(&number)
     }
 
     pub(super) fn add_gap(&mut self, place: &Place, gap: Gap) {

@@ -70,6 +70,11 @@ impl Judged {
         Self { reported, seen }
     }
 
+    /// Returns the identity numbers, sorted.
+    pub(super) fn reported(&self) -> &[u64] {
+        &self.reported
+    }
+
     fn key(candidate: &Candidate) -> u64 {
         candidate.number * 2 + u64::from(candidate.spelling == Spelling::Distinctive)
     }

@@ -5,15 +5,17 @@
 
 use flate2::bufread::GzDecoder;
 
+use super::dbase::DbaseFile;
 use super::markup::Dialect;
 use super::report::{Gap, Log, Place};
 use super::tally::{Field, Judged, Tally};
 use super::{binary, has_identity_number, json, lines, markup, tar};
-use crate::limits::{PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
+use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
 use crate::read::workbook::xls::{self, Content};
-use crate::read::zip::{Room, Zip};
-use crate::read::{is_markup, may_be_table, text};
+use crate::read::zip::{Room, Zip, place};
+use crate::read::{Hint, is_markup, may_be_table, read, text};
 use crate::sentence::beginning;
+use crate::table::Table;
 
 /// The signatures of images and PDF, whose first bytes can pass for text.
 const OPAQUE: [&[u8]; 5] = [b"%PDF-", b"\x89PNG", b"\xff\xd8\xff", b"GIF87a", b"GIF89a"];
@@ -28,13 +30,18 @@ const CHECKABLE: [&str; 20] = [
 ];
 
 /// The parts by which an Office Open XML package is recognised.
-const OFFICE_PARTS: [&str; 4] =
-    ["[Content_Types].xml", "xl/workbook.xml", "word/document.xml", "ppt/presentation.xml"];
+const OFFICE_PARTS: [&str; 5] = [
+    "[Content_Types].xml",
+    "_rels/.rels",
+    "xl/workbook.xml",
+    "word/document.xml",
+    "ppt/presentation.xml",
+];
 
-/// Searches a file and its name. `cells` are the numbers that were judged in its tables.
-pub(super) fn search(bytes: &[u8], name: &str, cells: &Judged) -> Log {
+/// Searches a file and its name. `cells` are the numbers that were judged in its `tables`.
+pub(super) fn search(bytes: &[u8], name: &str, tables: &[Table], cells: &Judged) -> Log {
     let room = Room::of(bytes.len());
-    let mut walk = Walk { room: &room, cells, parts: 0, log: Log::default() };
+    let mut walk = Walk { room: &room, tables, cells, parts: 0, log: Log::default() };
     if has_identity_number(name) {
         walk.log.add_file_name();
     }
@@ -86,6 +93,7 @@ impl Part<'_> {
 
 struct Walk<'a> {
     room: &'a Room,
+    tables: &'a [Table],
     cells: &'a Judged,
     parts: usize,
     log: Log,
@@ -111,8 +119,15 @@ impl<'a> Walk<'a> {
             [0x1f, 0x8b, ..] => Some(Self::gzip),
             [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
             _ if tar::is_tar(bytes) => Some(Self::tar),
+            _ if bytes.starts_with(b"PAR1") && bytes.ends_with(b"PAR1") => {
+                return self.parquet(bytes, part);
+            }
+            _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
             _ => None,
         };
+        if let Some(file) = DbaseFile::parse(bytes).filter(|_| container.is_none()) {
+            return self.dbase(&file, part);
+        }
         match container {
             Some(_) if part.depth >= PRIVACY_DEPTH_MAX => {
                 self.log.add_gap(&part.place, Gap::TooDeep);
@@ -168,6 +183,46 @@ impl<'a> Walk<'a> {
         }
     }
 
+    fn dbase(&mut self, file: &DbaseFile<'_>, part: &Part<'_>) {
+        let mut tally = self.tally(part);
+        file.search(&mut tally);
+        self.log.add_numbers(&part.place, tally.finish(), None);
+        if !file.is_text() {
+            self.log.add_unsupported(&part.place);
+        }
+    }
+
+    /// Searches the cells of a Parquet file, which are compressed, and the text in its footer.
+    fn parquet(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let own;
+        let tables = if part.depth == 0 && !self.tables.is_empty() {
+            self.tables
+        } else {
+            own = read(bytes, Hint::default()).unwrap_or_default();
+            &own
+        };
+        let [table] = tables else { return self.unknown(bytes, part) };
+        let mut tally = self.tally(part);
+        for (index, column) in table.columns().iter().enumerate() {
+            let field = Field { name: column.name(), index, is_technical: false };
+            column.different().for_each(|value| tally.add(value, field, 0));
+        }
+        // The file ends with the footer, its length in four bytes, and the signature.
+        let end = bytes.len().saturating_sub(8);
+        let start = end.saturating_sub(place::<4>(bytes, end).unwrap_or(end));
+        let footer = bytes.get(start..end).unwrap_or_default();
+        binary::search(footer, Field { is_technical: true, ..Field::default() }, &mut tally);
+        self.log.add_numbers(&part.place, tally.finish(), None);
+        // The reader writes binary values in hexadecimal, which hides any text in them.
+        let is_binary = |value: &str| value.len() >= 20 && value.starts_with("0x");
+        if table.columns().iter().any(|column| column.different().any(is_binary)) {
+            self.log.add_unsupported(&part.place);
+        }
+        if !table.is_whole() || table.columns().len() >= COLUMNS_MAX {
+            self.log.add_gap(&part.place, Gap::TooLarge);
+        }
+    }
+
     /// Searches bytes that were unpacked, even if unpacking stopped early.
     fn unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &Part<'_>) {
         if !is_whole {
@@ -201,7 +256,7 @@ impl<'a> Walk<'a> {
         } else {
             (zip.has("content.xml") && zip.has("mimetype")).then_some(Dialect::OpenDocument)
         };
-        if zip.has_locked {
+        if zip.names().any(|name| zip.is_locked(name)) {
             self.log.add_gap(&part.place, Gap::Locked);
         }
         if zip.is_cut {
@@ -212,7 +267,7 @@ impl<'a> Walk<'a> {
             names.add(name, Field::default(), 0);
         }
         self.log.add_numbers(&part.place.names(), names.finish(), None);
-        for name in zip.names() {
+        for name in zip.names().filter(|name| !zip.is_locked(name)) {
             if !self.admit() {
                 return;
             }
@@ -272,6 +327,15 @@ impl<'a> Walk<'a> {
         if !is_understood {
             self.log.add_unsupported(&part.place);
         }
+    }
+}
+
+/// Returns whether a file holds the coordinates of a shapefile or an index of them, and no text.
+fn is_geometry(bytes: &[u8], name: &str) -> bool {
+    match &*name.rsplit_once('.').unwrap_or_default().1.to_ascii_lowercase() {
+        "shp" | "shx" | "sbn" | "sbx" => matches!(bytes, [0, 0, 0x27, 0x0a | 0x0d, ..]),
+        "qix" => bytes.starts_with(b"SQT"),
+        _ => false,
     }
 }
 

@@ -1,86 +1,258 @@
 //! Reads zip archives: a workbook, or several files with tables.
+//!
+//! Invariant: a member that is named like a data file gives tables or a warning, unless it is
+//! documentation. Tables come in the natural order of their members' names, with data first.
 
-use super::zip::{self, Room};
-use super::{Hint, as_other, file, workbook};
-use crate::limits::TABLES_MAX;
+use std::collections::BTreeSet;
+
+use super::documentation::{has_documentation_name, is_accompanying, is_delimited, put_data_first};
+use super::zip::{self, Room, Zip};
+use super::{Hint, as_other, file, shape, text, workbook};
+use crate::kind::Kind;
+use crate::limits::{ENTRIES_MAX, SAMPLE_BYTES, TABLES_MAX, UNREAD_MEMBERS_NAMED_MAX};
+use crate::order;
 use crate::schema::Dialects;
-use crate::sentence::{Refusal, say};
+use crate::sentence::{Refusal, Sentence, excerpt, say};
 use crate::table::Table;
+use crate::warning::Warning;
 
-/// Reads a file that has others in it: a workbook, or tables packed together.
+/// The extensions of members that are read, also if `.gz` follows.
+const READ: [&str; 16] = [
+    "csv", "tsv", "tab", "skv", "txt", "px", "json", "geojson", "jsonl", "ndjson", "xlsx", "xlsm",
+    "xls", "ods", "parquet", "shp",
+];
+
+/// The extensions of data files that are not read in an archive.
+const NOT_READ: [&str; 11] =
+    ["zip", "7z", "rar", "tar", "tgz", "xlsb", "dbf", "gpkg", "sqlite", "mdb", "accdb"];
+
+/// Reads a zip file. Inside another archive, only a workbook is read.
 pub(super) fn read(
     bytes: &[u8],
     was_packed: bool,
     room: &Room,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
-    let zip = zip::Zip::open(bytes, room).ok_or_else(|| {
+    let zip = Zip::open(bytes, room).ok_or_else(|| {
         Refusal::with_hint(
             say("Filen är packad, men skadad.", "the compressed file is damaged"),
             say("Skapa eller ladda upp den på nytt.", "create or upload the file again"),
         )
     })?;
-    if zip.has("xl/workbook.xml") {
-        return workbook::xlsx::read(&zip, dialects);
+    if let Some(path) = workbook::xlsx::find_workbook(&zip) {
+        return workbook::xlsx::read(&zip, &path, dialects);
     }
-    if zip.has("content.xml") {
+    if zip.has("content.xml") && (zip.has("mimetype") || !zip.names().any(may_be_table)) {
         return workbook::ods::read(&zip, dialects);
     }
-    if was_packed {
-        return Err(no_tables_inside(&zip));
-    }
-    let (mut tables, mut refusal) = (Vec::new(), None);
-    for name in zip.names().filter(|name| may_be_table(name)) {
-        let short = name.rsplit('/').next().unwrap_or(name);
-        let hint = Hint { name: Some(short), media_type: None };
-        match zip
-            .read(name)
-            .and_then(|bytes| file(&bytes, hint, true, room, &dialects.within(name)))
-        {
-            Ok(found) => tables.extend(found.into_iter().map(|table| table.within(name))),
-            Err(why) => refusal = refusal.or(Some(why)),
-        }
-        if tables.len() >= TABLES_MAX {
-            break;
-        }
-    }
-    match refusal {
-        _ if !tables.is_empty() => Ok(tables),
-        Some(refusal) => Err(refusal),
-        None => Err(no_tables_inside(&zip)),
+    match other_document(&zip) {
+        Some(message) => Err(Refusal::with_hint(message, as_other())),
+        None if was_packed => Err(unsupported()),
+        None => Archive { zip: &zip, room, dialects }.read(),
     }
 }
 
-/// Returns whether a file in a packed one is read.
+/// Returns whether a member of an archive is read as a table, or as a part of one.
 pub(crate) fn may_be_table(name: &str) -> bool {
-    const ENDS: [&str; 12] =
-        ["csv", "tsv", "tab", "txt", "px", "json", "geojson", "xlsx", "xlsm", "xls", "ods", "skv"];
-    let name = name.to_ascii_lowercase();
-    let extension = name.rsplit('.').next().unwrap_or_default();
-    ENDS.contains(&extension) && !name.contains("__macosx") && !name.contains("readme")
+    let extension = extension(name);
+    (READ.contains(&&*extension) || extension == "dbf") && !is_housekeeping(name)
 }
 
-fn no_tables_inside(zip: &zip::Zip<'_>) -> Refusal {
-    let has = |end: &str| zip.names().any(|name| name.to_ascii_lowercase().ends_with(end));
-    let message = if has(".shp") {
-        say(
-            "Filen är kartdata i formatet Shapefile, som inte kan visas som tabell.",
-            "the file is a Shapefile, which cannot be shown as a table",
-        )
-    } else if has("workbook.bin") {
-        say(
+/// Returns the extension in lower case, ignoring a final `.gz`.
+fn extension(name: &str) -> String {
+    let name = name.to_ascii_lowercase();
+    let name = name.strip_suffix(".gz").unwrap_or(&name);
+    name.rsplit_once('.').unwrap_or_default().1.to_owned()
+}
+
+fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// Returns whether a member is a resource fork of macOS or a lock file of Excel.
+fn is_housekeeping(path: &str) -> bool {
+    let name = file_name(path);
+    path.contains("__MACOSX/") || name.starts_with("._") || name.starts_with("~$")
+}
+
+/// Returns the name of the member that differs from `name` only in its extension.
+fn sibling(name: &str, extension: &str) -> String {
+    format!("{}.{extension}", name.rsplit_once('.').map_or(name, |(stem, _)| stem))
+}
+
+/// What a member contains.
+enum Member {
+    Data(Vec<Table>),
+    /// Tables that accompany the data, or that may be prose.
+    Secondary(Vec<Table>),
+    Prose,
+}
+
+struct Archive<'a> {
+    zip: &'a Zip<'a>,
+    room: &'a Room,
+    dialects: &'a Dialects,
+}
+
+impl Archive<'_> {
+    fn read(&self) -> Result<Vec<Table>, Refusal> {
+        let (mut tables, mut secondary, mut unread) = (Vec::new(), Vec::new(), Vec::new());
+        let mut is_cut = self.zip.is_cut;
+        for name in self.data_files() {
+            if tables.len() + secondary.len() >= TABLES_MAX {
+                is_cut = true;
+                break;
+            }
+            let within = |found: Vec<Table>| found.into_iter().map(|table| table.within(name));
+            match self.member(name) {
+                Ok(Member::Data(found)) => tables.extend(within(found)),
+                Ok(Member::Secondary(found)) => secondary.extend(within(found)),
+                Ok(Member::Prose) => {}
+                Err(_) if is_accompanying(name) && !self.zip.is_locked(name) => {}
+                Err(refusal) => unread.push((name, refusal)),
+            }
+        }
+        put_data_first(&mut tables);
+        tables.extend(secondary);
+        is_cut |= tables.len() > TABLES_MAX;
+        tables.truncate(TABLES_MAX);
+        // A member can have the same path as a sheet of another member.
+        let mut sources = BTreeSet::new();
+        for table in &mut tables {
+            table.source = workbook::unique_source(&table.source, &sources);
+            sources.insert(table.source.clone());
+        }
+        let Some(first) = tables.first_mut() else {
+            return Err(unread.into_iter().next().map_or_else(no_table, named_refusal));
+        };
+        report_unread(first, &unread);
+        if is_cut {
+            first.warn(too_many());
+        }
+        Ok(tables)
+    }
+
+    /// Returns the names of the members that may hold data, in natural order.
+    fn data_files(&self) -> Vec<&str> {
+        let is_data = |name: &&str| match &*extension(name) {
+            _ if is_housekeeping(name) => false,
+            "dbf" => !self.zip.has(&sibling(name, "shp")),
+            other => READ.contains(&other) || NOT_READ.contains(&other),
+        };
+        let mut names: Vec<&str> = self.zip.names().filter(is_data).collect();
+        names.sort_by(|a, b| order::compare(a, b));
+        names
+    }
+
+    fn member(&self, name: &str) -> Result<Member, Refusal> {
+        let extension = extension(name);
+        if !READ.contains(&&*extension) {
+            return Err(unsupported());
+        }
+        let mut bytes = self.zip.read(name)?;
+        if bytes.starts_with(b"\x1f\x8b") {
+            bytes = self.room.unpack(&bytes)?;
+        }
+        if extension == "shp" {
+            return Ok(Member::Data(vec![self.shapefile(name, &bytes)?]));
+        }
+        let hint = Hint { name: Some(file_name(name)), media_type: None };
+        let tables = file(&bytes, hint, true, self.room, &self.dialects.within(name));
+        if extension == "txt" && is_prose(&bytes, tables.as_deref().unwrap_or_default()) {
+            return Ok(match tables {
+                Ok(tables) if !has_documentation_name(name) => Member::Secondary(tables),
+                Err(refusal) if !has_documentation_name(name) => return Err(refusal),
+                _ => Member::Prose,
+            });
+        }
+        tables.map(if is_accompanying(name) { Member::Secondary } else { Member::Data })
+    }
+
+    fn shapefile(&self, name: &str, shapes: &[u8]) -> Result<Table, Refusal> {
+        let [dbf, prj, cpg] = ["dbf", "prj", "cpg"].map(|extension| {
+            let name = sibling(name, extension);
+            self.zip.has(&name).then(|| self.zip.read(&name)).transpose()
+        });
+        shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), cpg?.as_deref())
+    }
+}
+
+/// Returns whether a text file has neither regular delimiters nor a column of numbers or dates.
+fn is_prose(bytes: &[u8], tables: &[Table]) -> bool {
+    let mut columns = tables.iter().flat_map(Table::columns);
+    columns.all(|column| column.kind() == Kind::Text)
+        && text::decode(bytes.get(..SAMPLE_BYTES).unwrap_or(bytes))
+            .is_none_or(|decoded| !is_delimited(&decoded.text))
+}
+
+fn report_unread(table: &mut Table, unread: &[(&str, Refusal)]) {
+    for (name, refusal) in unread.iter().take(UNREAD_MEMBERS_NAMED_MAX) {
+        let (name, Sentence { swedish, english }) = (excerpt(name), &refusal.message);
+        let message = say(
+            format!("Filen ”{name}” i arkivet kunde inte läsas. {swedish}"),
+            format!("The archived file “{name}” could not be read: {english}."),
+        );
+        table.warn(Warning::new("member-unreadable", message));
+    }
+    if let more @ 1.. = unread.len().saturating_sub(UNREAD_MEMBERS_NAMED_MAX) {
+        let message = say(
+            format!("Ytterligare filer i arkivet som inte kunde läsas: {more}."),
+            format!("Further archived files that could not be read: {more}."),
+        );
+        table.warn(Warning::new("member-unreadable", message));
+    }
+}
+
+/// Adds the name of a member to its refusal, except to those that the privacy check recognises.
+fn named_refusal((name, refusal): (&str, Refusal)) -> Refusal {
+    if refusal == workbook::all_hidden() || refusal == zip::broken() {
+        return refusal;
+    }
+    let (name, Sentence { swedish, english }) = (excerpt(name), refusal.message);
+    let message = say(
+        format!("Filen ”{name}” i arkivet kunde inte läsas. {swedish}"),
+        format!("the archived file “{name}” could not be read: {english}"),
+    );
+    Refusal { message, hint: refusal.hint }
+}
+
+fn too_many() -> Warning {
+    let message = say(
+        format!(
+            "Hela arkivet lästes inte: högst {ENTRIES_MAX} filer och {TABLES_MAX} tabeller läses."
+        ),
+        format!(
+            "The archive was not read in full: at most {ENTRIES_MAX} files and {TABLES_MAX} \
+             tables are read."
+        ),
+    );
+    Warning::new("tables-left-out", message)
+}
+
+fn no_table() -> Refusal {
+    let message =
+        say("Den packade filen innehåller ingen tabell.", "the archive contains no table");
+    Refusal::with_hint(message, as_other())
+}
+
+fn unsupported() -> Refusal {
+    let message = say(
+        "Formatet läses inte inuti ett arkiv.",
+        "this format is not supported inside an archive",
+    );
+    Refusal::with_hint(message, as_other())
+}
+
+/// Recognises zip files that are office documents without readable tables.
+fn other_document(zip: &Zip<'_>) -> Option<Sentence> {
+    if zip.has("xl/workbook.bin") {
+        Some(say(
             "Filen är en arbetsbok i det binära formatet xlsb, som inte kan läsas här.",
             "the file is a binary workbook (xlsb), which is not supported",
-        )
-    } else if has("word/document.xml") || has("ppt/presentation.xml") {
-        say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table")
-    } else if zip.has_locked {
-        say(
-            "Den packade filen är skyddad med lösenord, eller packad på ett ovanligt sätt.",
-            "the archive is protected by a password or uses an unsupported compression method",
-        )
+        ))
+    } else if zip.has("word/document.xml") || zip.has("ppt/presentation.xml") {
+        Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
     } else {
-        say("Den packade filen innehåller ingen tabell.", "the archive contains no table")
-    };
-    Refusal::with_hint(message, as_other())
+        None
+    }
 }

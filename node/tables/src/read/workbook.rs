@@ -5,27 +5,60 @@
 //! people share it unknowingly. A value is the one that the sheet displays, so 164 with the format
 //! `0000` is `0164`.
 //!
-//! We have our own parsers because no library reports hidden rows, hidden columns and comments.
+//! docs/decisions/0019-table-readers.md explains why we have our own parsers.
 
 pub(crate) mod format;
 pub(crate) mod ods;
 pub(crate) mod page;
+mod scaling;
 pub(crate) mod xls;
 pub(crate) mod xlsx;
 pub(crate) mod xml;
 
 use core::ops::RangeInclusive;
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::io::BufReader;
 
 use quick_xml::events::BytesStart;
 
 use crate::grid::{Grid, Left};
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
+use crate::read::documentation::put_data_first;
 use crate::read::layout::{self, Surroundings};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
 use crate::sentence::{Refusal, say};
 use crate::table::{Hidden, Table};
+use crate::warning::Warning;
+
+use format::Format;
+use scaling::ScaledCells;
+
+/// A cell with a value.
+#[derive(Debug)]
+struct Cell<'a> {
+    column: usize,
+    text: Cow<'a, str>,
+    /// Whether the workbook stores text, so that its decimal mark is unknown.
+    is_text: bool,
+}
+
+/// Returns whether a text has a point or a comma between digits, as `1,250` and `1.200` do.
+/// Headings such as `2024` and footnotes such as `1. Preliminary` cast no doubt on a column.
+fn has_number_mark(text: &str) -> bool {
+    text.as_bytes().windows(3).any(|it| matches!(it, [b'0'..=b'9', b'.' | b',', b'0'..=b'9']))
+}
+
+/// Returns `name`, with a number added if it is the source of another table.
+pub(super) fn unique_source(name: &str, taken: &BTreeSet<String>) -> String {
+    let numbered = (2..taken.len() + 2).map(|number| match name {
+        "" => number.to_string(),
+        name => format!("{name} ({number})"),
+    });
+    let mut candidates = core::iter::once(name.to_owned()).chain(numbered);
+    candidates.find(|candidate| !taken.contains(candidate)).unwrap_or_default()
+}
 
 /// Cells that are shown as one: their rows, and the first of their columns.
 #[derive(Debug, Clone)]
@@ -49,6 +82,7 @@ struct Sheet {
     uncomputed: usize,
     /// Whether the file ended before the sheet did.
     is_broken_off: bool,
+    scaled: ScaledCells,
 }
 
 impl Sheet {
@@ -63,24 +97,35 @@ impl Sheet {
             comments: 0,
             uncomputed: 0,
             is_broken_off: false,
+            scaled: ScaledCells::default(),
         }
     }
 
     /// Adds a row with its number in the sheet. Returns whether there is room for more.
-    fn add<'a>(
-        &mut self,
-        row: usize,
-        is_hidden: bool,
-        cells: impl Iterator<Item = (usize, &'a str)>,
-    ) -> bool {
+    fn add(&mut self, row: usize, is_hidden: bool, cells: &[Cell<'_>]) -> bool {
         self.grid.skip_to(row);
         let before = self.grid.rows;
-        let has_room = self.grid.add(cells);
+        let has_room = self.grid.add(cells.iter().map(|cell| (cell.column, &*cell.text)));
         if self.grid.rows > before {
             self.places.push(row);
             self.hidden_rows += usize::from(is_hidden);
+            for cell in cells.iter().filter(|cell| cell.is_text && has_number_mark(&cell.text)) {
+                self.grid.mark_text(cell.column, &cell.text);
+            }
         }
         has_room
+    }
+
+    /// Returns a numeric cell as its format shows it.
+    fn number_cell(
+        &mut self,
+        (row, column): (usize, usize),
+        number: &str,
+        format: &Format,
+        from_1904: bool,
+    ) -> Cell<'static> {
+        self.scaled.count(format, row, column);
+        Cell { column, text: format.show(number, from_1904).into(), is_text: false }
     }
 
     /// Notes that columns are not shown. There are no more ranges than columns, but in files
@@ -103,17 +148,18 @@ impl Sheet {
         }
     }
 
-    fn table(self, dialects: &Dialects) -> Option<Table> {
+    fn table(self, source: String, dialects: &Dialects) -> Option<Table> {
         let is_shown =
             |column: &usize| !self.hidden_columns.iter().any(|hidden| hidden.contains(column));
         let drafts = self.grid.drafts.iter().enumerate();
         let used = drafts.filter(|(_, draft)| !draft.codes.is_empty()).map(|(column, _)| column);
         let hidden_columns = used.filter(|column| !is_shown(column)).count();
-        let dialect = dialects.of(&self.name);
-        let name = Some(self.name.clone()).filter(|name| !name.is_empty());
+        let dialect = dialects.of(&source);
+        let name = Some(self.name).filter(|name| !name.is_empty());
         let around = Surroundings { name, dialect, ..Surroundings::default() };
         let mut table = layout::table(self.grid, around)?;
-        table.source = self.name;
+        table.source = source;
+        self.scaled.report(&mut table);
         for (count, hidden) in [
             (self.hidden_rows, Hidden::Rows(self.hidden_rows)),
             (hidden_columns, Hidden::Columns(hidden_columns)),
@@ -124,15 +170,16 @@ impl Sheet {
             }
         }
         if self.is_broken_off {
-            table.note(say(
+            let message = say(
                 "Filen slutar mitt i bladet: den är skadad eller avkortad, och rader kan saknas.",
                 "The file ends in the middle of the sheet: it is damaged or was cut off, and rows \
                  may be missing.",
-            ));
+            );
+            table.warn(Warning::new("sheet-cut-off", message));
         }
         if self.uncomputed > 0 {
             let count = self.uncomputed;
-            table.note(say(
+            let message = say(
                 format!(
                     "{count} celler har formler utan resultat, och är tomma här. Öppna arbetsboken \
                      i ett kalkylprogram, spara den och dela den igen."
@@ -141,7 +188,8 @@ impl Sheet {
                     "{count} cells have formulas without a result, and are empty here. Open the \
                      workbook in a spreadsheet program, save it and share it again."
                 ),
-            ));
+            );
+            table.warn(Warning::new("formulas-without-result", message));
         }
         Some(table)
     }
@@ -151,6 +199,7 @@ impl Sheet {
 #[derive(Debug, Default)]
 struct Sheets {
     tables: Vec<Table>,
+    sources: BTreeSet<String>,
     /// The names of those that are not shown.
     hidden: Vec<String>,
     /// How many were left out: there are too many, or they are too large.
@@ -177,22 +226,28 @@ impl Sheets {
         if self.tables.len() == TABLES_MAX || (sheet.grid.is_cut && sheet.grid.rows == 0) {
             self.left_out += 1;
         } else {
-            self.tables.extend(sheet.table(&self.dialects));
+            let source = unique_source(&sheet.name, &self.sources);
+            if let Some(table) = sheet.table(source, &self.dialects) {
+                self.sources.insert(table.source.clone());
+                self.tables.push(table);
+            }
         }
     }
 
     fn finish(mut self) -> Result<Vec<Table>, Refusal> {
         let left_out = self.left_out;
+        put_data_first(&mut self.tables);
         match self.tables.first_mut() {
             Some(first) => {
                 first.hidden.extend(self.hidden.into_iter().map(Hidden::Sheet));
                 if left_out > 0 {
-                    first.note(say(
+                    let message = say(
                         format!("Arbetsboken är för stor: {left_out} av dess blad visas inte."),
                         format!(
                             "The workbook is too large: {left_out} of its sheets are not shown."
                         ),
-                    ));
+                    );
+                    first.warn(Warning::new("tables-left-out", message));
                 }
                 Ok(self.tables)
             }

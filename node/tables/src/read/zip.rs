@@ -2,6 +2,8 @@
 //!
 //! Invariant: the total unpacked size of a file, including nested archives, is proportional to its
 //! length. A zip bomb causes an error.
+//!
+//! docs/decisions/0019-table-readers.md explains why the `zip` crate is not used.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -9,6 +11,7 @@ use std::io::{self, Read};
 
 use flate2::Crc;
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::limits::{ENTRIES_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX};
 use crate::read::text::dos;
@@ -95,15 +98,14 @@ pub(crate) fn too_large() -> Refusal {
     )
 }
 
-/// A packed file.
+/// A zip archive.
 #[derive(Debug)]
 pub(crate) struct Zip<'a> {
-    entries: BTreeMap<String, Entry<'a>>,
-    /// Whether it has files that are encrypted, or packed in a way that is not read here.
-    pub(crate) has_locked: bool,
-    /// Whether it has more files than were listed.
+    /// `None` for a member that is encrypted, misplaced or compressed with an unsupported method.
+    entries: BTreeMap<String, Option<Entry<'a>>>,
+    /// Whether it has more members than were listed.
     pub(crate) is_cut: bool,
-    /// Its comments, and the names of the files that cannot be opened.
+    /// Its comments, and the legacy names of members that also have a Unicode name.
     pub(crate) remarks: Vec<String>,
     room: &'a Room,
 }
@@ -116,7 +118,7 @@ struct Entry<'a> {
 }
 
 impl<'a> Zip<'a> {
-    /// Reads the list of files at the end.
+    /// Reads the central directory.
     pub(crate) fn open(bytes: &'a [u8], room: &'a Room) -> Option<Self> {
         /// The last record without its comment, and with the longest.
         const END_BYTES: usize = 22;
@@ -131,7 +133,7 @@ impl<'a> Zip<'a> {
             count = place::<8>(bytes, long.checked_add(32)?)?;
             at = place::<8>(bytes, long.checked_add(48)?)?;
         }
-        let (mut entries, mut has_locked) = (BTreeMap::new(), false);
+        let mut entries = BTreeMap::new();
         let mut remarks = vec![decode_name(bytes.get(end + END_BYTES..).unwrap_or_default())];
         for index in 0..count.min(ENTRIES_MAX) {
             let header = bytes.get(at..)?;
@@ -140,8 +142,13 @@ impl<'a> Zip<'a> {
             }
             let [name, extra, comment] = [28, 30, 32].map(|field| place::<2>(header, field));
             let (name, extra, comment) = (name?, extra?, comment?);
-            // Some programs write paths as Windows has them.
-            let mut path = decode_name(header.get(46..46 + name)?).replace('\\', "/");
+            let raw = header.get(46..46 + name)?;
+            let mut path = decode_name(raw);
+            if let Some(unicode) = unicode_name(raw, header.get(46 + name..46 + name + extra)?) {
+                remarks.push(core::mem::replace(&mut path, unicode));
+            }
+            // Some Windows programs write backslashes, and macOS decomposes å, ä and ö.
+            let mut path: String = path.replace('\\', "/").nfc().collect();
             // An archive can have two files of the same name. Neither may hide the other.
             while entries.contains_key(&path) {
                 let (stem, extension) = path.split_at(path.rfind('.').unwrap_or(path.len()));
@@ -149,23 +156,23 @@ impl<'a> Zip<'a> {
             }
             let remark = header.get(46 + name + extra..).and_then(|rest| rest.get(..comment));
             remarks.extend(remark.filter(|remark| !remark.is_empty()).map(decode_name));
-            if let Some(entry) = Entry::open(bytes, header, name, extra) {
-                entries.insert(path, entry);
-            } else {
-                has_locked = true;
-                remarks.push(path);
-            }
+            entries.insert(path, Entry::open(bytes, header, name, extra));
             at = at.checked_add(46 + name + extra + comment)?;
         }
         let is_cut = bytes.get(at..).is_some_and(|next| next.starts_with(b"PK\x01\x02"));
-        Some(Self { entries, has_locked, is_cut, remarks, room })
+        Some(Self { entries, is_cut, remarks, room })
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {
         self.find(name).is_some()
     }
 
-    /// Returns the names of all files in it.
+    /// Returns whether a member is listed but cannot be opened.
+    pub(crate) fn is_locked(&self, name: &str) -> bool {
+        self.find(name).is_some_and(Option::is_none)
+    }
+
+    /// Returns the names of all members, including those that cannot be opened.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.entries.keys().map(String::as_str)
     }
@@ -173,7 +180,7 @@ impl<'a> Zip<'a> {
     /// Returns how long the texts of all files in it may be, judged by their packed lengths.
     pub(crate) fn length(&self) -> usize {
         let most = usize::try_from(INFLATION_MAX).unwrap_or(usize::MAX);
-        let lengths = self.entries.values().map(|entry| {
+        let lengths = self.entries.values().flatten().map(|entry| {
             entry.packed.len().saturating_mul(if entry.is_deflated { most } else { 1 })
         });
         lengths.fold(0, usize::saturating_add)
@@ -194,18 +201,18 @@ impl<'a> Zip<'a> {
     /// Unpacks as much of a file in it as possible. Also returns whether that is all of it.
     pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
         let salvage = |entry: &Entry<'_>| self.room.salvage(entry.bytes(), Some(entry.checksum));
-        self.find(name).map(salvage).unwrap_or_default()
+        self.entry(name).map(salvage).unwrap_or_default()
     }
 
-    /// Finds a file by its name, whose letters may be small here and large there.
-    fn find(&self, name: &str) -> Option<&Entry<'a>> {
-        let is_it = |(found, _): &(&String, &Entry<'a>)| found.eq_ignore_ascii_case(name);
+    /// Finds a member by its exact name, or else without regard to case.
+    fn find(&self, name: &str) -> Option<&Option<Entry<'a>>> {
+        let is_it = |(found, _): &(&String, _)| found.eq_ignore_ascii_case(name);
         let alike = || self.entries.iter().find(is_it).map(|(_, entry)| entry);
         self.entries.get(name).or_else(alike)
     }
 
     fn entry(&self, name: &str) -> Result<&Entry<'a>, Refusal> {
-        self.find(name).ok_or_else(broken)
+        self.find(name).ok_or_else(broken)?.as_ref().ok_or_else(locked)
     }
 
     /// Says why a file in it could not be read to its end.
@@ -214,7 +221,8 @@ impl<'a> Zip<'a> {
     }
 }
 
-/// Decodes a name or a comment. Windows writes them in code page 850 in Sweden.
+/// Decodes a name or a comment. The UTF-8 flag is ignored, because macOS omits it. Windows writes
+/// code page 850 in Sweden, which has every letter of code page 437 except the Greek ones.
 fn decode_name(bytes: &[u8]) -> String {
     match core::str::from_utf8(bytes) {
         Ok(name) => name.to_owned(),
@@ -222,7 +230,38 @@ fn decode_name(bytes: &[u8]) -> String {
     }
 }
 
-/// Says that a workbook or packed file is damaged.
+/// Returns the data of an extra field.
+fn extra_field(mut fields: &[u8], id: u64) -> Option<&[u8]> {
+    loop {
+        let (data, rest) = fields.get(4..)?.split_at_checked(place::<2>(fields, 2)?)?;
+        if number::<2>(fields, 0)? == id {
+            return Some(data);
+        }
+        fields = rest;
+    }
+}
+
+/// Returns the name in an Info-ZIP Unicode Path field, unless the member was renamed since.
+fn unicode_name(raw: &[u8], fields: &[u8]) -> Option<String> {
+    let field = extra_field(fields, 0x7075)?;
+    let mut checksum = Crc::new();
+    checksum.update(raw);
+    let name = core::str::from_utf8(field.get(5..)?).ok().filter(|name| !name.is_empty())?;
+    (number::<4>(field, 1)? == u64::from(checksum.sum())).then(|| name.to_owned())
+}
+
+fn locked() -> Refusal {
+    Refusal::with_hint(
+        say(
+            "Filen är skyddad med lösenord, skadad eller packad på ett ovanligt sätt.",
+            "the file is protected by a password, is damaged or uses an unsupported compression \
+             method",
+        ),
+        say("Packa den på nytt, utan lösenord.", "create the archive again, without a password"),
+    )
+}
+
+/// Returns the refusal for a damaged workbook or archive.
 pub(crate) fn broken() -> Refusal {
     Refusal::with_hint(
         say(
@@ -244,11 +283,8 @@ impl<'a> Entry<'a> {
         // What does not fit stands in an extra field, in this order.
         let is_long = |number: usize| number == 0xffff_ffff;
         if is_long(length) || is_long(at) {
-            let mut field = header.get(46 + name..46 + name + extra)?;
-            while number::<2>(field, 0)? != 1 {
-                field = field.get(4 + place::<2>(field, 2)?..)?;
-            }
-            let mut from = if is_long(place::<4>(header, 24)?) { 12 } else { 4 };
+            let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
+            let mut from = if is_long(place::<4>(header, 24)?) { 8 } else { 0 };
             if is_long(length) {
                 length = place::<8>(field, from)?;
                 from += 8;

@@ -1,13 +1,18 @@
-//! Applies workbook number formats: dates, times, zero-padded codes and plain numbers.
+//! Applies workbook number formats: dates, times, zero-padded codes, percentages and scaling.
 //!
-//! Invariant: a number is shown with at most the 15 significant digits that spreadsheets use, and
-//! is never rounded further.
+//! Invariants: a number has the magnitude that the sheet shows, or its format is
+//! [`Format::VaryingScale`]. It has at most the 15 significant digits that spreadsheets use, and is
+//! never rounded further.
+
+mod section;
 
 use core::fmt::Write as _;
 
 use crate::date;
 
-/// How numbers of a cell are shown, as far as it says what they are.
+use section::{DIGIT, OPTIONAL_DIGIT, POINT, Section};
+
+/// The part of a number format that affects the meaning of a cell.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) enum Format {
     #[default]
@@ -18,14 +23,32 @@ pub(crate) enum Format {
     Time,
     /// As hours, which may be more than a day has.
     Hours,
-    /// As digits in places, such as `0000` or `000 00`.
-    Places(String),
+    /// As a code with a pattern of digits, such as `0000`, `000 00` or `00.000`.
+    Code(String),
+    /// As a percentage, or in thousands or millions.
+    Scaled(Scale),
+    /// With a factor that depends on the number, as in 1.5M beside 20k. The stored value is used.
+    VaryingScale,
+}
+
+/// The factor between a stored number and the one that is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Scale {
+    /// The power of ten.
+    pub(super) exponent: i32,
+    pub(super) is_percent: bool,
+    /// Whether the format shows a word beside the number, such as `tkr`.
+    pub(super) has_unit: bool,
 }
 
 impl Format {
-    /// Returns a format that every workbook knows by its number.
+    pub(crate) const PERCENT: Self =
+        Self::Scaled(Scale { exponent: 2, is_percent: true, has_unit: false });
+
+    /// Returns a built-in format by its number.
     pub(crate) fn built_in(number: usize) -> Self {
         match number {
+            9 | 10 | 67 | 68 => Self::PERCENT,
             46 => Self::Hours,
             18..=21 | 45 | 47 => Self::Time,
             14..=17 | 22 | 27..=36 | 50..=58 => Self::Moment,
@@ -33,44 +56,26 @@ impl Format {
         }
     }
 
-    /// Reads a format as written for positive numbers.
+    /// Parses a format code.
     pub(crate) fn parse(code: &str) -> Self {
-        let (mut marks, mut shown) = (String::new(), String::new());
-        let mut characters = code.chars();
-        while let Some(character) = characters.next() {
-            match character {
-                ';' => break,
-                '"' => shown.extend(characters.by_ref().take_while(|end| *end != '"')),
-                '\\' => shown.extend(characters.next()),
-                '_' | '*' => _ = characters.next(),
-                '[' => {
-                    let inside: String =
-                        characters.by_ref().take_while(|end| *end != ']').collect();
-                    // How long something took; all else is a colour, a currency or a language.
-                    if ["h", "hh", "m", "mm", "s", "ss"].contains(&&*inside.to_ascii_lowercase()) {
-                        return Self::Hours;
-                    }
-                }
-                _ => {
-                    marks.push(character.to_ascii_lowercase());
-                    shown.push(character);
-                }
-            }
+        let sections = Section::parse_all(code);
+        let Some(first) = sections.first() else { return Self::Plain };
+        if let Some(format) = first.time_format() {
+            return format;
         }
-        let zeros = shown.chars().filter(|mark| *mark == '0').count();
-        // Other letters are of a name, such as General or Standard.
-        let is_of_time = |mark: char| !mark.is_alphabetic() || "ymdhsapeg".contains(mark);
-        if marks.contains(['y', 'd', 'm', 'h', 's']) && marks.chars().all(is_of_time) {
-            let has_day = marks.contains(['y', 'd']) || !marks.contains(['h', 's']);
-            if has_day { Self::Moment } else { Self::Time }
-        } else if zeros > 1 && shown.chars().all(|mark| ['0', ' ', '-', '\u{a0}'].contains(&mark)) {
-            Self::Places(shown)
-        } else {
-            Self::Plain
+        // Without conditions, the third section is for zero, which has no magnitude.
+        let count = if sections.iter().any(|section| section.has_condition) { 3 } else { 2 };
+        let mut scales = sections.iter().take(count).filter_map(Section::scale);
+        match scales.next() {
+            Some(scale) if scales.any(|other| other.exponent != scale.exponent) => {
+                Self::VaryingScale
+            }
+            Some(scale) if scale.exponent != 0 || scale.is_percent => Self::Scaled(scale),
+            _ => first.code_pattern().map_or(Self::Plain, Self::Code),
         }
     }
 
-    /// Returns a number as it is shown. `from_1904` says from when days count.
+    /// Returns the text of a numeric cell. `from_1904` selects the workbook's date system.
     pub(crate) fn show(&self, number: &str, from_1904: bool) -> String {
         let value = number.parse::<f64>().ok().filter(|value| value.is_finite());
         match (self, value) {
@@ -86,10 +91,15 @@ impl Format {
                 let seconds = seconds(value);
                 format!("{:02}{}", seconds / 3_600, minutes(seconds))
             }
-            (Self::Places(places), Some(value)) if value >= 0.0 && value.fract() == 0.0 => {
-                in_places(&plain(value), places)
+            (Self::Code(pattern), Some(value)) => {
+                code(&plain(value), pattern).unwrap_or_else(|| plain(value))
             }
-            // What has 15 digits or less stands in the file as it is shown.
+            (Self::Scaled(scale), Some(value)) => {
+                let factor = 10_f64.powi(scale.exponent.abs());
+                let scaled = if scale.exponent < 0 { value / factor } else { value * factor };
+                plain(scaled) + if scale.is_percent { "%" } else { "" }
+            }
+            // A number with at most 15 digits is stored as it is shown.
             (_, Some(value)) if number.len() > 15 || number.contains(['E', 'e']) => plain(value),
             _ => number.to_owned(),
         }
@@ -102,15 +112,28 @@ pub(crate) fn plain(value: f64) -> String {
     if rounded.abs() >= 1e21 { format!("{rounded:e}") } else { format!("{rounded}") }
 }
 
-/// Puts digits into places, from the last to the first.
-fn in_places(digits: &str, places: &str) -> String {
-    let mut left = digits.chars().rev();
-    let mut shown: Vec<char> = Vec::new();
-    for place in places.chars().rev() {
-        shown.push(if place == '0' { left.next().unwrap_or('0') } else { place });
+/// Writes a number in a pattern. Returns `None` if it is negative or would have to be rounded.
+fn code(number: &str, pattern: &str) -> Option<String> {
+    let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
+    let (pattern, decimal_places) = pattern.split_once(POINT).unwrap_or((pattern, ""));
+    let width = decimal_places.len();
+    if decimals.len() > width || number.contains(['-', 'e']) {
+        return None;
     }
-    shown.extend(left);
-    shown.into_iter().rev().collect()
+    let (prefix, places) = pattern.split_at(pattern.find([DIGIT, OPTIONAL_DIGIT])?);
+    let mut digits = whole.chars().rev();
+    let mut reversed = Vec::new();
+    for place in places.chars().rev() {
+        reversed.extend(match place {
+            DIGIT => digits.next().or(Some('0')),
+            OPTIONAL_DIGIT => digits.next(),
+            literal => Some(literal),
+        });
+    }
+    reversed.extend(digits);
+    let whole: String = reversed.into_iter().rev().collect();
+    let point = if width > 0 { "." } else { "" };
+    Some(format!("{prefix}{whole}{point}{decimals:0<width$}"))
 }
 
 /// 31 December 9999, the last day of workbooks.
@@ -171,6 +194,30 @@ mod tests {
             ("0.00", "1E-3", "0.001"),
             ("General", "12", "12"),
             ("yyyy", "-1", "-1"),
+            ("0.0%", "0.875", "87.5%"),
+            ("0%", "0.07", "7%"),
+            ("0%", "0.12345", "12.345%"),
+            ("0.0\\ %;[Red]\\-0.0\\ %;0", "-0.57", "-57%"),
+            ("0.0\"%\"", "87.5", "87.5%"),
+            ("0.0\" %-enheter\"", "1.5", "1.5"),
+            ("00.000", "1.11", "01.110"),
+            ("00.000", "62", "62.000"),
+            ("00.0", "5.25", "5.25"),
+            ("00\\.000", "1110", "01.110"),
+            ("0000", "-5", "-5"),
+            ("000", "12345", "12345"),
+            ("\"SE\"000", "11", "SE011"),
+            ("\"0\"#########", "701740605", "0701740605"),
+            ("0\" m2\"", "5", "5"),
+            ("#\\ ##0", "1234", "1234"),
+            ("0.000", "1.11", "1.11"),
+            ("0,000", "12", "12"),
+            ("00.0E+00", "12", "12"),
+            ("#,##0,", "1234567", "1234.567"),
+            ("#,##0.0,,\" mkr\";-#,##0.0,,\" mkr\"", "-2500000", "-2.5"),
+            ("0,.0", "1500", "1.5"),
+            ("_-* #,##0_-;\\-* #,##0_-;_-* \"-\"_-;_-@_-", "1500", "1500"),
+            ("[>=1000000]0.0,,\"M\";[>=1000]0,\"k\";0", "1500", "1500"),
         ] {
             assert_eq!(Format::parse(code).show(number, false), shown, "{code} {number}");
         }

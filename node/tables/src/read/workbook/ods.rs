@@ -3,16 +3,22 @@
 //! Invariant: repeated rows and cells are expanded only if they have values, so the million empty
 //! rows at the end of a sheet cost nothing.
 
-use std::collections::BTreeSet;
+mod styles;
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use quick_xml::events::{BytesStart, Event};
 
-use super::{Merged, Sheet, Sheets, attribute, count, open_xml, protected};
+use super::format::Format;
+use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml, protected};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::Zip;
 use crate::schema::Dialects;
-use crate::sentence::Refusal;
+use crate::sentence::{Refusal, is_blank};
 use crate::table::Table;
+
+use styles::Styles;
 
 /// Reads all visible sheets.
 pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
@@ -20,59 +26,75 @@ pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Ref
     if manifest.windows(15).any(|part| part == b"encryption-data") {
         return Err(protected());
     }
-    let mut xml = open_xml(zip, "content.xml")?;
     let mut reader = Reader { sheets: Sheets::new(zip.length(), dialects), ..Reader::default() };
-    let mut buffer = Vec::new();
-    loop {
-        buffer.clear();
-        match xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())? {
-            Event::Start(element) => reader.begin(&element),
-            Event::End(end) => reader.end(end.local_name().as_ref()),
-            Event::Text(text) => {
-                let raw = String::from_utf8_lossy(&text);
-                reader.text(&quick_xml::escape::unescape(&raw).unwrap_or(raw.clone()));
-            }
-            Event::Eof => break,
-            _ => {}
-        }
+    if zip.has("styles.xml") {
+        reader.read(zip, "styles.xml")?;
+    }
+    reader.is_content = true;
+    reader.read(zip, "content.xml")?;
+    if let Some(mut sheet) = reader.sheet {
+        sheet.is_broken_off = true;
+        reader.sheets.end(sheet);
     }
     reader.sheets.finish()
 }
 
+/// The typed value of a cell.
+#[derive(Debug, Default)]
+enum Value {
+    #[default]
+    Text,
+    Boolean(bool),
+    Date(String),
+    Number(String),
+    Percentage(String),
+}
+
 /// A cell while it is read.
 #[derive(Debug, Default)]
-struct Cell {
-    /// What the sheet shows.
+struct OpenCell {
+    /// The displayed text.
     text: String,
-    /// What it stands for, where that is a number, a day or a truth.
-    value: Option<String>,
+    value: Value,
+    style: Option<String>,
     repeated: usize,
     rows: usize,
     paragraphs: usize,
 }
 
-impl Cell {
+impl OpenCell {
     fn begin(element: &BytesStart<'_>) -> Self {
-        let form = attribute(element, "value-type").unwrap_or_default();
-        let value = match &*form {
-            "date" => attribute(element, "date-value").map(|date| date.replace('T', " ")),
-            "float" | "percentage" | "currency" => attribute(element, "value"),
+        let value = match attribute(element, "value-type").as_deref() {
+            Some("boolean") => Some(Value::Boolean(is_set(element, "boolean-value"))),
+            Some("date") => attribute(element, "date-value").map(Value::Date),
+            Some("float" | "currency") => attribute(element, "value").map(Value::Number),
+            Some("percentage") => attribute(element, "value").map(Value::Percentage),
             _ => None,
         };
         let number = |name| count(element, name).unwrap_or(1).max(1);
         Self {
-            value,
+            value: value.unwrap_or_default(),
+            style: attribute(element, "style-name"),
             repeated: number("number-columns-repeated"),
             rows: number("number-rows-spanned"),
             ..Self::default()
         }
     }
 
-    /// Returns what it has: the value, which has all digits, unless the text is a code.
-    fn finish(self) -> String {
-        match self.value {
-            Some(value) if !is_code(&self.text) => value,
-            _ => self.text,
+    /// Returns the cell. Its typed value is preferred, because the displayed text is rounded.
+    fn finish(self, sheet: &mut Sheet, place: (usize, usize), format: &Format) -> Cell<'static> {
+        let cell = |text: String, is_text| Cell { column: place.1, text: text.into(), is_text };
+        match (self.value, format) {
+            (Value::Text, _) => cell(self.text, true),
+            (Value::Boolean(value), _) => cell(value.to_string().to_uppercase(), false),
+            (Value::Date(date), _) => cell(date.replace('T', " "), false),
+            (Value::Number(_), Format::Plain) if is_code(&self.text) => cell(self.text, false),
+            (Value::Percentage(number), Format::Plain | Format::Code(_)) => {
+                sheet.number_cell(place, &number, &Format::PERCENT, false)
+            }
+            (Value::Number(number) | Value::Percentage(number), _) => {
+                sheet.number_cell(place, &number, format, false)
+            }
         }
     }
 }
@@ -85,11 +107,15 @@ fn is_code(text: &str) -> bool {
 
 /// A workbook while it is read.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Reader {
     sheets: Sheets,
-    /// Styles of sheets that are not shown.
-    hiding: BTreeSet<String>,
-    style: String,
+    styles: Styles,
+    /// Whether tables are sheets. In the styles they belong to page headers.
+    is_content: bool,
+    /// The default cell style of the columns from each index on, and that of the current row.
+    column_styles: BTreeMap<usize, Option<String>>,
+    row_style: Option<String>,
     sheet: Option<Sheet>,
     /// How deep in tables: a cell may have one.
     depth: usize,
@@ -97,22 +123,37 @@ struct Reader {
     rows_repeated: usize,
     is_hidden: bool,
     column: usize,
-    cells: Vec<(usize, usize, String)>,
-    cell: Option<Cell>,
+    /// The cells of the row, each with the column after its last repetition.
+    cells: Vec<(Cell<'static>, usize)>,
+    cell: Option<OpenCell>,
     is_comment: bool,
     is_full: bool,
 }
 
 impl Reader {
+    fn read(&mut self, zip: &Zip<'_>, path: &str) -> Result<(), Refusal> {
+        let mut xml = open_xml(zip, path)?;
+        let mut buffer = Vec::new();
+        loop {
+            buffer.clear();
+            match xml.read_event_into(&mut buffer).map_err(|_| zip.refusal())? {
+                Event::Start(element) => self.begin(&element),
+                Event::End(end) => self.end(end.local_name().as_ref()),
+                Event::Text(text) => {
+                    let raw = String::from_utf8_lossy(&text);
+                    self.text(&quick_xml::escape::unescape(&raw).unwrap_or(raw.clone()));
+                }
+                Event::CData(text) => self.text(&String::from_utf8_lossy(&text)),
+                Event::Eof => return Ok(()),
+                _ => {}
+            }
+        }
+    }
+
     fn begin(&mut self, element: &BytesStart<'_>) {
         match element.local_name().as_ref() {
-            b"style" => self.style = attribute(element, "name").unwrap_or_default(),
-            b"table-properties" => {
-                if attribute(element, "display").as_deref() == Some("false") {
-                    self.hiding.insert(core::mem::take(&mut self.style));
-                }
-            }
-            b"table" => self.begin_sheet(element),
+            b"table" if self.is_content => self.begin_sheet(element),
+            _ if self.depth == 0 => self.styles.begin(element),
             _ if self.sheet.is_none() || self.depth > 1 => {}
             b"table-column" => {
                 let repeated = count(element, "number-columns-repeated").unwrap_or(1);
@@ -120,14 +161,18 @@ impl Reader {
                     let end = self.column.saturating_add(repeated);
                     sheet.hide_columns(self.column..=end.saturating_sub(1));
                 }
+                let style = attribute(element, "default-cell-style-name");
+                self.column_styles.insert(self.column.min(COLUMNS_MAX), style);
                 self.column = self.column.saturating_add(repeated);
+                self.column_styles.insert(self.column.min(COLUMNS_MAX), None);
             }
             b"table-row" => {
                 self.rows_repeated = count(element, "number-rows-repeated").unwrap_or(1).max(1);
                 self.is_hidden = is_collapsed(element);
+                self.row_style = attribute(element, "default-cell-style-name");
                 self.column = 0;
             }
-            b"table-cell" | b"covered-table-cell" => self.cell = Some(Cell::begin(element)),
+            b"table-cell" | b"covered-table-cell" => self.cell = Some(OpenCell::begin(element)),
             b"annotation" => {
                 self.is_comment = true;
                 if let Some(sheet) = &mut self.sheet {
@@ -166,7 +211,8 @@ impl Reader {
         let [name, style] =
             ["name", "style-name"].map(|name| attribute(element, name).unwrap_or_default());
         (self.row, self.column, self.is_full) = (0, 0, false);
-        if self.hiding.contains(&style) {
+        self.column_styles.clear();
+        if self.styles.hides_sheet(&style) {
             self.sheets.hidden.push(name);
         } else {
             self.sheet = Some(self.sheets.begin(name));
@@ -174,6 +220,7 @@ impl Reader {
     }
 
     fn text(&mut self, text: &str) {
+        self.styles.text(text);
         if let Some(cell) =
             self.cell.as_mut().filter(|cell| cell.paragraphs > 0 && !self.is_comment)
         {
@@ -182,6 +229,7 @@ impl Reader {
     }
 
     fn end(&mut self, name: &[u8]) {
+        self.styles.end(name);
         match name {
             b"table" => {
                 self.depth = self.depth.saturating_sub(1);
@@ -198,31 +246,33 @@ impl Reader {
     }
 
     fn end_cell(&mut self) {
-        let Some(cell) = self.cell.take() else { return };
-        if let Some(sheet) = self.sheet.as_mut().filter(|_| cell.rows > 1) {
-            let merged = Merged {
-                rows: self.row..=self.row.saturating_add(cell.rows - 1),
-                column: self.column,
-            };
-            sheet.merged.push(merged);
+        let (Some(open), Some(sheet)) = (self.cell.take(), &mut self.sheet) else { return };
+        let column = self.column;
+        if open.rows > 1 {
+            let rows = self.row..=self.row.saturating_add(open.rows - 1);
+            sheet.merged.push(Merged { rows, column });
         }
-        let (begin, repeated) = (self.column, cell.repeated);
-        let text = cell.finish();
-        self.column = begin.saturating_add(repeated);
-        if !text.is_empty() && begin < COLUMNS_MAX {
-            self.cells.push((begin, self.column.min(COLUMNS_MAX), text));
+        self.column = column.saturating_add(open.repeated);
+        let of_column = || self.column_styles.range(..=column).next_back()?.1.as_ref();
+        let style = open.style.as_ref().or(self.row_style.as_ref()).or_else(of_column);
+        let format = style.and_then(|style| self.styles.format(style)).unwrap_or(&Format::Plain);
+        let cell = open.finish(sheet, (self.row, column), format);
+        if !cell.text.is_empty() && column < COLUMNS_MAX {
+            self.cells.push((cell, self.column.min(COLUMNS_MAX)));
         }
     }
 
     fn end_row(&mut self) {
         let repeated = core::mem::replace(&mut self.rows_repeated, 1);
-        if let Some(sheet) = self.sheet.as_mut().filter(|_| !self.cells.is_empty() && !self.is_full)
-        {
+        let has_value = self.cells.iter().any(|(cell, _)| !is_blank(&cell.text));
+        if let Some(sheet) = self.sheet.as_mut().filter(|_| has_value && !self.is_full) {
+            let cells = self.cells.iter().flat_map(|(cell, end)| {
+                let text = Cow::Borrowed(&*cell.text);
+                (cell.column..*end).map(move |column| Cell { column, text: text.clone(), ..*cell })
+            });
+            let cells: Vec<Cell<'_>> = cells.collect();
             for row in self.row..self.row.saturating_add(repeated) {
-                let cells = self.cells.iter();
-                let cells =
-                    cells.flat_map(|(begin, end, text)| (*begin..*end).map(|at| (at, &**text)));
-                if !sheet.add(row, self.is_hidden, cells) {
+                if !sheet.add(row, self.is_hidden, &cells) {
                     self.is_full = true;
                     break;
                 }

@@ -5,7 +5,7 @@
 
 use html_escape::NAMED_ENTITIES;
 
-use super::{Merged, Sheet, Sheets};
+use super::{Cell, Merged, Sheet, Sheets};
 use crate::limits::COLUMNS_MAX;
 use crate::schema::Dialects;
 use crate::sentence::Refusal;
@@ -115,7 +115,7 @@ pub(crate) fn unescape(text: &str, to: &mut String) {
 
 /// A cell while it is read.
 #[derive(Debug)]
-struct Cell {
+struct OpenCell {
     text: String,
     columns: usize,
     rows: usize,
@@ -128,8 +128,8 @@ struct Reader {
     sheet: Option<Sheet>,
     row: usize,
     column: usize,
-    cells: Vec<(usize, String)>,
-    cell: Option<Cell>,
+    cells: Vec<Cell<'static>>,
+    cell: Option<OpenCell>,
     /// For each column up to which row a cell from above covers it.
     covered: Vec<usize>,
     /// The element whose text is not shown, while it lasts.
@@ -196,7 +196,7 @@ impl Reader {
         }
         if self.sheet.is_some() {
             let [columns, rows] = ["colspan", "rowspan"].map(|name| span(tag, name));
-            self.cell = Some(Cell { text: String::new(), columns, rows });
+            self.cell = Some(OpenCell { text: String::new(), columns, rows });
         }
     }
 
@@ -214,7 +214,7 @@ impl Reader {
         let lines = lines.map(|line| line.split_ascii_whitespace().collect::<Vec<_>>().join(" "));
         let text = lines.collect::<Vec<_>>().join("\n").trim().to_owned();
         if !text.is_empty() && begin < end {
-            self.cells.push((begin, text));
+            self.cells.push(Cell { column: begin, text: text.into(), is_text: true });
         }
         self.column = end;
     }
@@ -223,8 +223,7 @@ impl Reader {
         self.end_cell();
         let Some(sheet) = &mut self.sheet else { return };
         if self.column > 0 {
-            let cells = self.cells.iter().map(|(column, text)| (*column, &**text));
-            sheet.add(self.row, false, cells);
+            sheet.add(self.row, false, &self.cells);
             self.row += 1;
         }
         self.cells.clear();

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::format::{Format, plain};
-use super::{Merged, Sheet, Sheets, protected};
+use super::{Cell, Merged, Sheet, Sheets, protected};
 use crate::read::zip::{broken, number, place};
 use crate::schema::Dialects;
 use crate::sentence::{Refusal, say};
@@ -273,6 +273,13 @@ impl<'a> Letters<'a> {
     }
 }
 
+/// The value of a cell.
+enum Value<'a> {
+    Text(Cow<'a, str>),
+    /// A number, and the index of its cell format.
+    Number(f64, usize),
+}
+
 /// What all sheets share.
 #[derive(Debug, Default)]
 struct Book {
@@ -335,7 +342,7 @@ impl Book {
 
     /// Reads a sheet, whose cells may come in any order.
     fn sheet(&self, mut sheet: Sheet, stream: &[u8]) -> Sheet {
-        let mut rows: BTreeMap<usize, Vec<(usize, Cow<'_, str>)>> = BTreeMap::new();
+        let mut rows: BTreeMap<usize, Vec<(usize, Value<'_>)>> = BTreeMap::new();
         let mut hidden = BTreeSet::new();
         let mut waiting = None;
         sheet.is_broken_off = true;
@@ -357,14 +364,14 @@ impl Book {
                 0x00bd => {
                     for cell in 0..record.len().saturating_sub(6) / 6 {
                         let packed = number::<4>(record, 6 + 6 * cell).unwrap_or(0);
-                        let text = self.show(unpack(packed), field(4 + 6 * cell));
-                        rows.entry(row).or_default().push((column + cell, text.into()));
+                        let value = Value::Number(unpack(packed), field(4 + 6 * cell));
+                        rows.entry(row).or_default().push((column + cell, value));
                     }
                 }
                 0x0207 => {
                     let text = Letters::new(vec![record]).text::<2>();
                     if let (Some((row, column)), Some(text)) = (waiting.take(), text) {
-                        rows.entry(row).or_default().push((column, text.into()));
+                        rows.entry(row).or_default().push((column, Value::Text(text.into())));
                     }
                 }
                 _ => {
@@ -373,23 +380,30 @@ impl Book {
                         && record.get(12..14) == Some(&[255, 255])
                     {
                         waiting = Some((row, column)); // Its text is the next record.
-                    } else if let Some(text) = self.cell(form, record) {
-                        rows.entry(row).or_default().push((column, text));
+                    } else if let Some(value) = self.value(form, record) {
+                        rows.entry(row).or_default().push((column, value));
                     }
                 }
             }
         }
-        for (row, cells) in &rows {
-            let cells = cells.iter().map(|(column, text)| (*column, &**text));
-            if !sheet.add(*row, hidden.contains(row), cells) {
+        for (row, values) in rows {
+            let cells = values.into_iter().map(|(column, value)| match value {
+                Value::Text(text) => Cell { column, text, is_text: true },
+                Value::Number(number, format) => {
+                    let format = self.format(format);
+                    sheet.number_cell((row, column), &plain(number), format, self.from_1904)
+                }
+            });
+            let cells: Vec<Cell<'_>> = cells.collect();
+            if !sheet.add(row, hidden.contains(&row), &cells) {
                 break;
             }
         }
         sheet
     }
 
-    /// Returns the text of a record that is one cell.
-    fn cell(&self, form: u64, record: &[u8]) -> Option<Cow<'_, str>> {
+    /// Returns the value of a record that is one cell.
+    fn value(&self, form: u64, record: &[u8]) -> Option<Value<'_>> {
         let format = place::<2>(record, 4)?;
         let truth = |value: u8| if value == 0 { "FALSE" } else { "TRUE" };
         let error = |value: u8| match value {
@@ -401,29 +415,31 @@ impl Book {
             36 => "#NUM!",
             _ => "#N/A",
         };
-        match form {
-            0x00fd => self.strings.get(place::<4>(record, 6)?).map(|text| Cow::Borrowed(&**text)),
-            0x0204 => Letters::new(vec![record.get(6..)?]).text::<2>().map(Cow::Owned),
-            0x0203 => Some(self.show(f64::from_bits(number::<8>(record, 6)?), format).into()),
-            0x027e => Some(self.show(unpack(number::<4>(record, 6)?), format).into()),
+        let double = || Some(Value::Number(f64::from_bits(number::<8>(record, 6)?), format));
+        let text = match form {
+            0x00fd => Cow::Borrowed(&**self.strings.get(place::<4>(record, 6)?)?),
+            // A label, with or without formatting runs after its text.
+            0x0204 | 0x00d6 => Letters::new(vec![record.get(6..)?]).text::<2>()?.into(),
+            0x0203 => return double(),
+            0x027e => return Some(Value::Number(unpack(number::<4>(record, 6)?), format)),
             0x0205 => match record.get(6..8)? {
-                [value, 0] => Some(truth(*value).into()),
-                [value, _] => Some(error(*value).into()),
-                _ => None,
+                [value, 0] => truth(*value).into(),
+                [value, _] => error(*value).into(),
+                _ => return None,
             },
             0x0006 => match record.get(6..14)? {
-                [1, _, value, .., 255, 255] => Some(truth(*value).into()),
-                [2, _, value, .., 255, 255] => Some(error(*value).into()),
-                [.., 255, 255] => None,
-                _ => Some(self.show(f64::from_bits(number::<8>(record, 6)?), format).into()),
+                [1, _, value, .., 255, 255] => truth(*value).into(),
+                [2, _, value, .., 255, 255] => error(*value).into(),
+                [.., 255, 255] => return None,
+                _ => return double(),
             },
-            _ => None,
-        }
+            _ => return None,
+        };
+        Some(Value::Text(text))
     }
 
-    fn show(&self, value: f64, format: usize) -> String {
-        let format = self.formats.get(format).unwrap_or(&Format::Plain);
-        format.show(&plain(value), self.from_1904)
+    fn format(&self, index: usize) -> &Format {
+        self.formats.get(index).unwrap_or(&Format::Plain)
     }
 }
 

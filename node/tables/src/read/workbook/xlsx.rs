@@ -9,19 +9,40 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Merged, Sheet, Sheets, attribute, count, is_set, open_xml};
+use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::{Zip, broken};
 use crate::schema::Dialects;
 use crate::sentence::Refusal;
 use crate::table::Table;
 
-/// Reads all visible sheets.
-pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
-    let targets = relations(zip, "xl/_rels/workbook.xml.rels", "xl")?;
-    let book = Book::open(zip, &targets)?;
+/// Returns the path of the workbook part, if the archive is an xlsx file.
+pub(crate) fn find_workbook(zip: &Zip<'_>) -> Option<String> {
+    const USUAL: &str = "xl/workbook.xml";
+    let is_workbook = |path: &String| {
+        let Ok(mut xml) = open_xml(zip, path) else { return false };
+        let mut buffer = Vec::new();
+        loop {
+            buffer.clear();
+            match xml.read_event_into(&mut buffer) {
+                Ok(Event::Start(root)) => return root.local_name().as_ref() == b"workbook",
+                Ok(Event::Eof) | Err(_) => return false,
+                Ok(_) => {}
+            }
+        }
+    };
+    let mut parts = relations(zip, "").unwrap_or_default().into_values();
+    let main = parts.find(|(form, _)| form.ends_with("/officeDocument")).map(|(_, path)| path);
+    main.filter(is_workbook).or_else(|| zip.has(USUAL).then(|| USUAL.to_owned()))
+}
+
+/// Reads all visible sheets of the workbook part at `path`.
+pub(crate) fn read(zip: &Zip<'_>, path: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
+    let targets = relations(zip, path)?;
+    let book = Book::open(zip, path, &targets)?;
     let mut sheets = Sheets::new(zip.length(), dialects);
-    for (name, id, is_hidden) in &book.sheets {
+    // A macro module is listed as a sheet without a part.
+    for (name, id, is_hidden) in book.sheets.iter().filter(|(_, id, _)| !id.is_empty()) {
         let (form, path) = targets.get(id).ok_or_else(broken)?;
         if *is_hidden {
             sheets.hidden.push(name.clone());
@@ -52,37 +73,47 @@ fn elements(
     }
 }
 
-/// To what a part of the workbook refers: by id, the type and the path.
+/// The relationships of a part: the type and the target's path, by id.
 type Relations = BTreeMap<String, (String, String)>;
 
-fn relations(zip: &Zip<'_>, path: &str, folder: &str) -> Result<Relations, Refusal> {
+/// Returns the relationships of a part, or with `""` those of the package.
+fn relations(zip: &Zip<'_>, part: &str) -> Result<Relations, Refusal> {
+    let (folder, file) = part.rsplit_once('/').unwrap_or(("", part));
+    let path = resolve(folder, &format!("_rels/{file}.rels"));
     let mut targets = BTreeMap::new();
-    elements(zip, path, |element| {
-        let [id, form, target] = ["Id", "Type", "Target"].map(|name| attribute(element, name));
-        if let (Some(id), Some(target)) = (id, target) {
-            let path = match (target.strip_prefix('/'), target.strip_prefix("../")) {
-                (Some(whole), _) => whole.to_owned(),
-                (None, Some(above)) => format!("xl/{above}"),
-                (None, None) => format!("{folder}/{target}"),
-            };
-            targets.insert(id, (form.unwrap_or_default(), path));
-        }
-    })?;
+    if zip.has(&path) {
+        elements(zip, &path, |element| {
+            let [id, form, target] = ["Id", "Type", "Target"].map(|name| attribute(element, name));
+            if let (Some(id), Some(target)) = (id, target) {
+                targets.insert(id, (form.unwrap_or_default(), resolve(folder, &target)));
+            }
+        })?;
+    }
     Ok(targets)
+}
+
+/// Returns the path in the archive of a target that is absolute or relative to a folder.
+fn resolve(folder: &str, target: &str) -> String {
+    let folder = if target.starts_with(['/', '\\']) { "" } else { folder };
+    let mut path = Vec::new();
+    for segment in folder.split('/').chain(target.split(['/', '\\'])) {
+        match segment {
+            "" | "." => {}
+            ".." => _ = path.pop(),
+            name => path.push(name),
+        }
+    }
+    path.join("/")
 }
 
 /// Counts the comments of a sheet.
 fn comments(zip: &Zip<'_>, sheet: &str) -> Result<usize, Refusal> {
-    let (folder, file) = sheet.rsplit_once('/').unwrap_or(("", sheet));
-    let path = format!("{folder}/_rels/{file}.rels");
     let mut comments = 0;
-    if zip.has(&path) {
-        for (form, path) in relations(zip, &path, folder)?.into_values() {
-            if form.ends_with("/comments") && zip.has(&path) {
-                elements(zip, &path, |element| {
-                    comments += usize::from(element.local_name().as_ref() == b"comment");
-                })?;
-            }
+    for (form, path) in relations(zip, sheet)?.into_values() {
+        if form.ends_with("/comments") && zip.has(&path) {
+            elements(zip, &path, |element| {
+                comments += usize::from(element.local_name().as_ref() == b"comment");
+            })?;
         }
     }
     Ok(comments)
@@ -99,9 +130,9 @@ struct Book {
 }
 
 impl Book {
-    fn open(zip: &Zip<'_>, targets: &Relations) -> Result<Self, Refusal> {
+    fn open(zip: &Zip<'_>, path: &str, targets: &Relations) -> Result<Self, Refusal> {
         let mut book = Self::default();
-        elements(zip, "xl/workbook.xml", |element| match element.local_name().as_ref() {
+        elements(zip, path, |element| match element.local_name().as_ref() {
             b"sheet" => {
                 let is_hidden = attribute(element, "state").is_some_and(|state| state != "visible");
                 let [name, id] = ["name", "id"].map(|name| attribute(element, name));
@@ -174,6 +205,8 @@ impl Runs {
             Event::Start(start) => match start.local_name().as_ref() {
                 b"t" | b"v" => self.is_inside = !self.is_phonetic,
                 b"rPh" => self.is_phonetic = true,
+                // An inline string replaces a value that some programs write before it.
+                b"is" => self.text.clear(),
                 _ => {}
             },
             Event::End(end) => match end.local_name().as_ref() {
@@ -182,7 +215,11 @@ impl Runs {
                 _ => {}
             },
             Event::Text(text) if self.is_inside => {
-                let raw = String::from_utf8_lossy(text);
+                let mut raw = String::from_utf8_lossy(text);
+                // XML reads CR LF as LF. A carriage return that is meant is escaped.
+                if raw.contains('\r') {
+                    raw = raw.replace("\r\n", "\n").into();
+                }
                 self.text.push_str(&quick_xml::escape::unescape(&raw).unwrap_or(raw.clone()));
             }
             Event::CData(text) if self.is_inside => {
@@ -227,7 +264,7 @@ struct Reader<'a> {
     text: Runs,
     row: usize,
     is_hidden: bool,
-    cells: Vec<(usize, Cow<'a, str>)>,
+    cells: Vec<Cell<'a>>,
     column: usize,
     form: String,
     format: usize,
@@ -264,7 +301,11 @@ impl<'a> Reader<'a> {
                 Event::Start(element) => self.begin(&element),
                 Event::End(end) => match end.local_name().as_ref() {
                     b"c" => self.end_cell(),
-                    b"row" if !self.end_row() => return Ok(self.sheet),
+                    b"row" if !self.end_row() => {
+                        self.sheet.is_broken_off = false;
+                        return Ok(self.sheet);
+                    }
+                    b"sheetData" => self.sheet.is_broken_off = false,
                     _ => {}
                 },
                 Event::Eof if self.is_damaged => return Err(broken()),
@@ -290,6 +331,7 @@ impl<'a> Reader<'a> {
                 self.has_formula = false;
             }
             b"f" => self.has_formula = true,
+            b"sheetData" => self.sheet.is_broken_off = true,
             b"col" if is_set(element, "hidden") => {
                 let [first, last] = ["min", "max"].map(|name| count(element, name).unwrap_or(1));
                 self.sheet.hide_columns(first.saturating_sub(1)..=last.saturating_sub(1));
@@ -313,31 +355,35 @@ impl<'a> Reader<'a> {
         // One whose result is no text at all says that it is a text.
         let is_computed = !self.has_formula || !text.is_empty() || self.form == "str";
         self.sheet.uncomputed += usize::from(!is_computed);
-        let text = match &*self.form {
+        let column = self.column;
+        let text_cell = |text| Cell { column, text, is_text: true };
+        let cell = match &*self.form {
             // Kept once, however many cells have it.
             "s" if !text.is_empty() => {
                 let found = text.trim().parse().ok().and_then(|at: usize| book.strings.get(at));
                 self.is_damaged |= found.is_none();
-                found.map_or("", |text| text).into()
+                text_cell(found.map_or("", |text| text).into())
             }
-            "b" => if text == "1" { "TRUE" } else { "FALSE" }.into(),
+            "b" if !text.is_empty() => {
+                text_cell(if matches!(&*text, "1" | "true") { "TRUE" } else { "FALSE" }.into())
+            }
             "" | "n" if !text.is_empty() => {
                 let format = book.formats.get(self.format).unwrap_or(&Format::Plain);
-                format.show(&text, book.from_1904).into()
+                self.sheet.number_cell((self.row, column), text.trim(), format, book.from_1904)
             }
-            _ => Cow::Owned(text),
+            "d" => Cell { column, text: text.replace('T', " ").into(), is_text: false },
+            _ => text_cell(Cow::Owned(text)),
         };
-        if self.column < COLUMNS_MAX && !text.is_empty() {
-            self.cells.push((self.column, text));
+        if column < COLUMNS_MAX && !cell.text.is_empty() {
+            self.cells.push(cell);
         }
         self.column += 1;
     }
 
     fn end_row(&mut self) -> bool {
-        let cells = self.cells.iter().map(|(column, text)| (*column, &**text));
-        let has_room = self.sheet.add(self.row, self.is_hidden, cells);
+        let has_room = self.sheet.add(self.row, self.is_hidden, &self.cells);
         self.cells.clear();
-        self.row += 1;
+        self.row = self.row.saturating_add(1);
         has_room
     }
 }

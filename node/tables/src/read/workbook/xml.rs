@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Merged, Sheet, Sheets, attribute, count, is_set};
+use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set};
 use crate::limits::COLUMNS_MAX;
 use crate::read::zip::broken;
 use crate::schema::Dialects;
@@ -58,14 +58,17 @@ struct Reader {
     sheets: Sheets,
     formats: BTreeMap<String, Format>,
     style: String,
+    /// The style of the columns from each index on, and that of the current row.
+    column_styles: BTreeMap<usize, Option<String>>,
+    row_style: Option<String>,
     sheet: Option<Sheet>,
     is_hidden: bool,
     row: usize,
     is_row_hidden: bool,
     column: usize,
-    cells: Vec<(usize, String)>,
+    cells: Vec<Cell<'static>>,
     /// The style of a cell, how many columns it covers, and what its value is.
-    cell: (String, usize, String),
+    cell: (Option<String>, usize, String),
     inside: Inside,
     text: String,
 }
@@ -75,19 +78,29 @@ impl Reader {
         let place = |now: usize| count(element, "Index").map_or(now, |at| at.saturating_sub(1));
         let covers = |name| count(element, name).unwrap_or(0);
         match element.local_name().as_ref() {
-            b"Style" => self.style = attribute(element, "ID").unwrap_or_default(),
+            b"Style" => {
+                self.style = attribute(element, "ID").unwrap_or_default();
+                let parent = attribute(element, "Parent").and_then(|id| self.formats.get(&id));
+                if let Some(format) = parent.cloned() {
+                    self.formats.insert(self.style.clone(), format);
+                }
+            }
             b"NumberFormat" => {
-                let format = attribute(element, "Format").unwrap_or_default();
-                self.formats.insert(self.style.clone(), Format::parse(&format));
+                let code = attribute(element, "Format").unwrap_or_default();
+                let format = if code == "Percent" { Format::PERCENT } else { Format::parse(&code) };
+                self.formats.insert(self.style.clone(), format);
             }
             b"Worksheet" => {
                 let name = attribute(element, "Name").unwrap_or_default();
                 self.sheet = Some(self.sheets.begin(name));
                 (self.row, self.column, self.is_hidden) = (0, 0, false);
+                self.column_styles.clear();
             }
             b"Column" => {
                 let begin = place(self.column);
                 self.column = begin.saturating_add(covers("Span")).saturating_add(1);
+                self.column_styles.insert(begin, attribute(element, "StyleID"));
+                self.column_styles.insert(self.column, None);
                 if let (true, Some(sheet)) = (is_set(element, "Hidden"), &mut self.sheet) {
                     sheet.hide_columns(begin..=self.column - 1);
                 }
@@ -95,10 +108,11 @@ impl Reader {
             b"Row" => {
                 (self.row, self.column) = (place(self.row), 0);
                 self.is_row_hidden = is_set(element, "Hidden");
+                self.row_style = attribute(element, "StyleID");
             }
             b"Cell" => {
                 self.column = place(self.column);
-                let style = attribute(element, "StyleID").unwrap_or_default();
+                let style = attribute(element, "StyleID");
                 self.cell = (style, covers("MergeAcross"), String::new());
                 if let (rows @ 1.., Some(sheet)) = (covers("MergeDown"), &mut self.sheet) {
                     let rows = self.row..=self.row.saturating_add(rows);
@@ -131,16 +145,15 @@ impl Reader {
             b"Comment" | b"Visible" => self.inside = Inside::Nothing,
             b"Data" if self.inside == Inside::Cell => self.inside = Inside::Nothing,
             b"Cell" => {
-                let text = self.value();
-                if !text.is_empty() && self.column < COLUMNS_MAX {
-                    self.cells.push((self.column, text));
+                let cell = self.finish_cell();
+                if !cell.text.is_empty() && self.column < COLUMNS_MAX {
+                    self.cells.push(cell);
                 }
                 self.column = self.column.saturating_add(self.cell.1).saturating_add(1);
             }
             b"Row" => {
-                let cells = self.cells.iter().map(|(column, text)| (*column, &**text));
                 if let Some(sheet) = &mut self.sheet {
-                    sheet.add(self.row, self.is_row_hidden, cells);
+                    sheet.add(self.row, self.is_row_hidden, &self.cells);
                 }
                 self.cells.clear();
                 self.row = self.row.saturating_add(1);
@@ -158,12 +171,17 @@ impl Reader {
         }
     }
 
-    /// Returns what a cell shows.
-    fn value(&mut self) -> String {
+    /// Returns the current cell as it is shown.
+    fn finish_cell(&mut self) -> Cell<'static> {
         let text = core::mem::take(&mut self.text);
         let (style, _, form) = &self.cell;
-        match &**form {
-            "Number" => self.formats.get(style).unwrap_or(&Format::Plain).show(&text, false),
+        if let ("Number", Some(sheet)) = (&**form, &mut self.sheet) {
+            let of_column = || self.column_styles.range(..=self.column).next_back()?.1.as_ref();
+            let style = style.as_ref().or(self.row_style.as_ref()).or_else(of_column);
+            let format = style.and_then(|style| self.formats.get(style)).unwrap_or(&Format::Plain);
+            return sheet.number_cell((self.row, self.column), text.trim(), format, false);
+        }
+        let text = match &**form {
             "Boolean" => if text == "1" { "TRUE" } else { "FALSE" }.to_owned(),
             "DateTime" => {
                 let text = text.trim_end_matches(".000");
@@ -173,6 +191,7 @@ impl Reader {
                 text.replace('T', " ")
             }
             _ => text,
-        }
+        };
+        Cell { column: self.column, text: text.into(), is_text: true }
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! Invariant: the streams that are read are together at most twice as long as the file.
 
-use super::{Book, Disk, records, unpack};
-use crate::read::workbook::format::plain;
+use super::{Book, Disk, Value, records, unpack};
+use crate::read::workbook::format::{Format, plain};
 use crate::read::zip::{number, place};
 
 /// A piece of a compound file.
@@ -90,7 +90,14 @@ fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) 
                 }
             }
             0x0203 | 0x027e | 0x0006 => {
-                each(Content::Cell { column, text: &book.cell(form, record).unwrap_or_default() });
+                if let Some(Value::Number(number, format)) = book.value(form, record) {
+                    // A code pattern can restore leading zeros. Other formats could hide a number.
+                    let text = match book.format(format) {
+                        code @ Format::Code(_) => code.show(&plain(number), false),
+                        _ => plain(number),
+                    };
+                    each(Content::Cell { column, text: &text });
+                }
                 if form == 0x0006 {
                     each(Content::Bytes(record.get(22..).unwrap_or_default()));
                 }

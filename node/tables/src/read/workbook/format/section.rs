@@ -1,0 +1,119 @@
+//! Parses one section of a number format code. The sections of `0.0%;-0.0%;"-"` apply to positive
+//! numbers, negative numbers and zero, unless they have conditions such as `[>=1000]`.
+
+use super::{Format, Scale};
+use crate::limits::CODE_PATTERN_CHARS_MAX;
+
+/// In a pattern: a digit that is always shown, an optional digit, and the decimal point. They are
+/// control characters, so that they differ from a literal `0`, `#` or `.`.
+pub(super) const DIGIT: char = '\u{1}';
+pub(super) const OPTIONAL_DIGIT: char = '\u{2}';
+pub(super) const POINT: char = '\u{3}';
+
+/// One section of a format code.
+#[derive(Debug, Default)]
+pub(super) struct Section {
+    /// The unquoted characters, in lower case.
+    marks: String,
+    /// The displayed text, with placeholders for the digits.
+    pattern: String,
+    pub(super) has_condition: bool,
+    is_duration: bool,
+}
+
+impl Section {
+    /// Returns the sections for numbers, of which there are one to three.
+    pub(super) fn parse_all(code: &str) -> Vec<Self> {
+        let (mut sections, mut section) = (Vec::new(), Self::default());
+        let mut characters = code.chars().filter(|character| !character.is_control());
+        while let Some(character) = characters.next() {
+            match character {
+                ';' if sections.len() == 2 => break,
+                ';' => sections.push(core::mem::take(&mut section)),
+                '"' => section.pattern.extend(characters.by_ref().take_while(|end| *end != '"')),
+                '\\' => section.pattern.extend(characters.next()),
+                '_' | '*' => _ = characters.next(),
+                '[' => {
+                    let inside = characters.by_ref().take_while(|end| *end != ']');
+                    let inside = inside.collect::<String>().to_ascii_lowercase();
+                    // Other brackets hold a colour, a currency or a language.
+                    section.is_duration |= ["h", "hh", "m", "mm", "s", "ss"].contains(&&*inside);
+                    section.has_condition |= inside.starts_with(['<', '>', '=']);
+                }
+                _ => {
+                    section.marks.push(character.to_ascii_lowercase());
+                    section.pattern.push(match character {
+                        '0' => DIGIT,
+                        '#' => OPTIONAL_DIGIT,
+                        '.' => POINT,
+                        other => other,
+                    });
+                }
+            }
+        }
+        sections.push(section);
+        sections
+    }
+
+    /// Returns the format if the section shows a date, a time or a duration.
+    pub(super) fn time_format(&self) -> Option<Format> {
+        let marks = &self.marks;
+        // Other letters belong to a name, such as General or Standard.
+        let is_of_time = |mark: char| !mark.is_alphabetic() || "ymdhsapeg".contains(mark);
+        if self.is_duration {
+            Some(Format::Hours)
+        } else if marks.contains(['y', 'd', 'm', 'h', 's']) && marks.chars().all(is_of_time) {
+            let has_day = marks.contains(['y', 'd']) || !marks.contains(['h', 's']);
+            Some(if has_day { Format::Moment } else { Format::Time })
+        } else {
+            None
+        }
+    }
+
+    /// Returns how the section scales a number, or `None` if it shows only fixed text.
+    pub(super) fn scale(&self) -> Option<Scale> {
+        const PLACEHOLDERS: [char; 3] = ['0', '#', '?'];
+        if !self.marks.contains(PLACEHOLDERS) && !self.marks.contains("general") {
+            return None;
+        }
+        let percents = self.marks.matches('%').count();
+        // A comma between placeholders groups digits. One after the last divides by 1,000.
+        let after_digits = self.marks.split(PLACEHOLDERS).skip(1);
+        let last = after_digits.clone().count();
+        let commas = after_digits.enumerate().map(|(index, marks)| {
+            let is_scaling = index + 1 == last || marks.contains('.');
+            let marks = marks.strip_prefix('.').unwrap_or(marks);
+            if is_scaling { marks.chars().take_while(|mark| *mark == ',').count() } else { 0 }
+        });
+        let [percents, commas] =
+            [percents, commas.sum()].map(|count| i32::from(u8::try_from(count).unwrap_or(u8::MAX)));
+        let has_unit = self.pattern.contains(char::is_alphabetic);
+        Some(Scale {
+            exponent: 2 * percents - 3 * commas,
+            is_percent: percents > 0 || (self.pattern.contains('%') && !has_unit),
+            has_unit,
+        })
+    }
+
+    /// Returns the pattern if it adds digits to a number, as `0000`, `00.000` and `"0"#` do.
+    pub(super) fn code_pattern(&self) -> Option<String> {
+        let pattern = self.pattern.trim();
+        let (prefix, digits) = pattern.split_at(pattern.find([DIGIT, OPTIONAL_DIGIT])?);
+        let (whole, decimals) = digits.split_once(POINT).unwrap_or((digits, ""));
+        let is_padded = whole.matches(DIGIT).count() > 1 && !whole.contains(OPTIONAL_DIGIT);
+        let is_allowed = |mark: char| {
+            mark.is_ascii_digit() || [DIGIT, OPTIONAL_DIGIT].contains(&mark) || is_separator(mark)
+        };
+        let is_code = (is_padded || pattern.contains(|mark: char| mark.is_ascii_digit()))
+            && prefix.chars().all(|mark| mark.is_alphanumeric() || is_separator(mark))
+            && whole.chars().all(is_allowed)
+            && decimals.chars().all(|mark| mark == DIGIT)
+            && !self.marks.contains('/')
+            && pattern.chars().count() <= CODE_PATTERN_CHARS_MAX;
+        is_code.then(|| pattern.to_owned())
+    }
+}
+
+fn is_separator(mark: char) -> bool {
+    [' ', '\u{a0}', '-', '.', '/', ':'].contains(&mark)
+}
