@@ -1,8 +1,8 @@
 //! The memory limit for fuzz targets. It is measured in the allocator, which is the only place that
 //! sees memory that a parser reserves and then frees.
 //!
-//! Invariant: the fuzzer aborts if a target uses more than [`BYTES_FREE`] plus [`BYTES_PER_BYTE`]
-//! for each byte of input.
+//! Invariant: the fuzzer aborts if a target uses more than [`BYTES_FREE`] or
+//! [`TABLE_BYTES_FREE`], plus [`BYTES_PER_BYTE`] for each byte of input.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -10,6 +10,10 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 /// What every target may take: the working memory of zstd and of the parsers,
 /// and what is made once.
 const BYTES_FREE: usize = 16 * 1024 * 1024;
+
+/// The same for tables. Any file may unpack to 16 MiB and have a million cells, and a target holds
+/// several copies of its tables.
+const TABLE_BYTES_FREE: usize = 256 * 1024 * 1024;
 
 /// What a byte may cost: an RDF term of one letter takes some 300 bytes, in each
 /// of the dozen graphs that are compared.
@@ -40,12 +44,21 @@ unsafe impl GlobalAlloc for Counted {
     }
 }
 
-/// Runs a target, and ends the process where it took more memory than it may.
+/// Runs a target, and panics if it exceeds its memory limit.
 pub fn bounded(target: fn(&[u8]), data: &[u8]) {
+    run_within(BYTES_FREE, target, data);
+}
+
+/// Runs a target that reads tables, and panics if it exceeds its memory limit.
+pub fn bounded_table(target: fn(&[u8]), data: &[u8]) {
+    run_within(TABLE_BYTES_FREE, target, data);
+}
+
+fn run_within(bytes_free: usize, target: fn(&[u8]), data: &[u8]) {
     let before = NOW.load(Relaxed);
     PEAK.store(before, Relaxed);
     target(data);
     let taken = PEAK.load(Relaxed).saturating_sub(before);
-    let most = BYTES_FREE + data.len() * BYTES_PER_BYTE;
+    let most = bytes_free + data.len() * BYTES_PER_BYTE;
     assert!(taken <= most, "{taken} bytes of memory for {} bytes, of at most {most}", data.len());
 }

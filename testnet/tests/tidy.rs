@@ -13,10 +13,10 @@ use std::process::Command;
 /// A file that tests live beside may be long; what is not tests may not.
 const LINES_MAX: usize = 800;
 
-/// The most packages Cargo.lock may name. There are 602: libp2p takes some 260,
-/// tantivy 70, the HTTP side 60, encrypted key files 21, web sockets 6. Raising this is a
-/// decision: say in the commit what the new packages replace and what they cost.
-const PACKAGES_MAX: usize = 610;
+/// The most packages Cargo.lock may name. There are 640: libp2p takes some 260, tantivy 70, the
+/// HTTP side 60, table formats and their test oracles 31, encrypted key files 21, web sockets 6.
+/// Raising this is a decision: say in the commit what the new packages replace and what they cost.
+const PACKAGES_MAX: usize = 645;
 
 /// All that the protocol may depend on, directly and not, without features.
 /// Each crate here was read for what it does with clocks, chance and files.
@@ -569,12 +569,10 @@ fn no_test_file_is_forgotten() {
     findings.none();
 }
 
-/// Returns the crate and the name of each function that is fuzzed.
-fn fuzz_targets() -> Vec<(String, String)> {
+/// Returns the crate and the name of each function that is fuzzed in these crates and folders.
+fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
     let mut targets = Vec::new();
-    for (krate, folder) in
-        [("protocol", "protocol"), ("catalogue", "node/catalogue"), ("node", "node")]
-    {
+    for &(krate, folder) in crates {
         let code = read(&format!("{folder}/src/fuzz.rs"));
         let list = code.text.split("pub const TARGETS").nth(1).unwrap_or_default();
         let list = list.split("];").next().unwrap_or_default();
@@ -582,19 +580,25 @@ fn fuzz_targets() -> Vec<(String, String)> {
             list.lines().filter_map(|line| line.trim().strip_prefix("(\"")?.split('"').next());
         targets.extend(names.map(|name| (krate.to_owned(), name.to_owned())));
     }
-    assert!(!targets.is_empty(), "protocol/src/fuzz.rs: no targets are listed");
+    assert!(!targets.is_empty(), "{crates:?}: no fuzz targets are listed");
     targets
 }
 
 #[test]
 fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
+    let crates = [("protocol", "protocol"), ("catalogue", "node/catalogue"), ("node", "node")];
+    check_fuzz_package("fuzz", "bounded", &crates);
+    check_fuzz_package("fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
+}
+
+fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
     let files = files();
-    let manifest = read("fuzz/Cargo.toml");
-    let targets = fuzz_targets();
+    let manifest = read(&format!("{package}/Cargo.toml"));
+    let targets = fuzz_targets(crates);
     let mut findings = Findings::default();
     for (krate, name) in &targets {
-        let fuzzer = format!("fuzz/fuzz_targets/{name}.rs");
-        let call = format!("dela_fuzz::bounded(dela_{krate}::fuzz::{name}, data)");
+        let fuzzer = format!("{package}/fuzz_targets/{name}.rs");
+        let call = format!("dela_fuzz::{runner}(dela_{krate}::fuzz::{name}, data)");
         if !files.iter().any(|file| file.path == fuzzer && file.text.contains(&call)) {
             findings.add(&fuzzer, 1, format!("call {call}"));
         }
@@ -602,14 +606,14 @@ fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
         {
             findings.add(&manifest.path, 1, format!("add a [[bin]] for {name}"));
         }
-        let corpus = format!("fuzz/corpus/{name}/");
+        let corpus = format!("{package}/corpus/{name}/");
         if !files.iter().any(|file| file.path.starts_with(&corpus)) {
             findings.add(&corpus, 1, "give it a corpus: files that begin where decoding does");
         }
     }
     for file in &files {
-        let rest =
-            ["fuzz/fuzz_targets/", "fuzz/corpus/"].iter().find_map(|at| file.path.strip_prefix(at));
+        let Some(inner) = file.path.strip_prefix(package) else { continue };
+        let rest = ["/fuzz_targets/", "/corpus/"].iter().find_map(|at| inner.strip_prefix(at));
         let name = rest.map(|rest| rest.split(['/', '.']).next().unwrap_or_default());
         if name.is_some_and(|name| !targets.iter().any(|(_, target)| target == name)) {
             findings.add(&file.path, 1, "list it under TARGETS, or delete it");
@@ -623,7 +627,8 @@ const CORPORA_BYTES_MAX: u64 = 512 * 1024;
 
 #[test]
 fn the_corpora_are_small() {
-    let corpora = paths().into_iter().filter(|path| path.starts_with("fuzz/corpus/"));
+    let is_seed = |path: &String| path.starts_with("fuzz/") && path.contains("/corpus/");
+    let corpora = paths().into_iter().filter(is_seed);
     let length = |path: String| fs::metadata(root().join(path)).map_or(0, |file| file.len());
     let total: u64 = corpora.map(length).sum();
     assert!(

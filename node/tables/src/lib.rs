@@ -64,6 +64,8 @@ pub mod diff;
 pub mod exchange;
 mod findings;
 mod formula;
+#[cfg(feature = "fuzz")]
+pub mod fuzz;
 mod grid;
 mod kind;
 pub mod limits;

@@ -10,6 +10,8 @@ mod differences;
 mod exchange;
 mod files;
 mod formats;
+#[cfg(feature = "fuzz")]
+mod fuzz;
 mod layouts;
 mod old_workbooks;
 mod privacy;

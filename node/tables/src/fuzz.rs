@@ -1,0 +1,195 @@
+//! Fuzz targets, one for each parser of tables and schemas.
+//!
+//! They are defined here instead of in `fuzz/` so that the ordinary tests can run them too. An
+//! input with several parts has a line `--` between them.
+//!
+//! Invariant: a target panics only if a parser violates one of its invariants.
+
+use std::collections::BTreeSet;
+
+use flate2::Crc;
+
+use crate::schema::TableSchema;
+use crate::{
+    Csv, Hint, Query, Table, Unreadable, check_privacy, exchange, read, read_with, write_csv,
+};
+
+/// Every target by its name, which is also the name of its fuzzer and of its corpus.
+pub const TARGETS: &[Target] = &[
+    ("table_archive", table_archive),
+    ("table_json", table_json),
+    ("table_markup", table_markup),
+    ("table_ods", table_ods),
+    ("table_packed", table_packed),
+    ("table_px", table_px),
+    ("table_schema", table_schema),
+    ("table_text", table_text),
+    ("table_xls", table_xls),
+    ("table_xlsx", table_xlsx),
+];
+
+/// A name and its function.
+pub type Target = (&'static str, fn(&[u8]));
+
+/// Delimited text in any encoding.
+pub fn table_text(data: &[u8]) {
+    check_file(data, "a.csv");
+}
+
+/// JSON, GeoJSON and JSON-stat.
+pub fn table_json(data: &[u8]) {
+    if data.starts_with(b"{") || data.starts_with(b"[") {
+        check_file(data, "a.json");
+    }
+}
+
+/// A PC-Axis file, without its first keyword.
+pub fn table_px(data: &[u8]) {
+    check_file(&[b"CHARSET=\"ANSI\";\n", data].concat(), "a.px");
+}
+
+/// HTML tables, and the XML workbooks of Excel 2003.
+pub fn table_markup(data: &[u8]) {
+    if data.starts_with(b"<") {
+        check_file(data, "a.xls");
+    }
+}
+
+/// A binary workbook with its container, which has no checksums.
+pub fn table_xls(data: &[u8]) {
+    if data.starts_with(b"\xd0\xcf\x11\xe0") {
+        check_file(data, "a.xls");
+    }
+}
+
+/// The parts of an xlsx file: a sheet, the strings, the styles, the workbook and its relationships.
+pub fn table_xlsx(data: &[u8]) {
+    const RELATIONS: &str = r#"<Relationship Id="1" Type="/worksheet" Target="sheet.xml"/>
+        <Relationship Id="2" Type="/sharedStrings" Target="strings.xml"/>
+        <Relationship Id="3" Type="/styles" Target="styles.xml"/>"#;
+    let mut parts = parts(data);
+    let members = [
+        ("xl/sheet.xml", ""),
+        ("xl/strings.xml", ""),
+        ("xl/styles.xml", ""),
+        ("xl/workbook.xml", r#"<workbook><sheet name="Blad1" id="1"/></workbook>"#),
+        ("xl/_rels/workbook.xml.rels", RELATIONS),
+    ];
+    let members =
+        members.map(|(name, usual)| (name.as_bytes(), parts.next().unwrap_or(usual.as_bytes())));
+    check_file(&stored_zip(members), "a.xlsx");
+}
+
+/// The content and the styles of an OpenDocument spreadsheet.
+pub fn table_ods(data: &[u8]) {
+    let names = ["content.xml", "styles.xml"].map(str::as_bytes);
+    check_file(&stored_zip(names.into_iter().zip(parts(data))), "a.ods");
+}
+
+/// A zip or gzip file, or else names and contents in turn, which are packed with valid checksums.
+pub fn table_archive(data: &[u8]) {
+    if data.starts_with(b"PK") || data.starts_with(b"\x1f\x8b") {
+        return check_file(data, "a.zip");
+    }
+    let mut parts = parts(data);
+    check_file(&stored_zip(core::iter::from_fn(|| parts.next().zip(parts.next()))), "a.zip");
+}
+
+/// An encoded table, or a file and changes to its encoding. Each change is a distance of two
+/// bytes from the end and a new value, so the corpus survives changes to the format.
+pub fn table_packed(data: &[u8]) {
+    let mut parts = parts(data);
+    let (file, changes) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let tables = read(file, Hint::default()).unwrap_or_default();
+    let mut changed = tables.first().map(Table::encode).unwrap_or_default();
+    for change in changes.chunks_exact(3) {
+        if let [low, high, value] = *change
+            && let Some(byte) = changed.iter_mut().nth_back(u16::from_le_bytes([low, high]).into())
+        {
+            *byte = value;
+        }
+    }
+    for table in [data, &changed].into_iter().filter_map(|bytes| Table::decode(bytes).ok()) {
+        check_table(&table);
+    }
+}
+
+/// A Table Schema, a CSVW file or a signed schema, and the file that is read by it.
+pub fn table_schema(data: &[u8]) {
+    const FILE: &[u8] = b"Kod;Dag;Antal\n0164;3/4/2024;1,250\n0020;5/6/2024;-999\n";
+    let mut parts = parts(data);
+    let (schema, file) = (parts.next().unwrap_or_default(), parts.next().unwrap_or(FILE));
+    let imported = exchange::import(schema).map(|imported| imported.tables).ok();
+    let signed = serde_json::from_slice::<TableSchema>(schema).map(|one| vec![one]).ok();
+    for schemas in imported.into_iter().chain(signed) {
+        check_tables(file, "a.csv", &read_with(file, Hint::default(), &schemas));
+    }
+}
+
+/// Checks a file's tables, and that their own schemas give the same cells again.
+fn check_file(bytes: &[u8], name: &str) {
+    let hint = Hint { name: Some(name), media_type: None };
+    let tables = read(bytes, hint);
+    check_tables(bytes, name, &tables);
+    let Ok(tables) = tables else { return };
+    let schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
+    let again = read_with(bytes, hint, &schemas).expect("a file can be read by its own schemas");
+    assert_eq!(again.len(), tables.len(), "the schemas give other tables");
+    for (table, again) in tables.iter().zip(&again) {
+        let size = |table: &Table| (table.rows(), table.columns().len());
+        assert_eq!(size(table), size(again), "the schema gives another size");
+        for (column, again) in table.columns().iter().zip(again.columns()) {
+            let mut rows = 0..column.codes.len().max(again.codes.len());
+            assert_eq!(column.key(), again.key(), "the schema gives another column");
+            assert!(rows.all(|row| column.value(row) == again.value(row)), "the cells differ");
+        }
+    }
+}
+
+fn check_tables(bytes: &[u8], name: &str, tables: &Result<Vec<Table>, Unreadable>) {
+    check_privacy(bytes, name, tables);
+    let mut sources = BTreeSet::new();
+    for table in tables.iter().flatten() {
+        assert!(sources.insert(&table.source), "two tables have the source {:?}", table.source);
+        check_table(table);
+    }
+}
+
+/// Checks that a table survives encoding, and that its first page can be written.
+fn check_table(table: &Table) {
+    assert!(Table::decode(&table.encode()).as_ref() == Ok(table), "decoding gives another table");
+    let query = Query::parse([("_size", "5")]).expect("the query is valid");
+    let page = table.query(&query).expect("a query without columns fits every table");
+    write_csv(&page, Csv::Comma, &mut std::io::sink()).expect("a sink accepts everything");
+}
+
+fn parts(data: &[u8]) -> impl Iterator<Item = &[u8]> {
+    const SEPARATOR: &[u8] = b"\n--\n";
+    let mut rest = Some(data);
+    core::iter::from_fn(move || {
+        let data = rest?;
+        let end = data.windows(SEPARATOR.len()).position(|window| window == SEPARATOR);
+        rest = end.and_then(|end| data.get(end + SEPARATOR.len()..));
+        data.get(..end.unwrap_or(data.len()))
+    })
+}
+
+/// Packs names and contents without compression.
+fn stored_zip<'a>(members: impl IntoIterator<Item = (&'a [u8], &'a [u8])>) -> Vec<u8> {
+    let short = |number: usize| u16::try_from(number).unwrap_or(u16::MAX).to_le_bytes();
+    let long = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
+    let (mut bytes, mut directory, mut count) = (Vec::new(), Vec::new(), 0);
+    for (name, content) in members {
+        let mut checksum = Crc::new();
+        checksum.update(content);
+        let sizes = [checksum.sum().to_le_bytes(), long(content.len()), long(content.len())];
+        let fields = [&[0; 10][..], sizes.as_flattened(), &short(name.len()), &[0; 2]].concat();
+        let offset = long(bytes.len());
+        bytes.extend([b"PK\x03\x04", &*fields, name, content].concat());
+        directory.extend([b"PK\x01\x02\0\0", &*fields, &[0; 10], &offset, name].concat());
+        count += 1;
+    }
+    let (count, place) = (short(count), [long(directory.len()), long(bytes.len())]);
+    let end = [b"PK\x05\x06\0\0\0\0", &count[..], &count, place.as_flattened(), &[0; 2]].concat();
+    [bytes, directory, end].concat()
+}
