@@ -10,7 +10,7 @@ use dela_tables::{Column, Hint, Kind, Wish, findings, read};
 
 use super::summaries::told;
 
-/// What is right: the file, its last table's rows and columns, and one cell by its row and
+/// What is right: the file, its widest table's rows and columns, and one cell by its row and
 /// the key of its column.
 type Expected = (&'static str, usize, usize, (usize, &'static str, &'static str));
 
@@ -118,7 +118,7 @@ fn files_get_the_expected_chart_and_map() {
     for (folder, (name, chart, places)) in cases(&FIXTURE_PICTURES, &PICTURES) {
         let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let tables = read(&bytes, Hint { name: Some(name), media_type: None }).unwrap();
-        let table = tables.last().unwrap();
+        let table = tables.iter().max_by_key(|table| table.columns().len()).unwrap();
         let rows: Vec<u32> = (0..u32::try_from(table.rows()).unwrap()).collect();
         let summary = table.summary(&rows, &Wish::default());
         let told = summary.map_or_else(|| "nothing".to_owned(), |summary| told(&summary));
@@ -139,7 +139,7 @@ fn files_give_the_expected_tables() {
         let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let tables = read(&bytes, Hint { name: Some(name), media_type: None });
         let tables = tables.unwrap_or_else(|error| panic!("{name}: {error}"));
-        let table = tables.last().unwrap();
+        let table = tables.iter().max_by_key(|table| table.columns().len()).unwrap();
         println!("{name}: {:?}", table.title());
         for column in table.columns() {
             println!("    {:?} {:?}", column.kind(), column.key());

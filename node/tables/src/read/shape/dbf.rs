@@ -24,6 +24,9 @@ const TEXT_TYPES: &[u8] = b"CNFDL";
 /// More decimals than these are padding if they are zeros.
 const DECIMALS_USUAL: usize = 6;
 
+/// Longer integers cannot be compared exactly as numbers, and are taken for identifiers.
+const EXACT_DIGITS: usize = 15;
+
 /// The decoded lines of [`File::non_ascii_text`], which are consumed in order.
 type Lines<'a> = Split<'a, char>;
 
@@ -99,7 +102,12 @@ impl<'a> File<'a> {
 
     pub(super) fn headings(&self, lines: &mut Lines<'_>) -> Vec<Heading> {
         let heading = |field: &Field<'_>| {
+            let is_long = |record: &&[u8]| {
+                let digits = field.raw(record);
+                digits.len() > EXACT_DIGITS && digits.iter().all(u8::is_ascii_digit)
+            };
             let declared = match field.kind {
+                b'N' | b'F' if self.records.iter().any(is_long) => Kind::Code,
                 b'N' | b'F' => Kind::Number,
                 b'D' => Kind::Date,
                 b'L' => Kind::Boolean,
