@@ -81,15 +81,6 @@ impl ChartOptions {
     }
 }
 
-/// Draws a whole table: a map of its rows, or else its default chart.
-pub(crate) fn small(frame: &Frame, table: &Table) -> Option<Markup> {
-    let rows: Vec<u32> = (0..u32::try_from(table.rows()).unwrap_or(u32::MAX)).collect();
-    if let Some(places) = table.places(&rows) {
-        return Some(map::places(frame, &places, rows.len()));
-    }
-    Some(figure(frame, &table.default_chart()?, None))
-}
-
 /// Draws a chart with its caption and its numbers, and a link to `download` it as an image. A chart
 /// that is not sound is not drawn.
 pub(crate) fn figure(frame: &Frame, chart: &Chart, download: Option<&str>) -> Markup {
