@@ -31,7 +31,9 @@ pub(crate) struct Draft {
 /// What the format of a file says about the decimal marks in it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Marks {
-    /// Text with another delimiter than a comma, where a decimal comma is usual.
+    /// Text with tabs or bars between its cells, where both marks are usual.
+    Unknown,
+    /// Text with semicolons between its cells, or with one column, where a decimal comma is usual.
     CommaLikely,
     /// Text with commas between its cells, where a decimal point is usual.
     PointLikely,

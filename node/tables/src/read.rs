@@ -64,8 +64,16 @@ pub fn read_with(
     if bytes.len() > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
-    let mut tables = file(bytes, hint, false, &Room::of(bytes.len()), &Dialects::new(schemas))?;
-    tables.truncate(TABLES_MAX);
+    let read_by = |schemas: &[TableSchema]| {
+        let mut tables = file(bytes, hint, false, &Room::of(bytes.len()), &Dialects::new(schemas))?;
+        tables.truncate(TABLES_MAX);
+        Ok::<_, Refusal>(tables)
+    };
+    let tables = read_by(schemas)?;
+    if let Some(renamed) = &apply::renamed(&tables, schemas) {
+        drop(tables);
+        return Ok(apply::all(read_by(renamed)?, renamed));
+    }
     Ok(apply::all(tables, schemas))
 }
 

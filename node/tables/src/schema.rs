@@ -244,35 +244,25 @@ pub enum Operation {
 
 /// The dialects of the tables in a file, or in one member of an archive, by source.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Dialects {
-    by_source: BTreeMap<String, Dialect>,
-    /// The dialect of a single schema. It holds for any source, because the sheet or member of the
-    /// next edition often has another name.
-    fallback: Dialect,
-}
+pub(crate) struct Dialects(BTreeMap<String, Dialect>);
 
 impl Dialects {
     pub(crate) fn new(schemas: &[TableSchema]) -> Self {
-        let by_source = schemas.iter().map(|one| (one.source.clone(), one.dialect.clone()));
-        let fallback = match schemas {
-            [only] => only.dialect.clone(),
-            _ => Dialect::default(),
-        };
-        Self { by_source: by_source.collect(), fallback }
+        Self(schemas.iter().map(|one| (one.source.clone(), one.dialect.clone())).collect())
     }
 
     /// Returns the dialect of a sheet or list, or with `""` that of a file that is one table.
     pub(crate) fn of(&self, source: &str) -> Dialect {
-        self.by_source.get(source).unwrap_or(&self.fallback).clone()
+        self.0.get(source).cloned().unwrap_or_default()
     }
 
     /// Returns the dialects of the tables in one member of an archive.
     pub(crate) fn within(&self, member: &str) -> Self {
-        let inner = self.by_source.iter().filter_map(|(source, dialect)| {
+        let inner = self.0.iter().filter_map(|(source, dialect)| {
             let rest = source.strip_prefix(member)?;
             let rest = if rest.is_empty() { rest } else { rest.strip_prefix('/')? };
             Some((rest.to_owned(), dialect.clone()))
         });
-        Self { by_source: inner.collect(), fallback: self.fallback.clone() }
+        Self(inner.collect())
     }
 }

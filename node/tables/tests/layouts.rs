@@ -242,7 +242,7 @@ fn a_stated_encoding_is_used_unless_the_file_has_another() {
         (b"a\nx\n", "latin1", "x", "windows-1252", ""),
         (b"a\nMalm\xc3\xb6\n", "windows-1252", "Malmö", "utf-8", ""),
         (b"\xff\xfea\0\n\0\xf6\0", "windows-1252", "ö", "utf-16le", ""),
-        (b"a\nMalm\xf6\n", "utf-8", "Malmö", "windows-1252", "schema-misfit"),
+        (b"a\nMalm\xf6\n", "utf-8", "Malmö", "windows-1252", ""),
         (b"a\nx\n", "runic", "x", "utf-8", "schema-misfit"),
     ];
     for (file, stated, value, used, warning) in cases {

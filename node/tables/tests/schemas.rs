@@ -222,12 +222,14 @@ fn a_single_schema_gives_its_layout_to_a_sheet_with_another_name() {
     let mut schema = TableSchema::default();
     (schema.source, schema.dialect.header_rows) = ("Nov".into(), Some(Vec::new()));
     let schemas = [schema];
-    let is_borrowed = |table: &Table| warnings(table).contains(&"borrowed-layout -".to_owned());
-    let renamed = read_by(&workbook(&["Dec"]), &schemas);
-    assert_eq!((renamed[0].rows(), is_borrowed(&renamed[0])), (2, false));
-    let both = read_by(&workbook(&["Info", "Nov"]), &schemas);
-    let borrowed: Vec<_> = both.iter().map(|table| (table.source(), is_borrowed(table))).collect();
-    assert_eq!(borrowed, [("Nov", false), ("Info", true)]);
+    let rows = |sheets: &[&str], schemas: &[TableSchema]| {
+        read_by(&workbook(sheets), schemas).iter().map(Table::rows).collect::<Vec<_>>()
+    };
+    assert_eq!(rows(&["Dec"], &schemas), [2]);
+    assert_eq!(rows(&["Info", "Nov"], &schemas), [2, 1], "the other sheet keeps its header");
+    let [mut other] = schemas.clone();
+    other.source = "Okt".into();
+    assert_eq!(rows(&["Dec", "Jan"], &[schemas[0].clone(), other]), [2, 2]);
 }
 
 #[test]

@@ -188,3 +188,14 @@ fn missing_and_repeated_names_are_warnings() {
     let table = table("Plats;Antal;Antal;;Djup\nÅviken;1;2;3;4\nAlsjön;5;6;7;8\n");
     assert_eq!(warnings(&table), ["unnamed-columns -", "duplicate-names Antal_3"]);
 }
+
+#[test]
+fn tabs_say_nothing_about_the_decimal_mark() {
+    let alone = &crate::tables(b"Plats\tHalt\nA\t1,250\nB\t2,500\n")[0];
+    assert_eq!(
+        (alone.columns()[1].kind(), &*alone.warnings()[0].code),
+        (Kind::Text, "ambiguous-number")
+    );
+    let beside = &crate::tables(b"Djup\tHalt\n0,5\t1,250\n1,5\t2,500\n")[0];
+    assert_eq!((beside.columns()[1].kind(), beside.warnings()), (Kind::Number, &[][..]));
+}

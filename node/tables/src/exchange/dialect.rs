@@ -2,12 +2,11 @@
 //!
 //! A property that a file leaves out is inferred, although the standards have defaults.
 
-use encoding_rs::Encoding;
-
 use super::extension::DIALECT;
 use super::object::Object;
 use super::report::Report;
 use crate::limits::HEAD_ROWS;
+use crate::read::text::is_encoding;
 use crate::schema::Dialect;
 use crate::sentence::Refusal;
 
@@ -29,13 +28,8 @@ pub(super) const SHARED: &[&str] = &[
 
 /// Returns the name of an encoding, if the reader supports it.
 pub(super) fn encoding(name: &str) -> Option<String> {
-    /// Names beside those of the WHATWG Encoding Standard, mostly from Python.
-    const OTHERS: [&str; 7] =
-        ["ibm850", "cp850", "mac-roman", "macroman", "latin-1", "utf-8-sig", "utf-32"];
     let name = name.trim().to_ascii_lowercase().replace("utf-16-", "utf-16");
-    let is_known = Encoding::for_label_no_replacement(name.as_bytes()).is_some()
-        || OTHERS.contains(&name.replace('_', "-").as_str());
-    is_known.then_some(name)
+    is_encoding(&name).then_some(name)
 }
 
 pub(super) fn delimiter(text: &str) -> Option<char> {

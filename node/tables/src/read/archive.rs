@@ -173,7 +173,8 @@ impl Archive<'_> {
             let name = sibling(name, extension);
             self.zip.has(&name).then(|| self.zip.read(&name)).transpose()
         });
-        shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), cpg?.as_deref())
+        let stated = self.dialects.of(name).encoding.map(String::into_bytes);
+        shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), stated.or(cpg?).as_deref())
     }
 }
 

@@ -41,7 +41,11 @@ fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
         choose_escapes(parts.body, syntax, dialect.backslash_escapes, &mut warnings);
     syntax.skips_spaces = syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
     let is_unsplit = syntax.delimiter.is_none() && dialect.delimiter.is_none();
-    let marks = if syntax.delimiter == Some(',') { Marks::PointLikely } else { Marks::CommaLikely };
+    let marks = match syntax.delimiter {
+        Some(',') => Marks::PointLikely,
+        Some(';') | None => Marks::CommaLikely,
+        Some(_) => Marks::Unknown,
+    };
     let mut around = Surroundings { marks, dialect, ..Surroundings::default() };
     let grid = fill(parts, syntax, &mut around, &mut warnings);
     let rows = grid.rows.saturating_sub(around.above.len());

@@ -91,6 +91,11 @@ impl<'a> Text<'a> {
     }
 }
 
+/// Returns whether a label names an encoding that can be read.
+pub(crate) fn is_encoding(label: &str) -> bool {
+    Charset::from_label(label).is_some()
+}
+
 /// Decodes a file in the encoding that it has. Returns `None` if it is not text.
 pub(crate) fn decode(bytes: &[u8]) -> Option<Text<'_>> {
     decode_as(bytes, None)
@@ -197,7 +202,8 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     let (charset, warning) = guess::guess(bytes);
     let mut text = charset.read(bytes);
     text.warnings.extend(warning);
-    Some((text, false))
+    // Spreadsheets save the same table as Unicode one month and in a legacy encoding the next.
+    Some((text, legacy.is_none()))
 }
 
 /// Returns whether a file that is not valid UTF-8 has a word with a letter such as å in UTF-8. In

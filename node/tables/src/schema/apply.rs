@@ -199,9 +199,8 @@ impl Column {
     }
 }
 
-/// Applies schemas to the tables of a file, puts the tables in the order of the schemas, and adds
-/// the warnings about their columns.
-pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
+/// Matches schemas to the tables of a file.
+fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
     let mut pairs = Pairs::new(schemas.len(), tables.len());
     pairs.match_by(schemas.iter().map(|one| &*one.source), tables.iter().map(Table::source));
     // The sheet or member of the next edition often has another name.
@@ -209,6 +208,27 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
     if pairs.places.iter().all(Option::is_none) && (schemas.len() == tables.len() || is_for_any) {
         pairs.match_by(0.., 0..);
     }
+    pairs
+}
+
+/// Returns the schemas with the sources of their tables, if a table with another name was read
+/// without its dialect and must be read again.
+pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<TableSchema>> {
+    let (mut renamed, mut is_needed) = (schemas.to_vec(), false);
+    for (schema, place) in renamed.iter_mut().zip(pairs(tables, schemas).places) {
+        let table = place.and_then(|place| tables.get(place));
+        if let Some(table) = table.filter(|table| table.source != schema.source) {
+            is_needed |= schema.dialect != Dialect::default();
+            schema.source.clone_from(&table.source);
+        }
+    }
+    is_needed.then_some(renamed)
+}
+
+/// Applies schemas to the tables of a file, puts the tables in the order of the schemas, and adds
+/// the warnings about their columns.
+pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
+    let pairs = pairs(&tables, schemas);
     let mut unmatched: Vec<Option<Table>> = tables.into_iter().map(Some).collect();
     let (mut tables, mut absent) = (Vec::new(), Vec::new());
     for (schema, place) in schemas.iter().zip(pairs.places) {
@@ -219,13 +239,7 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
             absent.push(schema.source.as_str());
         }
     }
-    let lends_layout = matches!(schemas, [only] if only.dialect != Dialect::default());
-    for mut table in unmatched.into_iter().flatten() {
-        if lends_layout && table.dialect != Dialect::default() {
-            table.warn(borrowed_layout());
-        }
-        tables.push(table);
-    }
+    tables.extend(unmatched.into_iter().flatten());
     if let Some(first) = tables.first_mut().filter(|_| !absent.is_empty()) {
         first.warn(absent_tables(&absent));
     }
@@ -358,14 +372,4 @@ fn absent_tables(sources: &[&str]) -> Warning {
         )
     };
     Warning::new(MISFIT, message)
-}
-
-fn borrowed_layout() -> Warning {
-    let message = say(
-        "Tabellen finns inte i schemat, men har lästs med de rubrikrader och avgränsare som \
-         schemat anger för en annan tabell.",
-        "The table is not in the schema, but it was read with the header rows and delimiter that \
-         the schema states for another table.",
-    );
-    Warning::new("borrowed-layout", message)
 }
