@@ -38,6 +38,7 @@ mod notices;
 mod own_files;
 mod pxweb;
 mod roles;
+mod schema_pages;
 mod share;
 mod shares;
 mod site;

@@ -11,13 +11,14 @@ pub(crate) fn is_behind_sign_in(path: &str) -> bool {
 
 /// Returns whether the form of a path changes more than what lies on somebody's desk.
 pub(crate) fn changes_something(path: &str) -> bool {
-    const ON_THE_DESK: [&str; 6] = [
+    const ON_THE_DESK: [&str; 7] = [
         "/share/sign-in",
         "/share/dataset",
         "/share/dataset/check",
         "/share/import/file",
         "/share/import/address",
         "/share/files/send",
+        "/share/files/review",
     ];
     is_behind_sign_in(path) && !ON_THE_DESK.contains(&path)
 }

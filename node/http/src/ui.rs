@@ -18,7 +18,7 @@ use axum::response::{IntoResponse, Response};
 use components::{layout, visualisation};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
-use dela_core::query::{Index, NotesRequest, SearchRequest};
+use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
 use dela_core::reports::annual::AnnualReport;
 use dela_core::site::{Accent, OwnPage, Site};
 use dela_core::usage::UsageKind;
@@ -32,7 +32,7 @@ use maud::Markup;
 use public::{about, agency, council, dataset, federation, notes, quality, search, statistics};
 
 use crate::api::rows::Question;
-use crate::api::{agencies, datasets, notes as asked_notes, rdf, rows};
+use crate::api::{agencies, datasets, notes as asked_notes, rdf, rows, tables};
 use crate::app::App;
 use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::middleware::usage::{UsageRecorder, Use};
@@ -41,6 +41,7 @@ use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::Preconditions;
 use crate::ui::i18n::language::Localised as _;
 mod admin;
+pub(crate) mod chart_download;
 pub(crate) mod components;
 pub(crate) mod public;
 use public::{sources, start, table};
@@ -247,49 +248,56 @@ pub(crate) async fn dataset_or_graph(
             answer.unwrap_or_else(IntoResponse::into_response)
         }
         Ok((id, None)) => match datasets::name(id) {
-            Ok(name) => {
-                let secret = admin::csrf_token_of(&app, &visit.headers);
-                let is_for_one = secret.is_some();
-                let (shelves, slip) = (app.clone(), UsageRecorder::here());
-                let response = visit
-                    .show(app, move |index, frame| {
-                        let (view, quality) = index.dataset_scored(&name, frame.language)?;
-                        if view.summary.kind == DatasetKind::Note {
-                            return Ok(notes::page(frame, &index.note(&name)?, secret.is_some()));
-                        }
-                        let iri = view.summary.iri.as_str();
-                        let known =
-                            index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
-                        let id = view.summary.id.to_string();
-                        let known = notes::on_dataset(frame, iri, &id, &known);
-                        slip.put(Use::Of(view.summary.id, UsageKind::Opened));
-                        let said = frame.language.choose_text(&view.resource.description);
-                        let path = format!("/dataset/{}", view.summary.id);
-                        let frame = frame.telling(said.map_or("", |(text, _)| text), &path);
-                        let is_own = view.summary.agency == index.own()
-                            && view.summary.kind == DatasetKind::Dataset;
-                        let secret = secret.filter(|_| is_own);
-                        let offer = secret.map(|secret| admin::offer(&frame, &secret, &id));
-                        let table = dataset::files::first_table(&view)
-                            .and_then(|file| shelves.table_at_hand(&file));
-                        let (quality, table) = (quality.as_ref(), table.as_deref());
-                        let (agency, id) = (&view.summary.agency, &view.summary.id);
-                        let used = index.used(agency, Some(id), Day::of(now()))?;
-                        Ok(dataset::page(
-                            &frame,
-                            &view,
-                            quality,
-                            table,
-                            (offer.as_ref(), &known),
-                            used,
-                        ))
-                    })
-                    .await;
-                if is_for_one { admin::mark_private(response) } else { response }
-            }
+            Ok(name) => Box::pin(dataset_page(app, name, visit)).await,
             Err(refusal) => respond(Err(refusal), &visit),
         },
     }
+}
+
+/// The page of a dataset or a note.
+async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Response {
+    let secret = admin::csrf_token_of(&app, &visit.headers);
+    let is_private = secret.is_some();
+    let (loader, usage) = (app.clone(), UsageRecorder::here());
+    let table = app.table_for_page(name.clone()).await;
+    let make = move |index: &Index, frame: &Frame| {
+        let (view, quality) = index.dataset_scored(&name, frame.language)?;
+        if view.summary.kind == DatasetKind::Note {
+            return Ok(notes::page(frame, &index.note(&name)?, secret.is_some()));
+        }
+        let (iri, id) = (view.summary.iri.as_str(), view.summary.id);
+        let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
+        let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
+        usage.put(Use::Of(id, UsageKind::Opened));
+        let said = frame.language.choose_text(&view.resource.description);
+        let frame = frame.telling(said.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
+        let is_own =
+            view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
+        let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
+        let tables = dataset::files::Tables::load(&loader, &view, table)?;
+        let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
+        Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, (offer.as_ref(), &known), used))
+    };
+    let response = visit.show(app, make).await;
+    if is_private { admin::mark_private(response) } else { response }
+}
+
+/// The difference between an edition of a dataset's file and an earlier one.
+pub(crate) async fn changes(
+    State(app): State<App>,
+    segment: Result<Segment, ApiError>,
+    visit: PageRequest,
+) -> Response {
+    let asked = async {
+        let name = datasets::name(&segment?.0)?;
+        let question = Question::read(&visit.query)?;
+        Ok((tables::difference(&app, name.clone(), &question).await?, name))
+    };
+    let asked = Box::pin(asked).await;
+    let make = |index: &Index, frame: &Frame, (compared, name): (tables::Compared, DatasetName)| {
+        Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
+    };
+    visit.show_asked(app, asked, make).await
 }
 
 /// A table in a file of a dataset.

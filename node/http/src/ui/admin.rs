@@ -41,15 +41,19 @@ mod import;
 mod layout;
 mod links;
 mod notes;
+mod placement;
 mod preview;
+mod review;
 mod sign_in;
 mod sources;
 mod tokens;
 mod trash;
+mod waiting;
 
 use auth::SignedIn;
 use files::{Chosen, chooser};
 use layout::FormPage;
+use waiting::WaitingFile;
 
 /// The parts of an upload beside the file itself: the form's secret and the
 /// borders between parts.
@@ -64,11 +68,23 @@ const TYPED_CHARS_MAX: usize = 2_000;
 struct Workspace {
     drafts: draft::SavedDrafts,
     import: Option<import::StagedImport>,
-    /// The file of a published dataset, with the name by which the page calls that.
-    file: Option<(String, files::WaitingFile)>,
+    /// The file under review for a published dataset, and that dataset's name in URLs.
+    file: Option<(String, WaitingFile)>,
     typed: Typed,
     /// A token that was just made, until it was shown once.
     made: Option<tokens::NewTokenView>,
+}
+
+impl Workspace {
+    /// Returns the file that is under review for a dataset or a draft.
+    fn waiting(&mut self, target: Chosen<'_>) -> Option<&mut WaitingFile> {
+        match target {
+            Chosen::Dataset(id) => {
+                self.file.as_mut().filter(|(of, _)| of == id).map(|(_, file)| file)
+            }
+            Chosen::Draft(id) => self.drafts.file_mut(id),
+        }
+    }
 }
 
 impl App {
@@ -115,12 +131,11 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/dataset", get(dataset::form).post(dataset::submit))
         .route("/share/dataset/check", post(dataset::check))
         .route("/share/dataset/preview", get(dataset::preview))
-        .route("/share/dataset/publish", post(dataset::publish))
         .route("/share/datasets", get(datasets::list))
         .route("/share/withdraw", get(datasets::confirm).post(datasets::withdraw))
         .route("/share/undo", post(datasets::undo))
         .route("/share/resume", post(datasets::resume))
-        .route("/share/files", get(files::page))
+        .route(files::PATH, get(files::page))
         .route("/share/files/take-back", post(files::remove))
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
@@ -146,12 +161,14 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/federation/{deed}", get(confirm::ask).post(confirm::execute))
 }
 
-/// Returns the routes that read whole catalogues.
+/// Returns the routes that read whole catalogues or files.
 pub(crate) fn slow_routes() -> Router<App> {
     Router::new()
         .route("/share/import/file", post(import::read_file))
         .route("/share/import/address", post(import::read_address))
         .route("/share/trash/restore", post(trash::restore))
+        .route("/share/dataset/publish", post(dataset::publish))
+        .route(review::PATH, get(review::page).post(review::change))
         .route("/share/import/do", post(import::execute))
         .layer(DefaultBodyLimit::max(FILE_BYTES_MAX + UPLOAD_FRAME_BYTES))
         .merge(

@@ -11,6 +11,8 @@ pub(crate) mod language;
 pub(super) mod links;
 pub(super) mod notes;
 pub(super) mod picture;
+pub(super) mod reading;
+pub(super) mod review;
 pub(super) mod start;
 pub(super) mod uses;
 pub(super) mod year;

@@ -8,7 +8,7 @@ use axum::response::Response;
 use dela_catalogue::compose::draft::{DISTRIBUTIONS_MAX, Draft, DraftDistribution, Existing};
 use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::{PublishError, title_of};
+use dela_core::publish::{PublishError, ReadFile, title_of};
 use dela_core::query::Index;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::id::EntityId;
@@ -19,10 +19,11 @@ use super::auth::{Fields, SignedIn, Submitted, apart, refused};
 use super::dataset_form::FormView;
 use super::draft::{BaseRevision, Outcome, SavedDraft, issuer, own_dataset, usual_licence};
 use super::field::Fields as FormFields;
-use super::files::WaitingFile;
+use super::files::Chosen;
 use super::findings::Form;
 use super::layout::{fragment, go, refuse};
-use super::{FormPage, dataset_form, findings, preview as shown_before};
+use super::waiting::{Acceptance, WaitingFile};
+use super::{FormPage, dataset_form, findings, preview as shown_before, review};
 use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::admin::form as say;
@@ -75,6 +76,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
             };
             let existing = existing.as_ref().map(|(_, existing)| existing);
             let kept = existing.map(|one| one.kept(&sketch.draft)).unwrap_or_default();
+            let upload = sketch.file.as_ref().and_then(WaitingFile::upload);
             Ok(dataset_form::page(
                 sheet,
                 &FormView {
@@ -84,10 +86,7 @@ pub(super) async fn form(State(app): State<App>, signed: SignedIn) -> Response {
                     has_publisher: existing.is_some_and(Existing::has_publisher),
                     kept: &kept,
                     is_kept: sketch.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
-                    lacks_file: sketch
-                        .file
-                        .as_ref()
-                        .is_some_and(|file| uploads.arrived(&file.upload).is_err()),
+                    lacks_file: upload.is_some_and(|upload| uploads.arrived(upload).is_err()),
                 },
             ))
         })
@@ -123,6 +122,9 @@ pub(super) async fn submit(State(app): State<App>, submitted: Submitted) -> Resp
         }
         None => return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT),
     };
+    if wanted == "correct" {
+        return go(language, review::PATH, [("draft", id.as_str())], "");
+    }
     if let Some(place) = place {
         return go(language, "/share/dataset", [("draft", id.as_str())], &place);
     }
@@ -175,7 +177,7 @@ pub(super) async fn check(State(app): State<App>, submitted: Submitted) -> Respo
 /// The dataset as it will be seen.
 pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Response {
     let language = signed.language();
-    let (draft, is_unsaid) = (signed.asked("draft"), signed.asked("fault") == "unsaid");
+    let (draft, fault) = (signed.asked("draft"), signed.asked("fault"));
     let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(&draft)).flatten();
     let Some(sketch) = kept else {
         return refuse(language, StatusCode::NOT_FOUND, say::GONE, say::GONE_TEXT);
@@ -192,7 +194,7 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
                 let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
                 let trashed =
                     Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
-                let file = file.as_ref().map(|file| (file, is_unsaid));
+                let file = file.as_ref().map(|file| (file, fault.as_str()));
                 // A restricted dataset is shown and scored without files.
                 let files =
                     if is_restricted(&description) { Vec::new() } else { listed.files(index)? };
@@ -238,29 +240,20 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
     if file.is_some() && is_restricted(&description) {
         return super::files::not_public(language);
     }
-    // The work goes on to its end even if the client goes away.
-    let publisher = app.publisher.clone();
-    let (options, anyway) = (findings::options(language), fields.one("anyway") == "yes");
+    let file = match file {
+        Some(file) => match Box::pin(accept(&app, &signed, &fields, file)).await {
+            Ok(read) => Some(read),
+            Err(response) => return response,
+        },
+        None => None,
+    };
+    // Publishing continues even if the client disconnects.
+    let (publisher, options) = (app.publisher.clone(), findings::options(language));
     let done = tokio::spawn(async move {
-        let file = match file {
-            Some(WaitingFile { upload, name, media_type, .. }) => {
-                let read = publisher.read_waiting(upload, &name, media_type.as_deref()).await?;
-                Some(read.meant(anyway, language)?)
-            }
-            None => None,
-        };
         publisher.publish_description(RecordKind::Dataset, description, options, file).await
     });
     let report = match done.await {
         Ok(Ok(report)) => report,
-        Ok(Err(PublishError::Sensitive { .. })) => {
-            let pairs = [("draft", draft.as_str()), ("fault", "unsaid")];
-            return go(language, "/share/dataset/preview", pairs, "anyway");
-        }
-        // The form says it, and lets somebody choose it again.
-        Ok(Err(PublishError::Upload(UploadError::NotFound))) => {
-            return go(language, "/share/dataset", [("draft", draft.as_str())], "file");
-        }
         Ok(Err(error)) => return refused(error, language),
         Err(error) => return refused(ApiError::internal(&error), language),
     };
@@ -270,6 +263,39 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
     let id = report.id.to_string();
     signed.about.is(&id);
     go(language, "/share/datasets", [("done", done), ("id", id.as_str())], "")
+}
+
+/// Reads a draft's file by its confirmed schema, or returns the response that explains why not.
+async fn accept(
+    app: &App,
+    signed: &SignedIn,
+    fields: &Fields,
+    file: WaitingFile,
+) -> Result<ReadFile, Response> {
+    let (language, draft) = (signed.language(), fields.one("draft"));
+    let back = |fault, place| {
+        go(language, "/share/dataset/preview", [("draft", draft), ("fault", fault)], place)
+    };
+    if file.is_misfit() {
+        return Err(back("misfit", "misfit"));
+    }
+    if !review::is_current(&file, fields.one("shown")) {
+        return Err(back("look-again", ""));
+    }
+    match file.accept(&app.publisher).await {
+        Ok(Acceptance::Ready(read)) => read
+            .meant(fields.one("anyway") == "yes", language)
+            .map_err(|_| back("unsaid", "anyway")),
+        Ok(Acceptance::Changed(file)) => {
+            review::store(app, signed, Chosen::Draft(draft), *file);
+            Err(back("look-again", ""))
+        }
+        // The form reports that the upload has expired, and offers to choose the file again.
+        Err(PublishError::Upload(UploadError::NotFound)) => {
+            Err(go(language, "/share/dataset", [("draft", draft)], "file"))
+        }
+        Err(error) => Err(refused(error, language)),
+    }
 }
 
 /// Waits until the list that comes next shows what was just published, but not

@@ -9,12 +9,13 @@ use dela_catalogue::vocabulary;
 use dela_protocol::dcat::term;
 use maud::{Markup, html};
 
-use super::FormPage;
 use super::draft::SavedDraft;
 use super::field::{Fields, Line, values};
-use super::files::{Chosen, WaitingFile, chooser};
+use super::files::{Chosen, chooser};
+use super::waiting::WaitingFile;
+use super::{FormPage, review};
 use crate::ui::i18n::admin::form as say;
-use crate::ui::i18n::{admin as common, files};
+use crate::ui::i18n::{admin as common, files, review as correct};
 
 /// The formats offered, by their key, those for everybody first.
 const FORMATS: [&str; 24] = [
@@ -71,7 +72,7 @@ pub(super) fn page(sheet: &FormPage<'_>, shown: &FormView<'_>) -> Markup {
         @if shown.is_kept { p.warning { (sheet.text(common::KEPT_BY_SOURCE)) } }
         @if !faults.is_empty() { (summary(&fields, draft)) }
         @if let Some(file) = &sketch.file { (with_file(sheet, &sketch.id, file, shown.lacks_file)) }
-        form.dataset-form method="post" action=(sheet.path("/share/dataset"))
+        form.dataset-form #dataset-form method="post" action=(sheet.path("/share/dataset"))
             data-live=(sheet.path("/share/dataset/check")) data-live-target="#check" {
             (sheet.csrf_field())
             input type="hidden" name="draft" value=(sketch.id);
@@ -108,12 +109,23 @@ pub(super) fn page(sheet: &FormPage<'_>, shown: &FormView<'_>) -> Markup {
     sheet.around(&title, here, &main)
 }
 
-/// Shows the file that comes along, and lets somebody choose another.
+/// Shows the dataset's file, with ways to correct how it is read or to choose another. Reads the
+/// disk.
 fn with_file(sheet: &FormPage<'_>, id: &str, file: &WaitingFile, is_gone: bool) -> Markup {
     html! {
         section.preview aria-label=(sheet.text(files::COMES_ALONG)) {
             p { (sheet.text(files::COMES_ALONG)) }
-            (file.shown(sheet.frame))
+            (review::result(sheet.frame, file, file.table().as_deref()))
+            @if !file.schemas.is_empty() && !is_gone {
+                // Enter activates the form's first button, which must not be the next one.
+                button.hidden type="submit" form="dataset-form" name="do" value="preview" tabindex="-1" aria-hidden="true" {
+                    (sheet.text(say::PREVIEW))
+                }
+                // A button, unlike a link, saves what has been typed in the form.
+                p { button.button.second type="submit" form="dataset-form" name="do" value="correct" {
+                    (sheet.text(correct::CORRECT))
+                } }
+            }
             @if is_gone { p.warning { (sheet.text(files::FILE_GONE)) ". " (sheet.text(files::FILE_GONE_TEXT)) } }
             details open[is_gone] {
                 summary { (sheet.text(files::CHOOSE_OTHER)) }

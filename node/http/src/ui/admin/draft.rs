@@ -18,7 +18,7 @@ use dela_protocol::id::{AgencyId, EntityId, RecordId};
 use dela_protocol::record::RecordKind;
 use dela_search::{Filters, Term};
 
-use super::files::WaitingFile;
+use super::waiting::WaitingFile;
 use crate::error::{ApiError, Kind};
 
 /// How many drafts a session keeps: somebody who has more open has forgotten the
@@ -108,6 +108,11 @@ impl SavedDrafts {
         self.0.iter().find(|known| known.id == id).cloned()
     }
 
+    /// Returns the file of a draft.
+    pub(super) fn file_mut(&mut self, id: &str) -> Option<&mut WaitingFile> {
+        self.0.iter_mut().find(|known| known.id == id)?.file.as_mut()
+    }
+
     /// Forgets a sketch.
     pub(super) fn forget(&mut self, id: &str) {
         self.0.retain(|known| known.id != id);
@@ -150,7 +155,7 @@ impl SavedDraft {
         language: Language,
     ) -> Result<Self, ApiError> {
         let mut sketch = Self::blank(&issuer(index)?, usual_licence(index));
-        let (draft, about) = (&mut sketch.draft, &file.contents.about);
+        let (draft, about) = (&mut sketch.draft, &file.read.contents.about);
         // The file is where the data are.
         draft.distributions.clear();
         if about.is_swedish {

@@ -7,127 +7,28 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use dela_catalogue::language::Words;
-use dela_catalogue::vocabulary;
-use dela_core::files::uploads::{UploadError, UploadId};
-use dela_core::publish::{
-    NewEdition, PublishError, Publisher, blocking, earlier_with_findings, in_language,
-};
-use dela_core::sandbox::Contents;
-use dela_files::Received;
+use dela_core::files::uploads::UploadError;
+use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
 use dela_protocol::api::{DatasetFiles, DatasetView};
-use dela_protocol::edition::{DataFile, Edition};
-use dela_protocol::id::FileId;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, FileId};
 use maud::{Markup, html};
 
-use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart, begin_upload, foreign, refused};
 use super::draft::SavedDraft;
 use super::layout::{csrf_field, go, refuse};
+use super::waiting::{Acceptance, Placement, WaitingFile};
+use super::{FormPage, placement, review};
 use crate::api::{datasets, files as sent};
 use crate::error::ApiError;
 use crate::session::Secret;
 use crate::ui::App;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::{Language, Localised as _};
-use crate::ui::i18n::{admin, files as say};
-use crate::ui::public::dataset::files::{kind, rows};
-use crate::ui::public::dataset::{files, size};
+use crate::ui::i18n::{admin, files as say, review as correct};
+use crate::ui::public::dataset::files::{self, rows};
 
-const PATH: &str = "/share/files";
-
-/// How many columns are named with what they are.
-const COLUMNS_SHOWN: usize = 12;
-
-/// How many of the things are listed that a person should see first.
-const FINDINGS_SHOWN: usize = 20;
-
-/// A file that waits for somebody's word, and what is in it.
-#[derive(Debug, Clone)]
-pub(super) struct WaitingFile {
-    pub(super) upload: UploadId,
-    pub(super) name: String,
-    pub(super) media_type: Option<String>,
-    pub(super) contents: Contents,
-    edition: Edition,
-}
-
-impl WaitingFile {
-    /// Reads a file that has come, and has it wait.
-    async fn read(
-        publisher: &Publisher,
-        received: Received,
-        name: String,
-        media_type: Option<String>,
-    ) -> Result<Self, PublishError> {
-        let read = publisher.read(received, &name, media_type.as_deref()).await?;
-        let (received, uploads) = (read.received, publisher.uploads().clone());
-        let held = tokio::task::spawn_blocking(move || uploads.hold(&received));
-        let upload = held.await.map_err(|_| PublishError::Stopped)??;
-        Ok(Self { upload, name, media_type, contents: read.contents, edition: read.edition })
-    }
-
-    /// Returns the file as its dataset will list it.
-    pub(super) fn listed(&self) -> DataFile {
-        DataFile { name: self.name.clone(), editions: vec![self.edition.clone()] }
-    }
-
-    /// Shows what everybody will see of it, and what should be seen before.
-    pub(super) fn shown(&self, frame: &Frame) -> Markup {
-        let bytes = self.edition.bytes.to_string();
-        let named = DataFile { name: self.name.clone(), editions: Vec::new() };
-        let language = frame.language;
-        html! {
-            h2 { (self.name) }
-            p.tags {
-                span.tag { (vocabulary::format(&self.edition.media_type).label) }
-                @if let Some(table) = self.edition.tables.first() {
-                    span.tag { (rows(frame, table.rows)) }
-                }
-                @if let Some(size) = size(language, &bytes) { span.quiet { (size) } }
-            }
-            @if let Some(refusal) = &self.contents.refusal {
-                p { (in_language(&refusal.message, language)) " " (frame.text(say::CAN_BE_HAD)) }
-            }
-            @if let Some(table) = self.edition.tables.first() {
-                (files::preview(frame, &named, table))
-                p.tags {
-                    span.quiet { (frame.text(say::READ_AS)) }
-                    @for column in table.columns.iter().take(COLUMNS_SHOWN) {
-                        span.tag { (column.name) ": " (frame.text(kind(&column.kind))) }
-                    }
-                }
-            }
-            @for warning in self.contents.warnings.iter().take(FINDINGS_SHOWN) {
-                p.warning { (in_language(warning, language)) }
-            }
-            @if !self.contents.findings.is_empty() {
-                div.errors role="alert" {
-                    h3 { (frame.text(say::LOOK_FIRST)) }
-                    ul {
-                        @for found in self.contents.findings.iter().take(FINDINGS_SHOWN) {
-                            li { (in_language(&found.message, language)) " " (in_language(&found.remedy, language)) }
-                        }
-                    }
-                }
-            }
-        }
-    }
-
-    /// Asks whether what was found in it is meant to be shared.
-    pub(super) fn ask(&self, sheet: &FormPage<'_>, is_unsaid: bool) -> Markup {
-        html! {
-            @if !self.contents.findings.is_empty() {
-                @if is_unsaid { p.error #anyway-error { "⚠ " (sheet.text(say::YES_NEEDED)) } }
-                div.choice {
-                    input #anyway type="checkbox" name="anyway" value="yes"
-                        aria-invalid=[is_unsaid.then_some("true")]
-                        aria-describedby=[is_unsaid.then_some("anyway-error")];
-                    label for="anyway" { (sheet.text(say::SHARE_ANYWAY)) }
-                }
-            }
-        }
-    }
-}
+pub(super) const PATH: &str = "/share/files";
 
 /// What a file is chosen for.
 #[derive(Debug, Clone, Copy)]
@@ -138,12 +39,24 @@ pub(super) enum Chosen<'a> {
     Draft(&'a str),
 }
 
+impl<'a> Chosen<'a> {
+    /// Returns the target that a form or a URL names in one of its two fields.
+    pub(super) const fn from_fields(dataset: &'a str, draft: &'a str) -> Self {
+        if dataset.is_empty() { Self::Draft(draft) } else { Self::Dataset(dataset) }
+    }
+
+    /// Returns the name and the value of the field that identifies it.
+    pub(super) const fn pair(self) -> (&'static str, &'a str) {
+        match self {
+            Self::Dataset(id) => ("dataset", id),
+            Self::Draft(id) => ("draft", id),
+        }
+    }
+}
+
 /// Lets somebody choose a file, or drop one on the page.
 pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault: bool) -> Markup {
-    let (field, id) = match chosen {
-        Chosen::Dataset(id) => ("dataset", id),
-        Chosen::Draft(id) => ("draft", id),
-    };
+    let (field, id) = chosen.pair();
     html! {
         form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
             data-drop {
@@ -164,12 +77,17 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
     }
 }
 
-/// Lets who is signed in share a file on the page of a dataset.
-pub(crate) fn offer(frame: &Frame, secret: &Secret, dataset: &str) -> Markup {
+/// Lets a signed-in publisher review or add files from the page of a dataset.
+pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
+    let dataset = view.summary.id.to_string();
+    let files = [("dataset", dataset.as_str()), ("lang", frame.language.tag())];
     html! {
+        @if files::first_table(view).is_some() {
+            p { a href=(crate::url::with_query(PATH, files)) { (frame.text(correct::CORRECT)) } }
+        }
         details.offer {
             summary { (frame.text(say::SHARE_FILE)) }
-            (chooser(frame, secret, Chosen::Dataset(dataset), false))
+            (chooser(frame, secret, Chosen::Dataset(&dataset), false))
         }
     }
 }
@@ -177,8 +95,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, dataset: &str) -> Markup {
 /// The files of a dataset.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (dataset, done) = (signed.asked("dataset"), signed.asked("done"));
-    let waiting = app.with_workspace(&signed.key, |workspace| workspace.file.clone()).flatten();
-    let waiting = waiting.filter(|(of, _)| *of == dataset).map(|(_, file)| file);
+    let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
     let publisher = app.publisher.clone();
     signed
         .show(app, move |index, sheet| {
@@ -203,6 +120,7 @@ fn shown(
     let told = match done {
         "shared" => Some(say::IS_SHARED),
         "same" => Some(say::IS_SAME),
+        "accepted" => Some(correct::IS_ACCEPTED),
         "taken-back" => Some(say::IS_TAKEN_BACK),
         "edition-deleted" => Some(say::EDITION_DELETED),
         "given-up" => Some(say::IS_GIVEN_UP),
@@ -222,7 +140,7 @@ fn shown(
                 }
             }
         }
-        @if let Some(file) = waiting { (decide(sheet, &id, file, done == "unsaid")) }
+        @if let Some(file) = waiting { (decide(sheet, (&id, &view.files), file, done)) }
         @if view.files.is_empty() { p { (sheet.text(say::NO_FILES)) } } @else {
             ul.own { @for file in &view.files { li {
                 div {
@@ -231,6 +149,7 @@ fn shown(
                         div.quiet { (rows(sheet.frame, table.rows)) }
                     }
                 }
+                (review_form(sheet, &id, file))
                 details {
                     summary { (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) } }
                     p { (sheet.text(say::TAKE_BACK_TEXT)) }
@@ -244,6 +163,22 @@ fn shown(
         }
     };
     sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
+}
+
+/// The button that starts the review of a shared file, if it has a table.
+fn review_form(sheet: &FormPage<'_>, dataset: &str, file: &DataFile) -> Markup {
+    html! {
+        @if file.newest().is_some_and(|edition| !edition.tables.is_empty()) {
+            form method="post" action=(sheet.path(review::PATH)) {
+                (sheet.csrf_field())
+                input type="hidden" name="dataset" value=(dataset);
+                input type="hidden" name="name" value=(file.name);
+                button.button.second type="submit" name="do" value="begin" {
+                    (sheet.text(correct::REVIEW)) span.hidden { " " (file.name) }
+                }
+            }
+        }
+    }
 }
 
 /// The button that deletes a file, or one edition of it.
@@ -278,10 +213,19 @@ pub(super) fn by_dataset(sheet: &FormPage<'_>, lead: Words, datasets: &[DatasetF
     }
 }
 
-/// Returns the page that refuses a file, if access to its dataset is restricted.
-async fn refuse_restricted(app: &App, dataset: &str, language: Language) -> Option<Response> {
-    let dataset = app.publisher.own_dataset(datasets::name(dataset).ok()?).await.ok()?;
-    app.publisher.is_restricted(dataset).await.ok()?.then(|| not_public(language))
+/// Returns the id of one of the agency's datasets that may have files, or the page that refuses it.
+pub(super) async fn own_dataset(
+    app: &App,
+    dataset: &str,
+    language: Language,
+) -> Result<EntityId, Response> {
+    let name = datasets::name(dataset).map_err(|error| refused(error, language))?;
+    let id = app.publisher.own_dataset(name).await.map_err(|error| refused(error, language))?;
+    match app.publisher.is_restricted(id).await {
+        Ok(false) => Ok(id),
+        Ok(true) => Err(not_public(language)),
+        Err(error) => Err(refused(error, language)),
+    }
 }
 
 /// The page that says why a restricted dataset takes no file.
@@ -289,19 +233,36 @@ pub(super) fn not_public(language: Language) -> Response {
     refuse(language, StatusCode::UNPROCESSABLE_ENTITY, say::NOT_PUBLIC, say::NOT_PUBLIC_TEXT)
 }
 
-/// Shows a file as everybody will see it, and asks whether it is to be shared.
-fn decide(sheet: &FormPage<'_>, dataset: &str, file: &WaitingFile, is_unsaid: bool) -> Markup {
+/// Shows a file as the public will see it, with the buttons that accept, correct or discard it.
+/// `dataset` has the dataset's id and its shared files. Reads the disk.
+fn decide(
+    sheet: &FormPage<'_>,
+    dataset: (&str, &[DataFile]),
+    file: &WaitingFile,
+    done: &str,
+) -> Markup {
+    let (target, is_decided) = (Chosen::Dataset(dataset.0), file.placement != Placement::Undecided);
+    let (state, accept, discard) = match file.upload() {
+        None => (correct::IS_SHARED, correct::ACCEPT, admin::CANCEL),
+        Some(_) if file.schemas.is_empty() => (say::NOT_YET, say::SHARE_IT, say::GIVE_UP),
+        Some(_) => (say::NOT_YET, correct::ACCEPT_AND_SHARE, say::GIVE_UP),
+    };
+    let can_accept = is_decided && !file.is_misfit();
     html! {
         section.preview #waiting tabindex="-1" {
-            p { strong { (sheet.text(say::NOT_YET)) } " " (sheet.text(say::WILL_BE_SEEN)) }
-            (file.shown(sheet.frame))
+            p { strong { (sheet.text(state)) } }
+            @if done == "look-again" { p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) } }
+            (placement::question(sheet, dataset, file, done == "unanswered"))
+            p { (sheet.text(say::WILL_BE_SEEN)) }
+            (review::result(sheet.frame, file, file.table().as_deref()))
+            (review::misfit(sheet, target, file))
             form method="post" action=(sheet.path("/share/files/share")) {
-                (sheet.csrf_field())
-                input type="hidden" name="dataset" value=(dataset);
-                (file.ask(sheet, is_unsaid))
+                (review::hidden_fields(sheet, target, file))
+                @if can_accept { (review::consent(sheet, file, done == "unsaid")) }
                 p.buttons {
-                    button.button type="submit" { (sheet.text(say::SHARE_IT)) }
-                    button.button.second type="submit" name="do" value="give-up" { (sheet.text(say::GIVE_UP)) }
+                    @if can_accept { button.button type="submit" { (sheet.text(accept)) } }
+                    @if is_decided { (review::correct_link(sheet, target, file)) }
+                    button.button.second type="submit" name="do" value="give-up" { (sheet.text(discard)) }
                 }
             }
         }
@@ -335,28 +296,49 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
         Ok(received) => received,
         Err(refusal) => return refused(refusal, language),
     };
-    if !is_draft && let Some(refusal) = refuse_restricted(&app, &id, language).await {
-        return refusal;
-    }
-    let file = match WaitingFile::read(&app.publisher, received, name, media_type).await {
+    let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
+    let (dataset, placement) = match destination(&app, target, &name, language).await {
+        Ok(destination) => destination,
+        Err(refusal) => return refusal,
+    };
+    let kind = (name.as_str(), media_type);
+    let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
+    let file = match Box::pin(read).await {
         Ok(file) => file,
         Err(error) => return refused(error, language),
     };
     if is_draft {
         return begin_with(&app, &signed, &id, file).await;
     }
-    let upload = file.upload.clone();
-    let waiting = Some((id.clone(), file));
-    let before = app
-        .with_workspace(&signed.key, |workspace| core::mem::replace(&mut workspace.file, waiting));
-    forget_other(&app, before.flatten().map(|(_, file)| file), &upload);
+    put_aside(&app, &signed, &id, file);
     go(language, PATH, [("dataset", id.as_str())], "waiting")
 }
 
-/// Removes a file in whose place another one waits.
-fn forget_other(app: &App, before: Option<WaitingFile>, now: &UploadId) {
-    if let Some(other) = before.filter(|before| before.upload != *now) {
-        app.publisher.uploads().forget(&other.upload);
+/// Returns the published dataset that an upload is for, and what it does to that dataset's files.
+async fn destination(
+    app: &App,
+    target: Chosen<'_>,
+    name: &str,
+    language: Language,
+) -> Result<(Option<EntityId>, Placement), Response> {
+    let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds)) };
+    let (id, index) = (own_dataset(app, dataset, language).await?, app.index.clone());
+    let files = apart(language, move || Ok(index.public_files(&index.own(), &id)?)).await?;
+    Ok((Some(id), Placement::of_upload(name, &files)))
+}
+
+/// Makes a file the one under review for a published dataset, in place of any other.
+pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: WaitingFile) {
+    let waiting = (dataset.to_owned(), file.clone());
+    let before = app.with_workspace(&signed.key, |workspace| workspace.file.replace(waiting));
+    forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), &file);
+}
+
+/// Deletes the upload of a file whose place another has taken.
+fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
+    if let Some(other) = before.and_then(WaitingFile::upload).filter(|it| Some(*it) != now.upload())
+    {
+        app.publisher.uploads().forget(other);
     }
 }
 
@@ -365,7 +347,7 @@ async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -
     let language = signed.language();
     let kept = app.with_workspace(&signed.key, |workspace| workspace.drafts.find(id)).flatten();
     let sketch = if let Some(sketch) = kept {
-        forget_other(app, sketch.file, &file.upload);
+        forget_other(app, sketch.file.as_ref(), &file);
         SavedDraft { file: Some(file), ..sketch }
     } else {
         let index = app.index.clone();
@@ -384,49 +366,56 @@ async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -
     }
 }
 
-fn gone(language: Language) -> Response {
+/// The page for a file that is no longer under review.
+pub(super) fn gone(language: Language) -> Response {
     refuse(language, StatusCode::NOT_FOUND, say::FILE_GONE, say::FILE_GONE_TEXT)
 }
 
-/// Shares the file that waits, or gives it up.
+/// Accepts the file under review, or discards it.
 pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let waiting = app.with_workspace(&signed.key, |workspace| workspace.file.clone()).flatten();
-    let Some((_, file)) = waiting.filter(|(of, _)| of == dataset) else { return gone(language) };
-    let forget = || app.with_workspace(&signed.key, |workspace| workspace.file = None);
-    let answer = |done| go(language, PATH, [("dataset", dataset), ("done", done)], "");
-    if fields.one("do") == "give-up" {
-        app.publisher.uploads().forget(&file.upload);
-        forget();
-        return answer("given-up");
-    }
-    if let Some(refusal) = refuse_restricted(&app, dataset, language).await {
-        return refusal;
-    }
-    let id = match datasets::name(dataset) {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
+    let target = Chosen::Dataset(dataset);
+    let Some(file) = review::find(&app, &signed, target) else { return gone(language) };
+    let back = |done, place| go(language, PATH, [("dataset", dataset), ("done", done)], place);
+    let finish = |done| {
+        app.with_workspace(&signed.key, |workspace| workspace.file = None);
+        back(done, "")
     };
-    let WaitingFile { upload, name, media_type, .. } = file;
-    let anyway = fields.one("anyway") == "yes";
-    let new = NewEdition { dataset: id, name, media_type, anyway, language };
+    if fields.one("do") == "give-up" {
+        let Some(upload) = file.upload() else { return finish("") };
+        app.publisher.uploads().forget(upload);
+        return finish("given-up");
+    }
+    let id = match own_dataset(&app, dataset, language).await {
+        Ok(id) => id,
+        Err(refusal) => return refusal,
+    };
+    if file.placement == Placement::Undecided {
+        return back("unanswered", "waiting");
+    } else if file.is_misfit() {
+        return back("misfit", "misfit");
+    } else if !review::is_current(&file, fields.one("shown")) {
+        return back("look-again", "waiting");
+    }
+    let read = match Box::pin(file.accept(&app.publisher)).await {
+        Ok(Acceptance::Ready(read)) => read,
+        Ok(Acceptance::Changed(changed)) => {
+            review::store(&app, &signed, target, *changed);
+            return back("look-again", "waiting");
+        }
+        Err(PublishError::Upload(UploadError::NotFound)) => return gone(language),
+        Err(error) => return refused(error, language),
+    };
+    // The findings of a file that is already shared were confirmed when it was uploaded.
+    let is_meant = file.upload().is_none() || fields.one("anyway") == "yes";
+    let Ok(read) = read.meant(is_meant, language) else { return back("unsaid", "anyway") };
     let publisher = app.publisher.clone();
-    // The work goes on to its end even if the client goes away.
-    let done = tokio::spawn(async move {
-        let uploads = publisher.uploads().clone();
-        let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
-        publisher.put_or_foresee(received, new, false).await
-    });
-    match done.await {
-        Ok(Ok(report)) => {
-            forget();
-            answer(if report.is_new || report.more.repaired { "shared" } else { "same" })
-        }
-        Ok(Err(PublishError::Sensitive { .. })) => {
-            go(language, PATH, [("dataset", dataset), ("done", "unsaid")], "anyway")
-        }
-        Ok(Err(PublishError::Upload(UploadError::NotFound))) => gone(language),
+    // Publishing continues even if the client disconnects.
+    match tokio::spawn(async move { publisher.put_read(id, read, language, false).await }).await {
+        Ok(Ok(report)) if report.is_new || report.more.repaired => finish("shared"),
+        Ok(Ok(_)) if file.schemas.is_empty() => finish("same"),
+        Ok(Ok(_)) => finish("accepted"),
         Ok(Err(error)) => refused(error, language),
         Err(error) => refused(ApiError::internal(&error), language),
     }
@@ -443,6 +432,10 @@ pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Resp
     let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
     let Ok(only) = edition.map(str::parse::<FileId>).transpose() else { return foreign(language) };
     let done = if only.is_some() { "edition-deleted" } else { "taken-back" };
+    // A review of the shared file holds a copy of it.
+    app.with_workspace(&signed.key, |workspace| {
+        workspace.file.take_if(|(of, file)| of == dataset && file.upload().is_none());
+    });
     match app.publisher.take_back_editions(id, fields.one("name").to_owned(), only).await {
         Ok(()) => go(language, PATH, [("dataset", dataset), ("done", done)], ""),
         Err(error) => refused(error, language),

@@ -10,22 +10,23 @@ use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
 use super::draft::Closed;
-use super::files::{WaitingFile, by_dataset};
+use super::files::{Chosen, by_dataset};
 use super::findings::Form;
-use super::{FormPage, findings};
+use super::waiting::WaitingFile;
+use super::{FormPage, findings, review};
 use crate::ui::i18n::admin::form as say;
-use crate::ui::i18n::files;
 use crate::ui::i18n::language::Language;
+use crate::ui::i18n::{files, review as correct};
 use crate::ui::public::dataset;
 use crate::url;
 
-/// Returns the page.
+/// Returns the page. `file` comes with the reason that publishing was refused, if it was.
 pub(super) fn page(
     sheet: &FormPage<'_>,
     draft: &str,
     description: &Description,
     closed: Closed,
-    file: Option<(&WaitingFile, bool)>,
+    file: Option<(&WaitingFile, &str)>,
     files: &[DataFile],
     trashed: &[DatasetFiles],
 ) -> Markup {
@@ -35,8 +36,8 @@ pub(super) fn page(
     let resource = Resource::of(description);
     let address = sheet.path_with("/share/dataset", [("draft", draft)]);
     let form = Form { address: &address, closed, files };
-    // What is asked about a file is asked below it.
-    let is_asked = file.is_some_and(|(file, _)| !file.contents.findings.is_empty());
+    // Publishing confirms the file's table and findings, so the button comes after them.
+    let is_asked = file.is_some_and(|(file, _)| file.has_findings() || !file.schemas.is_empty());
     let main = html! {
         h1 { (sheet.text(say::PREVIEW_TITLE)) }
         p { (sheet.text(say::PREVIEW_LEAD)) }
@@ -50,9 +51,18 @@ pub(super) fn page(
             }
         }
         (by_dataset(sheet, files::FILES_WILL_BE_TRASHED, trashed))
+        @if file.is_some_and(|(_, fault)| fault == "look-again") {
+            p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) }
+        }
         @if !is_asked { (buttons(sheet, draft, None, drops_file)) }
         div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
-        @if let Some((file, _)) = file { div.preview { (file.shown(sheet.frame)) } }
+        @if let Some((file, _)) = file {
+            div.preview {
+                (review::result(sheet.frame, file, file.table().as_deref()))
+                p { (review::correct_link(sheet, Chosen::Draft(draft), file)) }
+            }
+            (review::misfit(sheet, Chosen::Draft(draft), file))
+        }
         (findings::dataset(sheet.language(), description, &form))
         (buttons(sheet, draft, file, drops_file))
     };
@@ -62,20 +72,24 @@ pub(super) fn page(
 fn buttons(
     sheet: &FormPage<'_>,
     draft: &str,
-    file: Option<(&WaitingFile, bool)>,
+    file: Option<(&WaitingFile, &str)>,
     drops_file: bool,
 ) -> Markup {
     html! {
         form method="post" action=(sheet.path("/share/dataset/publish")) {
-            (sheet.csrf_field())
-            input type="hidden" name="draft" value=(draft);
-            @if let Some((file, is_unsaid)) = file { (file.ask(sheet, is_unsaid)) }
+            @if let Some((file, fault)) = file {
+                (review::hidden_fields(sheet, Chosen::Draft(draft), file))
+                (review::consent(sheet, file, fault == "unsaid"))
+            } @else {
+                (sheet.csrf_field())
+                input type="hidden" name="draft" value=(draft);
+            }
             p.buttons {
                 @if drops_file {
                     button.button type="submit" name="without_file" value="yes" {
                         (sheet.text(files::PUBLISH_WITHOUT_FILE))
                     }
-                } @else {
+                } @else if !file.is_some_and(|(file, _)| file.is_misfit()) {
                     button.button type="submit" { (sheet.text(say::PUBLISH)) }
                 }
                 " "

@@ -10,7 +10,9 @@ pub(crate) const SHOW_ALL: Words =
     words("Visa och filtrera alla rader", "Show and filter all rows");
 pub(crate) const DOWNLOAD: Words = words("Ladda ner", "Download");
 pub(crate) const SHARED: Words = words("Delad", "Shared");
-pub(crate) const EARLIER: Words = words("Tidigare utgåvor", "Earlier editions");
+pub(crate) const EDITIONS: Words = words("Utgåvor och hänvisningar", "Editions and citations");
+pub(crate) const NEWEST: Words = words("Senaste utgåvan", "Newest edition");
+pub(crate) const EARLIER: Words = words("Tidigare utgåva", "Earlier edition");
 pub(crate) const CITE: Words = words("Hänvisa till utgåvan", "Cite this edition");
 pub(crate) const CHECKSUMS: Words = words("Kontrollsummor", "Checksums");
 pub(crate) const SHEETS: Words = words("Tabeller i filen", "Tables in the file");

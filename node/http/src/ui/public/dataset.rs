@@ -1,12 +1,12 @@
 //! The dataset page, including the provenance of the description.
 
 use dela_catalogue::language::Words;
+use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary::{self, OTHER, Permission};
 use dela_core::query::UsageTotals;
 use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_search::Term;
-use dela_tables::Table;
 use maud::{Markup, PreEscaped, html};
 
 use super::statistics::quietly;
@@ -17,10 +17,12 @@ use crate::ui::i18n::language::{Language, Localised as _};
 use crate::ui::i18n::{dataset as say, uses};
 use crate::url;
 
+pub(crate) mod changes;
 mod code_samples;
 mod distributions;
 pub(crate) mod files;
 mod origin;
+pub(crate) mod reading;
 mod relations;
 mod text;
 
@@ -32,14 +34,13 @@ pub(crate) use text::{beginning, prose};
 /// How many of each fact are shown: who has more has them in the RDF.
 const EACH_MAX: usize = 10;
 
-/// Returns the page of an entry, with its score if it has one, a picture of its first table if
-/// that is at hand, what is there `for_own` people only, what is `known` about it, and how much
-/// it is used.
+/// Returns the page of an entry. `for_own` is shown only to its agency's staff, and `known` has the
+/// notes about it.
 pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
     quality: Option<&DatasetQuality>,
-    table: Option<&Table>,
+    tables: &files::Tables,
     (for_own, known): (Option<&Markup>, &Markup),
     used: UsageTotals,
 ) -> Markup {
@@ -59,7 +60,7 @@ pub(crate) fn page(
                 p.tags {
                     span.tag.verified { "✓ " (words.verified) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
-                    span.quiet { (dated(frame, &view.resource)) }
+                    span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
                 }
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (words.stale) } ". " (words.stale_long) }
@@ -70,7 +71,7 @@ pub(crate) fn page(
                         None => p.quiet { (words.no_description) },
                     }
                 }
-                (files::files(frame, view, table))
+                (files::files(frame, view, tables))
                 @if let Some(for_own) = for_own { (for_own) }
                 // A catalogue or a series has its data in its datasets.
                 @if distributions::has_data(view) { (distributions::distributions(frame, view)) }

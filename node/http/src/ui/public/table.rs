@@ -6,13 +6,14 @@ use dela_protocol::api::DatasetView;
 use dela_tables::{Column, Kind, Page, Refusal, Table};
 use maud::{Markup, html};
 
-use super::dataset::above_table;
 use super::dataset::files::{alignment, kind, rows, table_page};
+use super::dataset::{above_table, reading};
 use crate::api::rows::{ESCAPE_FORMULAS, Question};
 use crate::ui::components::layout::{Frame, sentence};
 use crate::ui::components::visualisation;
 use crate::ui::i18n::files as say;
 use crate::ui::i18n::language::{Language, Localised as _};
+use crate::ui::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
 use crate::url;
 
 /// How many rows a page has: what somebody scrolls through.
@@ -110,6 +111,9 @@ pub(crate) fn page(frame: &Frame, sheet: &Sheet) -> Markup {
             p.by { a href=(frame.path(&format!("/dataset/{}", sheet.view.summary.id))) lang=[spoken] { (title) } }
             h1 { (sheet.table.title().unwrap_or(&sheet.file)) }
             (above_table(frame, &sheet.view, &sheet.file, sheet.question.table))
+            (reading::status(frame, sheet.table.status()))
+            (reading::warnings(frame, sheet.table.warnings()))
+            (reading::remarks(frame, &sheet.table))
             (filters(frame, sheet))
             @match answer {
                 Ok(Ok((page, rows))) => (answered(frame, sheet, &page, &rows)),
@@ -137,6 +141,7 @@ fn refused(frame: &Frame, refusal: &Refusal) -> Markup {
 
 fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -> Markup {
     let total = u64::try_from(page.total).unwrap_or(u64::MAX);
+    let left_out = u64::try_from(page.left_out()).unwrap_or(u64::MAX);
     // Somebody may ask for rows behind the last one.
     let after: usize = sheet.given("_after").parse().unwrap_or_default();
     let after = after.min(page.total);
@@ -144,25 +149,16 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
         h2.count aria-live="polite" {
             @if total == 0 { (frame.text(say::NO_ROWS)) } @else { (rows(frame, total)) }
         }
+        @if left_out > 0 {
+            p.warning role="note" {
+                (frame.language.number(left_out)) " "
+                (frame.text(if left_out == 1 { ONE_LEFT_OUT } else { LEFT_OUT }))
+            }
+        }
         @if total > 0 {
             @let action = format!("/dataset/{}/table#picture", sheet.view.summary.id);
             (visualisation::of_rows(frame, &sheet.table, rows_asked, &sheet.picture, &action, &sheet.fields(frame, sheet.question.asked())))
-            div.rows role="region" tabindex="0" aria-label=(sheet.file) {
-                table {
-                    thead {
-                        tr { @for column in page.columns() { (heading(frame, sheet, column)) } }
-                    }
-                    tbody {
-                        @for row in page.rows() {
-                            tr {
-                                @for (value, column) in row.zip(page.columns()) {
-                                    td class=[alignment(kind_name(column.kind()))] { (cut(value)) }
-                                }
-                            }
-                        }
-                    }
-                }
-            }
+            (cells(frame, sheet, page))
             nav.pages aria-label=(frame.text(say::ROWS)) {
                 @if after > 0 {
                     a.button.second rel="prev" href=(sheet.with(frame, &[("_after", before(after))])) {
@@ -188,6 +184,32 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
             }
         }
     }
+}
+
+/// Shows the rows of a page, with odd cells marked.
+fn cells(frame: &Frame, sheet: &Sheet, page: &Page<'_>) -> Markup {
+    let columns: Vec<&Column> = page.columns().collect();
+    let rows = || page.places().iter().map(|row| *row as usize);
+    html! {
+        div.rows #rows role="region" tabindex="0" aria-label=(sheet.file) {
+            table {
+                thead { tr { @for column in &columns { (heading(frame, sheet, column)) } } }
+                tbody { @for row in rows() { tr { @for column in &columns {
+                    td class=[alignment(kind_name(column.kind()))] {
+                        (reading::cell(frame, &cut(column.value(row)), column.is_odd(column.value(row))))
+                    }
+                } } } }
+            }
+        }
+        @if rows().any(|row| columns.iter().any(|column| column.is_odd(column.value(row)))) {
+            (reading::odd_legend(frame))
+        }
+    }
+}
+
+/// Returns a column's title, or else its key.
+fn title(column: &Column) -> String {
+    cut(column.title().unwrap_or(column.key()))
 }
 
 fn before(after: usize) -> String {
@@ -220,15 +242,15 @@ fn heading(frame: &Frame, sheet: &Sheet, column: &Column) -> Markup {
     let changed = [("_sort", sort), ("_sort_desc", turned), ("_after", String::new())];
     html! {
         th class=[alignment(kind_name(column.kind()))] scope="col" aria-sort=[order] {
-            a href=(sheet.with(frame, &changed)) {
-                span.hidden { (frame.text(say::SORT_BY)) " " } (key)
+            a href=(format!("{}#rows", sheet.with(frame, &changed))) {
+                span.hidden { (frame.text(say::SORT_BY)) " " } (title(column))
                 @match order {
                     Some("ascending") => span aria-hidden="true" { " ▲" },
                     Some(_) => span aria-hidden="true" { " ▼" },
                     None => {},
                 }
             }
-            @if let Some(unit) = column.unit() { " " span.quiet { "(" (unit) ")" } }
+            @if let Some(unit) = column.unit().filter(|unit| !unit.is_empty()) { " " span.quiet { "(" (unit) ")" } }
         }
     }
 }
@@ -275,12 +297,12 @@ fn filter(frame: &Frame, sheet: &Sheet, column: &Column, number: usize) -> Marku
         choices.len() <= CHOICES_MAX && choices.iter().all(|choice| choice.len() <= CELL_CHARS_MAX);
     html! {
         fieldset.range[is_range] {
-            legend { (key) " " span.quiet { (frame.text(kind(kind_name(column.kind())))) } }
+            legend { (title(column)) " " span.quiet { (frame.text(kind(kind_name(column.kind())))) } }
             @if is_range {
                 (field("greater", say::FROM))
                 (field("less", say::TO))
             } @else if are_few {
-                label.hidden for=(format!("f{number}")) { (key) }
+                label.hidden for=(format!("f{number}")) { (title(column)) }
                 select id=(format!("f{number}")) name=(key) {
                     option value="" { (frame.text(say::ANY)) }
                     @for choice in choices.iter().filter(|choice| !choice.trim().is_empty()) {
@@ -294,7 +316,8 @@ fn filter(frame: &Frame, sheet: &Sheet, column: &Column, number: usize) -> Marku
     }
 }
 
-const fn kind_name(kind: Kind) -> &'static str {
+/// Returns the name of a type in an edition's outline.
+pub(crate) const fn kind_name(kind: Kind) -> &'static str {
     match kind {
         Kind::Text => "text",
         Kind::Number => "number",

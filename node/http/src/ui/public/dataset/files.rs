@@ -1,26 +1,36 @@
 //! The shared files on a dataset page, with the first rows of their tables.
 //!
-//! Everything shown comes from records that the agency signed, so no request to another node is
-//! needed.
+//! The rows, warnings and chart come from records that the agency signed, so they are shown even if
+//! the file cannot be fetched. Only maps, remarks and the marks of odd cells need the file.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use dela_catalogue::language::Words;
 use dela_catalogue::links::Link;
+use dela_core::query::IndexError;
+use dela_files::EditionSchema;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
-use dela_tables::Table;
+use dela_tables::schema::{Status, TableSchema};
+use dela_tables::{Chart, Table};
 use maud::{Markup, html};
 
 use super::code_samples::examples;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
-use super::{date, url};
+use super::{changes, date, reading, url};
+use crate::api::tables::citation;
+use crate::app::App;
 use crate::ui::components::layout::Frame;
-use crate::ui::components::visualisation;
+use crate::ui::components::{map, visualisation};
 use crate::ui::i18n::files as say;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::links::{FROM, READ};
+use crate::ui::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
+use crate::ui::public::table::cut;
 
 /// How many tables are shown with their rows: the page stays below 100 kB.
 const TABLES_SHOWN: usize = 3;
@@ -55,20 +65,164 @@ pub(crate) fn first_table(view: &DatasetView) -> Option<FileId> {
     editions.find(|edition| !edition.tables.is_empty()).map(|edition| edition.file)
 }
 
-/// Shows the files of a dataset; the first table with a picture, if it is at hand.
-pub(super) fn files(frame: &Frame, view: &DatasetView, table: Option<&Table>) -> Markup {
-    let mut tables_left = TABLES_SHOWN;
-    let pictured = first_table(view);
+/// The signed schemas of the files on a dataset's page, and its main table if that is loaded.
+#[derive(Debug)]
+pub(crate) struct Tables {
+    /// The schemas by file name: of the files whose rows are shown, and of those without a table.
+    schemas: BTreeMap<String, EditionSchema>,
+    main: Option<Arc<Table>>,
+}
+
+impl Tables {
+    /// Reads the schemas from the disk.
+    pub(crate) fn load(
+        app: &App,
+        view: &DatasetView,
+        main: Option<Arc<Table>>,
+    ) -> Result<Self, IndexError> {
+        let (agency, dataset, mut schemas) =
+            (view.summary.agency, view.summary.id, BTreeMap::new());
+        for (file, edition, has_rows) in listed(view) {
+            if has_rows || edition.tables.is_empty() {
+                let schema = app.edition_schema(agency, dataset, &file.name, &edition.file)?;
+                schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
+            }
+        }
+        Ok(Self { schemas, main })
+    }
+}
+
+/// Returns each file with its newest edition, and whether the page shows its rows.
+fn listed(view: &DatasetView) -> impl Iterator<Item = (&DataFile, &Edition, bool)> {
+    let mut tables = 0;
+    view.files.iter().take(FILES_PER_DATASET_MAX).filter_map(move |file| {
+        let edition = file.newest()?;
+        tables += usize::from(!edition.tables.is_empty());
+        Some((file, edition, !edition.tables.is_empty() && tables <= TABLES_SHOWN))
+    })
+}
+
+/// The main table of a file in brief, as a dataset's page and the publisher's review show it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Glance<'a> {
+    /// The name of the file.
+    pub(crate) name: &'a str,
+    pub(crate) outline: Option<&'a TableOutline>,
+    pub(crate) schema: Option<&'a TableSchema>,
+    pub(crate) chart: Option<&'a Chart>,
+    pub(crate) table: Option<&'a Table>,
+}
+
+impl Glance<'_> {
+    /// Shows the warnings, the map, the chart and the first rows. `download` is the URL of the
+    /// chart as an image.
+    pub(crate) fn show(&self, frame: &Frame, download: Option<&str>) -> Markup {
+        let signed = self.schema.map(|schema| schema.warnings.as_slice());
+        let warnings = self.table.map(Table::warnings).or(signed).unwrap_or_default();
+        let map = self.table.and_then(|table| {
+            let rows: Vec<u32> = (0..u32::try_from(table.rows()).ok()?).collect();
+            Some(map::places(frame, &table.places(&rows)?, rows.len()))
+        });
+        html! {
+            (reading::warnings(frame, warnings))
+            @if let Some(map) = map { (map) }
+            @if let Some(chart) = self.chart { (visualisation::figure(frame, chart, download)) }
+            @if let Some(outline) = self.outline { (self.first_rows(frame, outline)) }
+            @if let Some(table) = self.table { (reading::remarks(frame, table)) }
+        }
+    }
+
+    /// Shows the first rows, without geometries: those are for the map.
+    fn first_rows(&self, frame: &Frame, outline: &TableOutline) -> Markup {
+        let is_alone = outline.columns.len() == 1;
+        let columns = outline.columns.iter().enumerate();
+        let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
+        let columns: Vec<(usize, &ColumnOutline)> = columns.take(COLUMNS_SHOWN).collect();
+        let rows = || outline.first_rows.iter().take(ROWS_SHOWN);
+        let is_odd = |column: &ColumnOutline, value: &str| {
+            let column = self.table.and_then(|table| table.column(&column.name));
+            column.is_some_and(|column| column.is_odd(value))
+        };
+        let has_odd = columns.iter().any(|(place, column)| {
+            rows().filter_map(|row| row.get(*place)).any(|value| is_odd(column, value))
+        });
+        html! {
+            div.rows role="region" tabindex="0" aria-label=(format!("{} {}", frame.text(say::FIRST_ROWS), self.name)) {
+                table {
+                    @if !outline.title.is_empty() { caption { (outline.title) } }
+                    thead { tr { @for (_, column) in &columns {
+                        th class=[alignment(&column.kind)] scope="col" {
+                            (self.title(column))
+                            @if !column.unit.is_empty() { " " span.quiet { "(" (column.unit) ")" } }
+                        }
+                    } } }
+                    tbody { @for row in rows() { tr { @for (place, column) in &columns {
+                        td class=[alignment(&column.kind)] {
+                            @if let Some(value) = row.get(*place) {
+                                (reading::cell(frame, value, is_odd(column, value)))
+                            }
+                        }
+                    } } } }
+                }
+            }
+            @if has_odd { (reading::odd_legend(frame)) }
+        }
+    }
+
+    /// Returns a column's title, or else its name.
+    fn title(&self, column: &ColumnOutline) -> String {
+        let mut stated = self.schema.into_iter().flat_map(|schema| &schema.columns);
+        let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
+        cut(title.unwrap_or(&column.name))
+    }
+}
+
+/// Shows the files of a dataset, and the chart and map of its main table.
+pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Markup {
     let origins = Origins::of(view);
+    let main = listed(view).find(|(.., has_rows)| *has_rows).map(|(file, ..)| file.name.as_str());
+    let computed = tables.main.as_deref().and_then(Table::default_chart);
+    let article = |(file, edition, has_rows): (&DataFile, &Edition, bool)| {
+        let (schema, is_main) = (tables.schemas.get(&file.name), main == Some(file.name.as_str()));
+        let signed = schema.and_then(|schema| schema.chart.as_ref());
+        let chart = if tables.main.is_some() { computed.as_ref() } else { signed };
+        let glance = Glance {
+            name: &file.name,
+            outline: edition.tables.first().filter(|_| has_rows),
+            schema: schema.and_then(|schema| schema.tables.first()),
+            chart: chart.filter(|_| is_main),
+            table: tables.main.as_deref().filter(|_| is_main),
+        };
+        shared(frame, view, (file, edition), (origins.of_file(&file.name), schema), &glance)
+    };
     html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
                 h2 #files { (frame.text(say::IN_SHORT)) }
-                @for file in view.files.iter().take(FILES_PER_DATASET_MAX) {
-                    @if let Some(edition) = file.newest() {
-                        @let table = table.filter(|_| pictured == Some(edition.file));
-                        (shared(frame, view, (file, edition), (origins.of_file(&file.name), table), &mut tables_left))
-                    }
+                @for file in listed(view) { (article(file)) }
+            }
+        }
+    }
+}
+
+/// States how the newest edition differs from the one before, and links to the details.
+fn news(
+    frame: &Frame,
+    view: &DatasetView,
+    file: &DataFile,
+    schema: Option<&EditionSchema>,
+) -> Markup {
+    let [newest, previous, ..] = file.editions.as_slice() else { return html! {} };
+    // The edition that the counts refer to may have been deleted.
+    let signed = schema.and_then(|schema| schema.changes).filter(|it| it.since == previous.file);
+    html! {
+        @if !newest.tables.is_empty() {
+            p {
+                @if let Some(signed) = signed {
+                    (frame.text(SINCE_PREVIOUS)) " " (changes::counts(frame, signed.counts)) ". "
+                }
+                a href=(changes::address(frame, view, &file.name, newest.file)) {
+                    (frame.text(SHOW_CHANGES)) span.hidden { ": " (file.name) }
                 }
             }
         }
@@ -79,12 +233,13 @@ fn shared(
     frame: &Frame,
     view: &DatasetView,
     (file, edition): (&DataFile, &Edition),
-    (origin, table): (Option<&Link<'_>>, Option<&Table>),
-    tables_left: &mut usize,
+    (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
+    glance: &Glance<'_>,
 ) -> Markup {
-    let shown = if *tables_left > 0 { edition.tables.first() } else { None };
-    *tables_left -= usize::from(shown.is_some());
-    let address = address(view, file);
+    let (address, shown) = (address(view, file), glance.outline);
+    let image = [("lang", frame.language.tag()), ("_file", file.name.as_str())];
+    let image = url::with_query(&format!("/dataset/{}/chart.svg", view.summary.id), image);
+    let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
     html! {
         article.file {
             h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
@@ -99,9 +254,15 @@ fn shared(
                     @if let Some(origin) = origin { " " (frame.text(FROM)) " " (url::address(&origin.address)) }
                 }
             }
-            @if let Some(picture) = table.and_then(|table| visualisation::small(frame, table)) { (picture) }
-            @if let Some((origin, table)) = origin.zip(shown) { (lacking(frame, origin, table)) }
-            @if let Some(table) = shown { (preview(frame, file, table)) }
+            (news(frame, view, file, schema))
+            @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
+                (reading::no_table(frame, refusal))
+            }
+            @if let Some(table) = shown {
+                @if let Some(origin) = origin { (lacking(frame, origin, table)) }
+                (glance.show(frame, Some(&image)))
+                (reading::status(frame, status.unwrap_or(Status::Inferred)))
+            }
             div.buttons {
                 @if !edition.tables.is_empty() {
                     a.button href=(table_page(frame, view, &file.name, 0)) {
@@ -112,24 +273,32 @@ fn shared(
                     (frame.text(say::DOWNLOAD)) span.hidden { ": " (file.name) }
                 }
             }
-            @if edition.tables.len() > 1 {
-                details {
-                    summary { (frame.text(say::SHEETS)) " (" (edition.tables.len()) ")" }
-                    ul {
-                        @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
-                            li {
-                                a href=(table_page(frame, view, &file.name, number)) {
-                                    @if table.title.is_empty() { (number + 1) } @else { (table.title) }
-                                }
-                                " – " (rows(frame, table.rows))
+            (sheets(frame, view, &file.name, edition))
+            @if let Some(table) = shown { (meanings(frame, &table.columns)) }
+            (for_programs(frame, view, file, edition))
+            (citations(frame, view, file))
+            (checksums(frame, edition))
+        }
+    }
+}
+
+/// Lists the tables of a file that has several.
+fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> Markup {
+    html! {
+        @if edition.tables.len() > 1 {
+            details {
+                summary { (frame.text(say::SHEETS)) " (" (edition.tables.len()) ")" }
+                ul {
+                    @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
+                        li {
+                            a href=(table_page(frame, view, name, number)) {
+                                @if table.title.is_empty() { (number + 1) } @else { (table.title) }
                             }
+                            " – " (rows(frame, table.rows))
                         }
                     }
                 }
             }
-            @if let Some(table) = shown { (meanings(frame, &table.columns)) }
-            (for_programs(frame, view, file, edition))
-            (proof(frame, view, file, edition))
         }
     }
 }
@@ -138,40 +307,6 @@ fn shared(
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
     let word = if count == 1 { say::ROW } else { say::ROWS };
     format!("{} {}", frame.language.number(count), frame.text(word))
-}
-
-/// Shows the first rows of a table, without outlines: those are for a map.
-pub(crate) fn preview(frame: &Frame, file: &DataFile, table: &TableOutline) -> Markup {
-    let is_alone = table.columns.len() == 1;
-    let columns = table.columns.iter().enumerate();
-    let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
-    let columns: Vec<(usize, &ColumnOutline)> = columns.take(COLUMNS_SHOWN).collect();
-    html! {
-        div.rows role="region" tabindex="0" aria-label=(format!("{} {}", frame.text(say::FIRST_ROWS), file.name)) {
-            table {
-                @if !table.title.is_empty() { caption { (table.title) } }
-                thead {
-                    tr {
-                        @for (_, column) in &columns {
-                            th class=[alignment(&column.kind)] scope="col" {
-                                (column.name)
-                                @if !column.unit.is_empty() { " " span.quiet { "(" (column.unit) ")" } }
-                            }
-                        }
-                    }
-                }
-                tbody {
-                    @for row in table.first_rows.iter().take(ROWS_SHOWN) {
-                        tr {
-                            @for (place, column) in &columns {
-                                td class=[alignment(&column.kind)] { @if let Some(value) = row.get(*place) { (value) } }
-                            }
-                        }
-                    }
-                }
-            }
-        }
-    }
 }
 
 /// Returns how the cells of a column stand: amounts to the right, and what is short on one
@@ -229,10 +364,34 @@ fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Ed
     }
 }
 
-/// Shows by what others can check the bytes, and what they were before.
-fn proof(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) -> Markup {
-    let address = address(view, file);
-    let cited = |edition: &Edition| format!("{address}?edition={}", edition.file);
+/// Lists the editions of a file, each with its citation and links.
+fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
+    let (here, address) = (frame.absolute("/").unwrap_or_default(), address(view, file));
+    let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
+    let heading = if file.editions.len() > 1 { say::EDITIONS } else { say::CITE };
+    html! {
+        details {
+            summary { (frame.text(heading)) }
+            dl { @for (number, edition) in file.editions.iter().enumerate() {
+                @let day = date(&edition.issued_at.to_string());
+                dt { (frame.text(if number == 0 { say::NEWEST } else { say::EARLIER })) ", " (day) }
+                dd { (citation(&here, view, file, edition, frame.language)) }
+                dd {
+                    a href=(format!("{address}?edition={}", edition.file)) {
+                        (frame.text(say::DOWNLOAD)) span.hidden { " " (day) }
+                    }
+                    @if has_table && number + 1 < file.editions.len() {
+                        " · " a href=(changes::address(frame, view, &file.name, edition.file)) {
+                            (frame.text(SHOW_CHANGES)) span.hidden { " " (day) }
+                        }
+                    }
+                }
+            } }
+        }
+    }
+}
+
+fn checksums(frame: &Frame, edition: &Edition) -> Markup {
     html! {
         details {
             summary { (frame.text(say::CHECKSUMS)) }
@@ -241,18 +400,6 @@ fn proof(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Edition) 
                 dd { code.id { (edition.file) } }
                 dt { "SHA-256" }
                 dd { code.id { (edition.sha256) } }
-                dt { (frame.text(say::CITE)) }
-                dd { a href=(cited(edition)) { (frame.absolute(&cited(edition)).unwrap_or_else(|| cited(edition))) } }
-                @if file.editions.len() > 1 {
-                    dt { (frame.text(say::EARLIER)) }
-                    dd {
-                        ul.plain {
-                            @for former in file.editions.iter().skip(1) {
-                                li { a href=(cited(former)) { (date(&former.issued_at.to_string())) } }
-                            }
-                        }
-                    }
-                }
             }
         }
     }

@@ -1,0 +1,271 @@
+//! A file under review: how it is read now, and how it is read once the publisher accepts it.
+//!
+//! Invariant: a schema is confirmed only if reading the file by it gives the rows and the chart
+//! that were shown.
+
+use std::sync::Arc;
+
+use dela_core::files::uploads::UploadId;
+use dela_core::publish::{FileOptions, PublishError, Publisher, ReadFile, blocking};
+use dela_core::sandbox::MISFIT;
+use dela_files::Received;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
+use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
+use dela_tables::{Chart, Table};
+
+/// Where the bytes of a file under review are.
+#[derive(Debug, Clone)]
+enum Origin {
+    /// They were uploaded for a published dataset, or for a new one.
+    Upload { upload: UploadId, media_type: Option<String>, dataset: Option<EntityId> },
+    /// They are the newest edition of a file that this dataset shares.
+    Shared(EntityId),
+}
+
+/// What an upload does to the other files of its dataset.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Placement {
+    /// The dataset has files with other names, and the publisher has not answered.
+    Undecided,
+    /// It is one more file.
+    Adds,
+    /// It is a new edition of the file with this name.
+    Replaces(String),
+}
+
+/// A file that waits for the publisher's decision.
+#[derive(Debug, Clone)]
+pub(super) struct WaitingFile {
+    origin: Origin,
+    pub(super) placement: Placement,
+    /// The schemas that it was last read by, once the publisher has corrected something.
+    corrections: Option<Vec<TableSchema>>,
+    pub(super) read: Arc<ReadFile>,
+    /// How each of its tables was read. The first is the main table.
+    pub(super) schemas: Vec<TableSchema>,
+    /// The chart of the main table.
+    pub(super) chart: Option<Chart>,
+}
+
+/// The result of accepting a file.
+pub(super) enum Acceptance {
+    /// The file, read by its confirmed schema.
+    Ready(Box<ReadFile>),
+    /// The result differs from what was shown, and needs another look.
+    Changed(Box<WaitingFile>),
+}
+
+impl WaitingFile {
+    /// Reads an uploaded file, and holds it among the uploads.
+    pub(super) async fn from_upload(
+        publisher: &Publisher,
+        received: Received,
+        (name, media_type): (&str, Option<String>),
+        dataset: Option<EntityId>,
+        placement: Placement,
+    ) -> Result<Self, PublishError> {
+        let (kind, options) = ((name, media_type.as_deref()), FileOptions::default());
+        let read = publisher.read_for(received, kind, dataset, &options).await?;
+        let uploads = publisher.uploads().clone();
+        blocking(move || {
+            let upload = uploads.hold(&read.received)?;
+            Ok(Self::new(Origin::Upload { upload, media_type, dataset }, placement, None, read))
+        })
+        .await
+    }
+
+    /// Reads a file that is already shared.
+    pub(super) async fn from_shared(
+        publisher: &Publisher,
+        dataset: EntityId,
+        name: &str,
+    ) -> Result<Self, PublishError> {
+        let read = publisher.read_shared(dataset, name, None).await?;
+        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds, None, read))).await
+    }
+
+    /// Reads the disk if the edition was shared without a schema.
+    fn new(
+        origin: Origin,
+        placement: Placement,
+        corrections: Option<Vec<TableSchema>>,
+        read: ReadFile,
+    ) -> Self {
+        let table = |index| read.table(index).ok().flatten();
+        let (schemas, chart) = if let Some(signed) = &read.contents.schema {
+            (signed.tables.clone(), signed.chart.clone())
+        } else {
+            let tables = (0..read.contents.lengths.len()).map_while(table);
+            let schemas = tables.map(|table| table.schema()).collect();
+            (schemas, table(0).and_then(|table| table.default_chart()))
+        };
+        Self { origin, placement, corrections, read: Arc::new(read), schemas, chart }
+    }
+
+    pub(super) fn name(&self) -> &str {
+        self.read.name()
+    }
+
+    /// Returns the upload that holds its bytes, or `None` for a file that is already shared.
+    pub(super) fn upload(&self) -> Option<&UploadId> {
+        match &self.origin {
+            Origin::Upload { upload, .. } => Some(upload),
+            Origin::Shared(_) => None,
+        }
+    }
+
+    /// Returns whether the publisher must confirm its privacy findings.
+    pub(super) fn has_findings(&self) -> bool {
+        self.upload().is_some() && !self.read.contents.findings.is_empty()
+    }
+
+    /// Returns the file as its dataset will list it.
+    pub(super) fn listed(&self) -> DataFile {
+        DataFile { name: self.name().to_owned(), editions: vec![self.read.edition.clone()] }
+    }
+
+    /// Loads its main table, unless that is too large. Reads the disk.
+    pub(super) fn table(&self) -> Option<Arc<Table>> {
+        self.read.table(0).ok().flatten()
+    }
+
+    /// Returns whether some table does not fit the schema that it was read by.
+    pub(super) fn is_misfit(&self) -> bool {
+        self.schemas.iter().any(is_misfit)
+    }
+
+    /// Identifies the file and the way it is read, so that a form from an earlier view is noticed.
+    pub(super) fn fingerprint(&self) -> String {
+        let replaced = self.options(None).replaces;
+        let state = (self.read.edition.file, self.name(), replaced, &self.schemas);
+        blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
+    }
+
+    /// Returns the schema of the main table for the publisher to correct. Guesses that carry a
+    /// warning are left unstated, so that correcting one thing does not hide the other warnings.
+    pub(super) fn editable_schema(&self) -> Option<TableSchema> {
+        let read = self.schemas.first()?;
+        let mut schema = read.clone();
+        if !is_misfit(read) {
+            let stated = self.corrections.iter().flatten().find(|one| one.source == read.source);
+            if let Some(stated) = stated {
+                schema.dialect = stated.dialect.clone();
+            } else if read.status != Status::Confirmed && self.read.contents.schema.is_some() {
+                schema.dialect = Dialect::default();
+            }
+        }
+        Some(schema)
+    }
+
+    /// Returns a schema for the main table, followed by one for each other table. Of those, only
+    /// the confirmed ones state anything.
+    pub(super) fn with_main(&self, main: TableSchema) -> Vec<TableSchema> {
+        let others = self.schemas.iter().filter(|other| other.source != main.source);
+        let others: Vec<TableSchema> = others.map(confirmed_part).collect();
+        [main].into_iter().chain(others).collect()
+    }
+
+    /// Reads the file again by corrected schemas.
+    pub(super) async fn corrected(
+        &self,
+        publisher: &Publisher,
+        schemas: Vec<TableSchema>,
+    ) -> Result<Self, PublishError> {
+        let read = self.read_by(publisher, Some(schemas.clone())).await?;
+        self.reviewing(read, Some(schemas)).await
+    }
+
+    /// Reads the file again as a new edition of another file, or as an additional file.
+    pub(super) async fn placed(
+        self,
+        publisher: &Publisher,
+        placement: Placement,
+    ) -> Result<Self, PublishError> {
+        let file = Self { placement, ..self };
+        let read = file.read_by(publisher, file.corrections.clone()).await?;
+        file.reviewing(read, file.corrections.clone()).await
+    }
+
+    /// Reads the file by the schema that confirms the table and the chart that were shown.
+    pub(super) async fn accept(&self, publisher: &Publisher) -> Result<Acceptance, PublishError> {
+        let schemas = self.schemas.first().map(|read| {
+            let mut main = read.clone();
+            main.status = Status::Confirmed;
+            main.chart =
+                self.chart.as_ref().map_or(ChartChoice::None, |it| ChartChoice::Chosen(it.spec()));
+            self.with_main(main)
+        });
+        let read = self.read_by(publisher, schemas.clone()).await?;
+        if self.looks_like(&read) {
+            return Ok(Acceptance::Ready(Box::new(read)));
+        }
+        Ok(Acceptance::Changed(Box::new(self.reviewing(read, schemas).await?)))
+    }
+
+    fn looks_like(&self, read: &ReadFile) -> bool {
+        let rows = |read: &ReadFile| {
+            let main = read.edition.tables.first();
+            (read.edition.file, main.map(|table| (table.rows, table.first_rows.clone())))
+        };
+        let marks = |chart: &Chart| (chart.labels.clone(), chart.series.clone());
+        rows(read) == rows(&self.read)
+            && read.contents.schema.as_ref().is_none_or(|signed| {
+                !signed.tables.iter().any(is_misfit)
+                    && signed.chart.as_ref().map(marks) == self.chart.as_ref().map(marks)
+            })
+    }
+
+    async fn reviewing(
+        &self,
+        read: ReadFile,
+        corrections: Option<Vec<TableSchema>>,
+    ) -> Result<Self, PublishError> {
+        let (origin, placement) = (self.origin.clone(), self.placement.clone());
+        blocking(move || Ok(Self::new(origin, placement, corrections, read))).await
+    }
+
+    fn options(&self, schemas: Option<Vec<TableSchema>>) -> FileOptions {
+        let replaces = match &self.placement {
+            Placement::Replaces(name) => Some(name.clone()),
+            Placement::Adds | Placement::Undecided => None,
+        };
+        FileOptions { schemas, replaces }
+    }
+
+    async fn read_by(
+        &self,
+        publisher: &Publisher,
+        schemas: Option<Vec<TableSchema>>,
+    ) -> Result<ReadFile, PublishError> {
+        match &self.origin {
+            Origin::Shared(dataset) => publisher.read_shared(*dataset, self.name(), schemas).await,
+            Origin::Upload { upload, media_type, dataset } => {
+                let (uploads, upload) = (publisher.uploads().clone(), upload.clone());
+                let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
+                let (kind, options) = ((self.name(), media_type.as_deref()), self.options(schemas));
+                publisher.read_for(received, kind, *dataset, &options).await
+            }
+        }
+    }
+}
+
+/// Returns a schema that leaves the columns and the chart to inference.
+pub(super) fn layout_only(source: &str, dialect: Dialect) -> TableSchema {
+    let mut schema = TableSchema::default();
+    (schema.source, schema.dialect) = (source.to_owned(), dialect);
+    schema
+}
+
+/// Returns a schema if it is confirmed and fits, and otherwise one that only names its table.
+pub(super) fn confirmed_part(schema: &TableSchema) -> TableSchema {
+    if schema.status == Status::Confirmed && !is_misfit(schema) {
+        return schema.clone();
+    }
+    layout_only(&schema.source, Dialect::default())
+}
+
+/// Returns whether a table does not fit the schema that it was read by.
+pub(super) fn is_misfit(schema: &TableSchema) -> bool {
+    schema.warnings.iter().any(|warning| warning.code == MISFIT)
+}

@@ -1,0 +1,238 @@
+//! Texts for reviewing and correcting how a file is read.
+
+use dela_catalogue::language::{Words, words};
+
+// The review
+
+pub(crate) const REVIEW: Words = words("Granska tabellen", "Review the table");
+pub(crate) const IS_SHARED: Words = words(
+    "Filen är redan delad. Inget ändras förrän du godkänner.",
+    "The file is already shared. Nothing changes until you accept.",
+);
+pub(crate) const CONFIRMS: Words = words(
+    "Du bekräftar att tabellen och diagrammet stämmer. Varningar om gissade rubriker, enheter och \
+     tecken försvinner då. Övriga varningar ser alla.",
+    "You confirm that the table and the chart are right. Warnings about guessed headers, units and \
+     characters then disappear. Everyone sees the other warnings.",
+);
+pub(crate) const ACCEPT_AND_SHARE: Words =
+    words("Godkänn och dela filen", "Accept and share the file");
+pub(crate) const ACCEPT: Words = words("Godkänn", "Accept");
+pub(crate) const IS_ACCEPTED: Words = words("Tabellen är godkänd.", "The table has been accepted.");
+pub(crate) const CORRECT: Words =
+    words("Rätta tabellen eller diagrammet", "Correct the table or the chart");
+pub(crate) const NO_CHART: Words = words("Inget diagram visas.", "No chart is shown.");
+pub(crate) const OTHER_TABLES: Words = words("Fler tabeller i filen:", "Other tables in the file:");
+pub(crate) const MISFIT: Words =
+    words("Filen passar inte inställningarna", "The file does not fit the settings");
+pub(crate) const MISFIT_TEXT: Words = words(
+    "Filen kan inte läsas så som ni har angett eller tidigare godkänt. Tabellen visar hur den \
+     läses i stället. Rätta den, eller välj att läsa filen så. Sedan kan du godkänna.",
+    "The file cannot be read in the way that you specified or accepted earlier. The table shows \
+     how it is read instead. Correct it, or choose to read the file that way. You can then accept.",
+);
+pub(crate) const USE_NEW_READING: Words =
+    words("Läs filen så som den visas", "Read the file as it is shown");
+pub(crate) const LOOK_AGAIN: Words = words(
+    "Tabellen eller diagrammet har ändrats sedan du såg dem. Titta igen innan du fortsätter.",
+    "The table or the chart has changed since you saw it. Check it again before you continue.",
+);
+
+// Replacing a file
+
+pub(crate) const REPLACES_OR_ADDS: Words =
+    words("Ersätter den här filen en annan?", "Does this file replace another?");
+pub(crate) const REPLACES_HINT: Words = words(
+    "En ersatt fil finns kvar som tidigare utgåva.",
+    "A replaced file remains available as an earlier edition.",
+);
+pub(crate) const YES_REPLACES: Words = words("Ja, den ersätter", "Yes, it replaces");
+pub(crate) const NO_ADDS: Words =
+    words("Nej, lägg till den som en fil till", "No, add it as another file");
+pub(crate) const ANSWER_NEEDED: Words = words("Välj ett av svaren.", "Choose one of the answers.");
+pub(crate) const REPLACES: Words = words("Filen ersätter", "The file replaces");
+pub(crate) const ADDS: Words = words(
+    "Filen läggs till. Datamängdens andra filer finns kvar.",
+    "The file will be added. The dataset's other files remain.",
+);
+pub(crate) const CHANGE_ANSWER: Words = words("Ändra svaret", "Change the answer");
+
+// Corrections
+
+pub(crate) const LEAD: Words = words(
+    "Själva filen ändras inte, bara hur den visas. Efter varje rättelse ser du resultatet.",
+    "The file itself does not change, only the way it is shown. You see the result after each \
+     correction.",
+);
+pub(crate) const DONE: Words = words("Klar, gå tillbaka", "Done, go back");
+pub(crate) const IS_CORRECTED: Words =
+    words("Filen är omläst. Så här blir det:", "The file has been read again. This is the result:");
+pub(crate) const SHOW_RESULT: Words = words("Visa resultatet", "Show the result");
+pub(crate) const NO_TABLE_LEFT: Words = words(
+    "Med de valen går det inte att läsa någon tabell, så inget ändrades.",
+    "No table can be read with those choices, so nothing was changed.",
+);
+pub(crate) const NAME_TAKEN: Words = words(
+    "Två kolumner kan inte heta samma sak, så det namnet ändrades inte.",
+    "Two columns cannot have the same name, so that name was not changed.",
+);
+pub(crate) const START_OVER: Words =
+    words("Börja om från den automatiska läsningen", "Start again from the automatic reading");
+
+pub(crate) const WHICH_TABLE: Words = words("Blad eller lista", "Sheet or list");
+pub(crate) const MAIN_TABLE: Words =
+    words("Vilken tabell ska visas först?", "Which table is shown first?");
+
+pub(crate) const LETTERS: Words = words("Bokstäver och skiljetecken", "Letters and separators");
+pub(crate) const ENCODING: Words = words("Hur är texten sparad?", "How is the text saved?");
+pub(crate) const ENCODING_HINT: Words = words(
+    "Prova ett annat val om å, ä och ö ser fel ut.",
+    "Try another choice if letters such as å, ä and ö look wrong.",
+);
+pub(crate) const UTF_8: Words = words("Alla språk (UTF-8)", "All languages (UTF-8)");
+pub(crate) const UTF_16: Words = words("Unicode-text från Excel", "Unicode text from Excel");
+pub(crate) const WESTERN: Words = words("Windows, Västeuropa", "Windows, Western Europe");
+pub(crate) const CENTRAL: Words = words("Windows, Centraleuropa", "Windows, Central Europe");
+pub(crate) const BALTIC: Words = words("Windows, Baltikum", "Windows, Baltic");
+pub(crate) const CYRILLIC: Words = words("Windows, kyrilliska", "Windows, Cyrillic");
+pub(crate) const MAC: Words = words("Äldre Mac", "Older Mac");
+pub(crate) const DOS: Words = words("MS-DOS", "MS-DOS");
+pub(crate) const DELIMITER: Words =
+    words("Vad skiljer kolumnerna åt?", "What separates the columns?");
+pub(crate) const SEMICOLON: Words = words("Semikolon ( ; )", "Semicolon ( ; )");
+pub(crate) const COMMA: Words = words("Komma ( , )", "Comma ( , )");
+pub(crate) const TAB: Words = words("Tabb", "Tab");
+pub(crate) const BAR: Words = words("Lodstreck ( | )", "Vertical bar ( | )");
+pub(crate) const SPACE: Words = words("Mellanslag", "Space");
+pub(crate) const ONE_COLUMN: Words =
+    words("Inget: filen har en kolumn", "Nothing: there is one column");
+pub(crate) const AS_NOW: Words = words("Som nu", "As now");
+
+pub(crate) const LAYOUT: Words = words("Rubriker och rader", "Headers and rows");
+pub(crate) const LAYOUT_HINT: Words = words(
+    "Rätta det här först: en ändring här återställer kolumnerna och diagrammet.",
+    "Correct this first: a change here resets the columns and the chart.",
+);
+pub(crate) const FILE_BEGINS: Words = words("Så här börjar filen", "The beginning of the file");
+pub(crate) const ROW: Words = words("Rad", "Row");
+pub(crate) const HEADER_ROW: Words =
+    words("På vilken rad står kolumnernas namn?", "Which row has the column names?");
+pub(crate) const NO_HEADER: Words = words("Kolumnerna har inga namn", "The columns have no names");
+pub(crate) const HEADER_END: Words =
+    words("Fortsätter namnen på fler rader?", "Do the names continue on more rows?");
+pub(crate) const NO: Words = words("Nej", "No");
+pub(crate) const UP_TO_ROW: Words = words("Ja, till och med rad", "Yes, up to row");
+pub(crate) const UNIT_ROW: Words =
+    words("På vilken rad står enheterna?", "Which row has the units?");
+pub(crate) const NO_UNIT_ROW: Words = words("Ingen rad har enheter", "No row has units");
+pub(crate) const FIRST_ROW: Words =
+    words("På vilken rad börjar uppgifterna?", "On which row does the data begin?");
+pub(crate) const NEXT_ROW: Words =
+    words("Direkt efter namn och enheter", "Directly after the names and units");
+pub(crate) const FOOTER_ROWS: Words =
+    words("Hur många rader i slutet är fotnoter?", "How many rows at the end are notes?");
+pub(crate) const FOOTER_HINT: Words = words(
+    "Räkna inte tomma rader. Lämna fältet tomt för att få ett förslag.",
+    "Do not count blank rows. Leave the field empty to get a suggestion.",
+);
+pub(crate) const LAST_ROW: Words =
+    words("Tabellens sista rad är nu:", "The table's last row is now:");
+
+pub(crate) const COLUMNS: Words = words("Kolumner", "Columns");
+pub(crate) const MORE_COLUMNS: Words = words("Fler kolumner", "More columns");
+pub(crate) const EXAMPLES: Words = words("Exempel:", "Examples:");
+pub(crate) const NAME: Words = words("Namn", "Name");
+pub(crate) const KIND: Words = words("Vad innehåller kolumnen?", "What does the column contain?");
+pub(crate) const TEXT: Words = words("Text", "Text");
+pub(crate) const NUMBER: Words = words("Tal", "Numbers");
+pub(crate) const DECIMAL_COMMA: Words =
+    words("Tal med decimalkomma", "Numbers with a decimal comma");
+pub(crate) const DECIMAL_COMMA_HINT: Words = words(
+    "1,250 är drygt ett, och 1.250 är över tusen.",
+    "1,250 is a little over one, and 1.250 is over a thousand.",
+);
+pub(crate) const DECIMAL_POINT: Words =
+    words("Tal med decimalpunkt", "Numbers with a decimal point");
+pub(crate) const DECIMAL_POINT_HINT: Words = words(
+    "1.250 är drygt ett, och 1,250 är över tusen.",
+    "1.250 is a little over one, and 1,250 is over a thousand.",
+);
+pub(crate) const DATE: Words = words("Datum eller perioder", "Dates or periods");
+pub(crate) const DAY_FIRST: Words = words("Datum med dagen först", "Dates with the day first");
+pub(crate) const DAY_FIRST_HINT: Words =
+    words("01/02/2025 är den 1 februari.", "01/02/2025 is 1 February.");
+pub(crate) const MONTH_FIRST: Words =
+    words("Datum med månaden först", "Dates with the month first");
+pub(crate) const MONTH_FIRST_HINT: Words =
+    words("01/02/2025 är den 2 januari.", "01/02/2025 is 2 January.");
+pub(crate) const CODE: Words = words("Koder", "Codes");
+pub(crate) const CODE_HINT: Words = words(
+    "Siffror som man inte räknar med, till exempel kommunkoder.",
+    "Digits that are not quantities, such as municipality codes.",
+);
+pub(crate) const BOOLEAN: Words = words("Ja eller nej", "Yes or no");
+pub(crate) const GEOMETRY: Words = words("Platser på en karta", "Locations on a map");
+pub(crate) const UNIT: Words = words("Enhet", "Unit");
+pub(crate) const UNIT_HINT: Words =
+    words("Till exempel kr, % eller km.", "For example SEK, % or km.");
+pub(crate) const SUMMING: Words = words("Får talen läggas ihop?", "May the numbers be added up?");
+pub(crate) const NEVER: Words = words("Nej, aldrig", "No, never");
+pub(crate) const NEVER_HINT: Words = words(
+    "Som andelar, medelvärden och temperaturer.",
+    "As with shares, averages and temperatures.",
+);
+pub(crate) const WITHIN_PERIODS: Words =
+    words("Ja, men bara inom samma period", "Yes, but only within one period");
+pub(crate) const WITHIN_PERIODS_HINT: Words = words(
+    "Som invånare: områden kan läggas ihop, men inte år.",
+    "As with inhabitants: areas can be added up, but years cannot.",
+);
+pub(crate) const ALWAYS: Words = words("Ja, alltid", "Yes, always");
+pub(crate) const ALWAYS_HINT: Words =
+    words("Som utbetalningar och besök.", "As with payments and visits.");
+pub(crate) const TOTALS: Words =
+    words("Vilka värden är summor av de andra?", "Which values are totals of the others?");
+pub(crate) const TOTALS_HINT: Words = words(
+    "Till exempel ”Hela kommunen”. En summa läggs aldrig ihop med sina delar.",
+    "For example “Whole municipality”. A total is never added to its parts.",
+);
+pub(crate) const LIKELY_TOTAL: Words = words("ser ut som en summa", "looks like a total");
+pub(crate) const OTHER_TOTAL: Words =
+    words("Är något värde en summa av de andra?", "Is any value a total of the others?");
+pub(crate) const OTHER_TOTAL_HINT: Words = words(
+    "Skriv det i så fall som det står i filen, till exempel ”Riket”.",
+    "If so, type it as it is written in the file, for example “All regions”.",
+);
+pub(crate) const UNKNOWN_TOTAL: Words = words(
+    "Värdet som du skrev finns inte i kolumnen, så det markerades inte som summa.",
+    "The value that you typed is not in the column, so it was not marked as a total.",
+);
+
+pub(crate) const CHART: Words = words("Diagram", "Chart");
+pub(crate) const ALONG: Words = words("Vad ska jämföras?", "What is compared?");
+pub(crate) const ALONG_HINT: Words = words(
+    "Tid ger en linje, annat ger staplar.",
+    "Time gives a line, and anything else gives bars.",
+);
+pub(crate) const MEASURE: Words = words("Vilka tal ska visas?", "Which numbers are shown?");
+pub(crate) const COUNT: Words = words("Antal rader", "The number of rows");
+pub(crate) const OPERATION: Words =
+    words("Hur ska talen räknas?", "How are the numbers calculated?");
+pub(crate) const EACH: Words =
+    words("Inte alls: visa dem som de står", "Not at all: show them as written");
+pub(crate) const SUM: Words = words("Summa", "Sum");
+pub(crate) const MEAN: Words = words("Medelvärde", "Mean");
+pub(crate) const MEDIAN: Words = words("Median", "Median");
+pub(crate) const LINES: Words = words("En linje för varje", "One line for each");
+pub(crate) const ONE_LINE: Words = words("Ingen uppdelning", "No breakdown");
+pub(crate) const ONLY: Words = words("Visa bara ett värde av", "Show only one value of");
+pub(crate) const ONLY_IF_NEEDED: Words = words("Bara om det behövs", "Only if necessary");
+pub(crate) const DRAW: Words = words("Rita diagrammet", "Draw the chart");
+pub(crate) const SUGGEST: Words = words("Föreslå ett diagram", "Suggest a chart");
+pub(crate) const HIDE_CHART: Words = words("Visa inget diagram", "Show no chart");
+pub(crate) const NOT_DRAWN: Words = words(
+    "Det valda diagrammet går inte att rita. Det behövs minst två tal att jämföra. Om flera rader \
+     hör till samma stapel eller tidpunkt måste du välja hur talen ska räknas.",
+    "The chosen chart cannot be drawn. It needs at least two numbers to compare. If several rows \
+     belong to the same bar or point in time, you must choose how the numbers are calculated.",
+);

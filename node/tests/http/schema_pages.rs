@@ -1,0 +1,333 @@
+//! A clerk reviews, corrects and replaces files in the web UI, and the public sees the result.
+
+use std::fmt::Write as _;
+
+use axum::http::StatusCode;
+use dela_protocol::api::{DatasetView, SearchPage};
+
+use super::fixture::{Node, node};
+use super::share::{Browser, cycles, hidden_field};
+use super::{Answer, get, id_of, write};
+
+const REVIEW: &str = "/share/files/review?lang=en";
+const SHARE: &str = "/share/files/share?lang=en";
+const CONFIRMED: &str = "The publisher has confirmed that the table is read correctly.";
+const INFERRED: &str = "The publisher has not confirmed the result.";
+const CHART: &str = "<figure class=\"chart\"";
+
+const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
+
+/// A signed-in clerk who works on one of the agency's datasets.
+struct Clerk<'a> {
+    node: &'a Node,
+    browser: Browser<'a>,
+    dataset: String,
+}
+
+impl<'a> Clerk<'a> {
+    async fn new(node: &'a Node) -> Self {
+        let own = get(node, &format!("/api/v1/datasets?agency={}&kind=dataset", node.own)).await;
+        let dataset = own.json::<SearchPage>().datasets[0].id.to_string();
+        Self { node, browser: Browser::sign_in(node).await, dataset }
+    }
+
+    async fn page(&self, redirect: &Answer) -> String {
+        let page = self.browser.follow(redirect).await;
+        assert_eq!(page.status, StatusCode::OK, "{}", page.text());
+        page.text()
+    }
+
+    async fn upload(&self, name: &str, content: &str) -> String {
+        self.page(&self.browser.send_file(&self.dataset, name, content).await).await
+    }
+
+    async fn submit(&self, path: &str, fields: &[(&str, &str)]) -> String {
+        let fields = [&[("dataset", self.dataset.as_str())], fields].concat();
+        self.page(&self.browser.post(path, &fields).await).await
+    }
+
+    async fn correct(&self, fields: &[(&str, &str)]) -> String {
+        self.submit(REVIEW, fields).await
+    }
+
+    async fn corrections(&self, query: &str) -> String {
+        self.browser.get(&format!("{REVIEW}&dataset={}{query}", self.dataset)).await.text()
+    }
+
+    /// Uploads a file and accepts it as it is.
+    async fn share(&self, name: &str, content: &str) {
+        self.upload(name, content).await;
+        self.accept().await;
+    }
+
+    async fn accept(&self) {
+        let page = self.submit(SHARE, &[]).await;
+        assert!(page.contains("class=\"done\"") && !page.contains("id=\"waiting\""), "{page}");
+    }
+
+    /// Shares a file as a program does, without a review.
+    async fn put(&self, name: &str, content: &str) {
+        let path = format!("/api/v1/datasets/{}/files?name={name}", self.dataset);
+        let answer = write(self.node, "POST", &path, "application/octet-stream", content).await;
+        assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+    }
+
+    /// Returns a public page of the dataset.
+    async fn public(&self, page: &str, query: &str) -> String {
+        let answer =
+            get(self.node, &format!("/dataset/{}{page}?lang=en{query}", self.dataset)).await;
+        assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+        answer.text()
+    }
+
+    async fn csv(&self) -> String {
+        let path = format!("/api/v1/datasets/{}/rows?_format=csv", self.dataset);
+        get(self.node, &path).await.text().replace("\r\n", "\n")
+    }
+
+    /// Returns the name of each shared file, and its number of editions.
+    async fn files(&self) -> Vec<(String, usize)> {
+        let view = get(self.node, &format!("/api/v1/datasets/{}", self.dataset)).await;
+        let files = view.json::<DatasetView>().files.into_iter();
+        files.map(|file| (file.name, file.editions.len())).collect()
+    }
+}
+
+#[track_caller]
+fn assert_has(page: &str, texts: &[&str]) {
+    for text in texts {
+        assert!(page.contains(text), "{text} is missing from {page}");
+    }
+}
+
+#[track_caller]
+fn assert_lacks(page: &str, texts: &[&str]) {
+    for text in texts {
+        assert!(!page.contains(text), "{text} is in {page}");
+    }
+}
+
+#[tokio::test]
+async fn one_click_confirms_the_table_and_the_chart_that_were_shown() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let review = clerk.upload("bad.csv", VISITS).await;
+    assert_has(&review, &["Åviken</td>", CHART, "Accept and share the file"]);
+    assert_eq!(clerk.files().await, []);
+
+    let shown = hidden_field(&review, "shown");
+    assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["The file has been shared."]);
+    assert_has(&clerk.public("", "").await, &[CONFIRMED, CHART, "chart.svg", "Cite this edition"]);
+    assert_has(&clerk.public("/table", "").await, &[CONFIRMED]);
+}
+
+#[tokio::test]
+async fn a_reading_that_was_not_the_one_shown_is_not_confirmed() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let shown = hidden_field(&clerk.upload("bad.csv", VISITS).await, "shown");
+    clerk.correct(&[("do", "no-chart")]).await;
+    assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["Check it again"]);
+    assert_eq!(clerk.files().await, []);
+    clerk.accept().await;
+    assert_lacks(&clerk.public("", "").await, &[CHART]);
+}
+
+#[tokio::test]
+async fn the_header_the_units_and_the_notes_are_corrected() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Provby;Miljökontoret\n\nBad;Djup\n;meter\nÅviken;12\nAlsjön;4\nOsäkert;7\n";
+    clerk.upload("djup.csv", file).await;
+    assert_has(&clerk.corrections("").await, &["Row 1: Provby, Miljökontoret", "Row 3: Bad, Djup"]);
+
+    let page = clerk.correct(&[("do", "rows"), ("header", ""), ("footer", "0")]).await;
+    assert_has(&page, &["column_1", "6 rows"]);
+    let rows = [("do", "rows"), ("header", "3"), ("units", "4"), ("footer", "1")];
+    assert_has(&clerk.correct(&rows).await, &["(meter)", "2 rows"]);
+    clerk.accept().await;
+    assert_eq!(clerk.csv().await, "Bad,Djup\nÅviken,12\nAlsjön,4\n");
+    assert_has(&clerk.public("/table", "").await, &["Remarks in the file", "Osäkert"]);
+}
+
+#[tokio::test]
+async fn the_delimiter_and_the_main_list_are_chosen() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    clerk.upload("namn.csv", "Efternamn, förnamn\nProv, Eva\nTest, Bo\n").await;
+    clerk.correct(&[("do", "letters"), ("encoding", "utf-8"), ("delimiter", "none")]).await;
+    assert_has(&clerk.corrections("").await, &["Prov, Eva</td>", "value=\"none\" selected"]);
+
+    let lists = r#"{"falt": [{"namn": "a", "typ": "x"}, {"namn": "b", "typ": "y"},
+        {"namn": "c", "typ": "z"}], "bad": [{"Bad": "Åviken", "Djup": 12}, {"Bad": "Alsjön", "Djup": 4}]}"#;
+    assert_lacks(&clerk.upload("bad.json", lists).await, &["Åviken</td>"]);
+    assert_has(&clerk.correct(&[("do", "table"), ("table", "1")]).await, &["Åviken</td>"]);
+    clerk.accept().await;
+    assert_eq!(clerk.csv().await, "Bad,Djup\nÅviken,12\nAlsjön,4\n");
+    assert_has(&clerk.public("/table", "&_table=1").await, &[INFERRED]);
+}
+
+#[tokio::test]
+async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Bad;Dag\nÅviken;01/02/2025\nAlsjön;03/04/2025\n";
+    assert_has(&clerk.upload("prov.csv", file).await, &["Please note"]);
+    let form = clerk.corrections("").await;
+    assert_has(&form, &["value=\"date-day\"", "value=\"date-month\""]);
+    assert_lacks(&form, &["value=\"date-day\" checked", "value=\"date-month\" checked"]);
+    clerk.accept().await;
+    for page in ["", "/table"] {
+        assert_has(&clerk.public(page, "").await, &["Please note"]);
+    }
+
+    assert_has(&clerk.correct(&[("do", "begin"), ("name", "prov.csv")]).await, &["already shared"]);
+    clerk.correct(&[("do", "columns"), ("c1-name", "Provdag"), ("c1-kind", "date-month")]).await;
+    assert_has(&clerk.public("", "").await, &["Please note"]);
+    clerk.accept().await;
+    let march = clerk.public("/table", "&Provdag=2025-03").await;
+    assert_has(&march, &["Alsjön</td>"]);
+    assert_lacks(&march, &["Åviken</td>", "Please note"]);
+    assert_eq!(clerk.files().await, [("prov.csv".to_owned(), 1)]);
+}
+
+#[tokio::test]
+async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Skola;Vara;Belopp\nNorra;Mat;100\nNorra;Mat;11\nSödra;Mat;200\nSödra;Bok;22\n\
+                Nämnden;Mat;311\nNämnden;Bok;22\n";
+    clerk.upload("inkop.csv", file).await;
+    let columns = [
+        ("do", "columns"),
+        ("c0-name", "Skola"),
+        ("c0-total", "nämnden"),
+        ("c2-name", "Belopp"),
+        ("c2-unit", "kr"),
+        ("c2-summing", "always"),
+    ];
+    clerk.correct(&columns).await;
+    let chart = [("do", "chart"), ("along", "Skola"), ("measure", "Belopp"), ("operation", "each")];
+    assert_has(&clerk.correct(&chart).await, &["The chosen chart cannot be drawn."]);
+    let page = clerk.correct(&[chart[0], chart[1], chart[2], ("operation", "sum")]).await;
+    assert_has(&page, &[">111<", ">222<"]);
+    clerk.correct(&[("do", "columns"), ("c2-name", "Kostnad")]).await;
+    clerk.accept().await;
+    let page = clerk.public("", "").await;
+    assert_has(&page, &[">111<", ">222<", "Kostnad", "(kr)"]);
+    assert_lacks(&page, &[">333<"]);
+}
+
+#[tokio::test]
+async fn a_wide_table_is_corrected_some_columns_at_a_time() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let mut rows = ["Bad".to_owned(), "Åviken".to_owned(), "Alsjön".to_owned()];
+    for column in 1..250 {
+        write!(rows[0], ";Mått {column}").unwrap();
+        write!(rows[1], ";{column}").unwrap();
+        write!(rows[2], ";{}", column + 1).unwrap();
+    }
+    clerk.upload("bred.csv", &rows.join("\n")).await;
+    let form = clerk.corrections("&from=240").await;
+    assert_has(&form, &["name=\"c249-name\"", "241–250"]);
+    assert_lacks(&form, &["name=\"c239-name\""]);
+    let names = [("do", "columns"), ("from", "240"), ("c248-name", "Bad"), ("c249-name", "Sist")];
+    assert_has(&clerk.correct(&names).await, &["Two columns cannot have the same name"]);
+    clerk.accept().await;
+    assert_has(&clerk.csv().await, &[",Mått 248,Sist\n"]);
+}
+
+#[tokio::test]
+async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    clerk.put("schema.csv", "Dag;Tid\nMåndag;8\nTisdag;9\n").await;
+    clerk.put("bad_2024_11.csv", VISITS).await;
+    let corrected = "Bad;Besök\nÅviken;121\nAlsjön;45\nNyvik;7\n";
+    let page = clerk.upload("bad_2024_12.csv", corrected).await;
+    let place = |name: &str| page.find(&format!("Yes, it replaces {name}")).unwrap();
+    assert!(place("bad_2024_11.csv") < place("schema.csv"));
+    assert_lacks(&page, &[" checked", "Accept and share"]);
+    assert_has(&clerk.submit(SHARE, &[]).await, &["Choose one of the answers."]);
+
+    let counts = "1 row changed, 1 row added, 1 row removed";
+    let page = clerk.correct(&[("do", "place"), ("placement", "replaces:bad_2024_11.csv")]).await;
+    assert_has(&page, &["The file replaces bad_2024_11.csv", counts, "<del>120</del>", "Nyvik"]);
+    clerk.accept().await;
+    let replaced = [("schema.csv".to_owned(), 1), ("bad_2024_12.csv".to_owned(), 2)];
+    assert_eq!(clerk.files().await, replaced);
+    let page = clerk.public("", "").await;
+    assert_has(&page, &[counts, "/changes?", "Editions and citations"]);
+    assert_eq!(page.matches("[Data set]. bad_2024_12.csv").count(), 2, "{page}");
+    let page = clerk.public("/changes", "&_file=bad_2024_12.csv").await;
+    assert_has(&page, &[counts, "<del>120</del>", "<ins>121</ins>", "Bergtjärn"]);
+
+    clerk.upload("bad_2025_01.csv", VISITS).await;
+    clerk.correct(&[("do", "place"), ("placement", "adds")]).await;
+    clerk.accept().await;
+    assert_eq!(clerk.files().await.len(), 3);
+}
+
+#[tokio::test]
+async fn a_new_edition_that_no_longer_fits_is_accepted_only_with_its_new_reading() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    clerk.share("bad.csv", VISITS).await;
+    let page = clerk.upload("bad.csv", &VISITS.replace("Besök", "Antal gäster")).await;
+    assert_has(&page, &["The file replaces bad.csv", "does not fit the settings", "New columns:"]);
+    assert_lacks(&page, &["Accept and share", CHART]);
+    assert_has(&clerk.submit(SHARE, &[]).await, &["does not fit the settings"]);
+    assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
+
+    assert_has(&clerk.correct(&[("do", "reread")]).await, &["Accept and share", CHART]);
+    clerk.accept().await;
+    let page = clerk.public("", "").await;
+    assert_has(&page, &[CONFIRMED, CHART, "Antal gäster"]);
+    assert_lacks(&page, &["Please note"]);
+}
+
+#[tokio::test]
+async fn the_file_of_a_new_dataset_is_corrected_without_losing_the_form() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let browser = &clerk.browser;
+    let form = clerk.page(&browser.begin_with_file("", "bad.csv", VISITS).await).await;
+    assert_has(&form, &[CHART, "Rätta tabellen eller diagrammet"]);
+    let draft = hidden_field(&form, "draft");
+    let mut fields = cycles();
+    fields.retain(|(name, _)| !name.starts_with("d0.") && *name != "do");
+    fields.extend([("draft", draft.as_str()), ("do", "correct")]);
+    let page = clerk.page(&browser.post("/share/dataset?lang=sv", &fields).await).await;
+    assert_has(&page, &["Rubriker och rader"]);
+    let rename = [("draft", draft.as_str()), ("do", "columns"), ("c1-name", "Gäster")];
+    clerk.page(&browser.post(REVIEW, &rename).await).await;
+
+    let preview =
+        browser.get(&format!("/share/dataset/preview?lang=sv&draft={draft}")).await.text();
+    assert_has(&preview, &["Räknade cyklar", "Gäster"]);
+    let shown = hidden_field(&preview, "shown");
+    let publish = [("draft", draft.as_str()), ("shown", &shown)];
+    clerk.page(&browser.post("/share/dataset/publish?lang=sv", &publish).await).await;
+    let page = get(&node, &format!("/dataset/{}?lang=en", id_of(&node, "cyklar").await)).await;
+    assert_has(&page.text(), &[CONFIRMED, "Gäster"]);
+}
+
+#[tokio::test]
+async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let mut file = "Prov;Halt\nFörsta;<0,5\n".to_owned();
+    for number in 1..=20 {
+        writeln!(file, "Prov {number};{number},5").unwrap();
+    }
+    clerk.put("halt.csv", &file).await;
+    clerk.put("rapport.pdf", "%PDF-1.7 \u{1}").await;
+    let odd = ["<mark class=\"odd\">&lt;0,5", "left out of comparisons and sums", INFERRED];
+    let page = clerk.public("", "").await;
+    assert_has(&page, &odd);
+    assert_has(&page, &["The file cannot be shown as a table."]);
+    assert_has(&clerk.public("/table", "").await, &odd);
+    let page = clerk.public("/table", "&Halt__greater=19").await;
+    assert_has(&page, &["2 rows", "1 row has an irregular value"]);
+}
