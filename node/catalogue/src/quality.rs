@@ -22,7 +22,6 @@ use crate::{check, shared_files, vocabulary};
 mod indicators;
 mod score;
 
-pub use crate::shared_files::with_files;
 pub use indicators::{Dimension, INDICATORS, Indicator, Of};
 pub use score::{Outcome, POINTS_MAX, Rating, Score, points_of};
 

@@ -151,6 +151,7 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     paths.push(path_of(browser, site, "/share/dataset"));
     browser.go(&format!("{}/share/files?lang=sv&dataset={}", site.first(), site.id_of("")));
     browser.choose_file(&file);
+    paths.push(format!("/share/files/review?dataset={}", site.id_of("")));
     let file = site.cluster.folder().join("katalog.ttl");
     fs::write(&file, sample::agencies(2)[1].catalogue.unwrap()).unwrap();
     browser.go(&format!("{}/share/import?lang=sv", site.first()));

@@ -83,6 +83,9 @@ pub(crate) struct Filters {
     /// If true, only entries that are available through an API
     #[param(required = false)]
     api: bool,
+    /// If true, only datasets that have a table in a shared file
+    #[param(required = false)]
+    has_table: bool,
     /// Filter by EU access rights code, such as PUBLIC (repeatable)
     #[param(required = false)]
     access_rights: Vec<String>,
@@ -144,7 +147,7 @@ fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
         ("quality", true) => words(Rating::ALL.map(Rating::name).to_vec()),
         ("format", false) if sends_file => words(Form::ALL.map(Form::name).to_vec()),
         ("format", false) => words(Format::ALL.map(Format::name).to_vec()),
-        ("api", false) => {
+        ("api" | "has_table", false) => {
             Some(ObjectBuilder::new().schema_type(Type::Boolean).enum_values(Some([true])))
         }
         ("base", false) => format("uri"),

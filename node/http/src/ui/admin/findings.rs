@@ -5,7 +5,7 @@
 
 use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::language::Words;
-use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX, with_files};
+use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX};
 use dela_protocol::api::{Finding, Severity};
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
@@ -197,7 +197,7 @@ fn capitalised(text: &str) -> String {
 /// Shows the score, and what would gain the most of what the form can give.
 fn score(language: Language, description: &Description, form: &Form<'_>) -> Markup {
     let text = |words: Words| words.text(language);
-    let score = Marks::of(description, &with_files(&Resource::of(description), form.files)).score();
+    let score = Marks::with_files(description, &Resource::of(description), form.files).score();
     let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);
     let (mut gains, others): (Vec<_>, Vec<_>) = missed
         .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))

@@ -192,8 +192,10 @@ impl WaitingFile {
         let schemas = self.schemas.first().map(|read| {
             let mut main = read.clone();
             main.status = Status::Confirmed;
-            main.chart =
-                self.chart.as_ref().map_or(ChartChoice::None, |it| ChartChoice::Chosen(it.spec()));
+            // An automatic chart stays automatic, so that it shows the latest period of each edition.
+            if self.chart.is_none() {
+                main.chart = ChartChoice::None;
+            }
             self.with_main(main)
         });
         let read = self.read_by(publisher, schemas.clone()).await?;

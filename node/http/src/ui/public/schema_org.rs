@@ -1,6 +1,7 @@
 //! The schema.org (JSON-LD) description of a dataset, for search engines.
 
 use dela_catalogue::prose::plain;
+use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::{Distribution, Text};
@@ -44,7 +45,7 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     set("sameAs", json!(followable(&resource.iri).or(landing.clone())));
     set("identifier", json!(resource.identifier));
     set("keywords", resource.keyword.iter().map(|word| json!(word.text)).collect());
-    set("dateModified", json!(vocabulary::changed(resource)));
+    set("dateModified", json!(vocabulary::changed(&with_files(resource, &view.files))));
     set("datePublished", json!(vocabulary::issued(resource)));
     set("inLanguage", json!(resource.language));
     let mut licences = super::dataset::licences(language, resource).into_iter();

@@ -356,7 +356,7 @@ fn for_programs(frame: &Frame, view: &DatasetView, file: &DataFile, edition: &Ed
     let rows = url::with_query(&rows, [("_file", file.name.as_str()), ("_format", "csv")]);
     let has_table = !edition.tables.is_empty();
     let address = frame.absolute(&if has_table { rows } else { address(view, file) });
-    let format = dela_catalogue::vocabulary::format(&edition.media_type).key;
+    let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
     html! {
         @if let Some(address) = address {
             (examples(frame, &address, if has_table { "CSV" } else { &format }))
