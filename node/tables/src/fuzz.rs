@@ -21,8 +21,10 @@ pub const TARGETS: &[Target] = &[
     ("table_markup", table_markup),
     ("table_ods", table_ods),
     ("table_packed", table_packed),
+    ("table_parquet", table_parquet),
     ("table_px", table_px),
     ("table_schema", table_schema),
+    ("table_shape", table_shape),
     ("table_text", table_text),
     ("table_xls", table_xls),
     ("table_xlsx", table_xlsx),
@@ -46,6 +48,19 @@ pub fn table_json(data: &[u8]) {
 /// A PC-Axis file, without its first keyword.
 pub fn table_px(data: &[u8]) {
     check_file(&[b"CHARSET=\"ANSI\";\n", data].concat(), "a.px");
+}
+
+/// A Parquet file.
+pub fn table_parquet(data: &[u8]) {
+    if data.starts_with(b"PAR1") {
+        check_file(data, "a.parquet");
+    }
+}
+
+/// The parts of a shapefile: shapes, attributes, projection and encoding.
+pub fn table_shape(data: &[u8]) {
+    let names = ["a.shp", "a.dbf", "a.prj", "a.cpg"].map(str::as_bytes);
+    check_file(&stored_zip(names.into_iter().zip(parts(data))), "a.zip");
 }
 
 /// HTML tables, and the XML workbooks of Excel 2003.
