@@ -103,14 +103,21 @@ impl Client {
         query: Vec<(&str, &str)>,
     ) -> Result<Answer<T>, ClientError> {
         let (body, media_type) = (&mut std::io::empty(), "application/octet-stream");
-        self.post(path, query, Upload { body, bytes: 0, media_type, format: None, base: None }, true)
+        self.post(
+            path,
+            query,
+            Upload { body, bytes: 0, media_type, format: None, base: None },
+            true,
+        )
     }
 
     /// `GET /api/v1/datasets/{id}/files`: lists a dataset's files with their warnings. Release
     /// 0.1.0 lacks the route, so a refusal gives an empty list.
     pub(crate) fn file_list(&self, dataset: &str, language: &str) -> Result<FileList, ClientError> {
         match self.get(&["datasets", dataset, "files"], &[("language", language)]) {
-            Err(error) if matches!(error.status(), Some(401 | 404 | 405)) => Ok(FileList::default()),
+            Err(error) if matches!(error.status(), Some(401 | 404 | 405)) => {
+                Ok(FileList::default())
+            }
             answer => answer.map(|answer| answer.value),
         }
     }

@@ -120,8 +120,9 @@ impl PutArgs {
         let name = self.name.clone().or(own_name).unwrap_or_default();
         let new = (self.new && !self.dry_run).then(|| self.new_dataset(path, &name)).transpose()?;
         if let Some(saved) = self.save_schema.as_deref().filter(|saved| Path::new(saved).exists()) {
-            return Err(Error::refused(format!("{saved} already exists"))
-                .hint("nothing was uploaded; give --save-schema another name, or delete that file"));
+            return Err(Error::refused(format!("{saved} already exists")).hint(
+                "nothing was uploaded; give --save-schema another name, or delete that file",
+            ));
         }
         let schema = self.schema.as_deref().map(|path| {
             schema::read(path)?;

@@ -144,7 +144,8 @@ impl RowsArgs {
         let dataset = self.dataset.resolve(&client)?;
         if self.csv || self.jsonl {
             // These formats have no place for warnings, so one row is requested as JSON.
-            let first = ask(&self.question(Some(1), None), |question| client.rows(&dataset, question))?;
+            let first =
+                ask(&self.question(Some(1), None), |question| client.rows(&dataset, question))?;
             first.extension::<Doubts>().print(output);
             return self.copy(&client, &dataset, output);
         }

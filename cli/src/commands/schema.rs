@@ -51,7 +51,8 @@ impl SchemaArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let table = self.table.map(|table| table.to_string());
         let query = [("_file", self.file.as_deref()), ("_table", table.as_deref())];
-        let mut query: Vec<_> = query.into_iter().filter_map(|(key, it)| Some((key, it?))).collect();
+        let mut query: Vec<_> =
+            query.into_iter().filter_map(|(key, it)| Some((key, it?))).collect();
         let Some(path) = &self.set else {
             let client = global.client();
             let answer = client.schema(&self.dataset.resolve(&client)?, &query)?;

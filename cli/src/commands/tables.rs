@@ -89,7 +89,8 @@ pub(super) fn schemas(schemas: &[Value], output: &mut Output) -> io::Result<()> 
 
 fn schema(schema: &TableSchema, status: &str, output: &mut Output) -> io::Result<()> {
     output.line("")?;
-    let of = if schema.source.is_empty() { String::new() } else { format!(" of {}", schema.source) };
+    let of =
+        if schema.source.is_empty() { String::new() } else { format!(" of {}", schema.source) };
     output.heading(&clean(&format!("Schema{of} ({status})")))?;
     dialect(&schema.dialect, output)?;
     let mut table = Table::new([

@@ -11,8 +11,8 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use dela_os::disk::Disk;
 use dela_os::{atomic_file, data_folder};
@@ -333,7 +333,6 @@ impl Files {
             }
         }
     }
-
 }
 
 /// Returns the result of reading the file at `path`, which is stored beside it.

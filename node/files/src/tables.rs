@@ -73,7 +73,8 @@ impl Files {
     /// Returns a table if it is in the cache.
     pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<Arc<Table>> {
         let mut entries = self.ready.entries();
-        let is_it = |one: &&mut CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
+        let is_it =
+            |one: &&mut CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
         let one = entries.iter_mut().find(is_it)?;
         one.used_at = Instant::now();
         Some(Arc::clone(&one.table))

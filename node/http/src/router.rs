@@ -15,9 +15,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::api::{
-    agencies, check, council, dataset_table, datasets, editions, events, federation, files, health, hidden,
-    imports, links, nodes, notes, openapi, operations, own_records, peers, publish, quality, rdf,
-    rows, schemas, sources, statistics, status, tokens, trash, uploads, usage,
+    agencies, check, council, dataset_table, datasets, editions, events, federation, files, health,
+    hidden, imports, links, nodes, notes, openapi, operations, own_records, peers, publish,
+    quality, rdf, rows, schemas, sources, statistics, status, tokens, trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -41,10 +41,7 @@ fn api_routes() -> OpenApiRouter<App> {
     let slow = OpenApiRouter::new()
         .routes(routes!(imports::import))
         .routes(routes!(check::check))
-        .routes(routes!(editions::list, files::put, files::remove))
-        .routes(routes!(editions::changes))
-        .routes(routes!(schemas::get, schemas::set))
-        .routes(routes!(schemas::preview))
+        .merge(shared_files())
         .routes(routes!(sources::run, sources::cancel))
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))
@@ -109,6 +106,15 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(operations::metrics))
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
     OpenApiRouter::with_openapi(openapi::frame()).merge(slow).merge(quick)
+}
+
+/// Returns the routes that may have to read a shared file.
+fn shared_files() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(editions::list, files::put, files::remove))
+        .routes(routes!(editions::changes))
+        .routes(routes!(schemas::get, schemas::set))
+        .routes(routes!(schemas::preview))
 }
 
 /// Returns the routes of what is counted.

@@ -14,7 +14,9 @@ use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Position, RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, FileIntent, hashes, restricts};
-use super::{FileOptions, PublishError, PublishGuard, Publisher, ReadFile, blocking, file_warnings};
+use super::{
+    FileOptions, PublishError, PublishGuard, Publisher, ReadFile, blocking, file_warnings,
+};
 use crate::files::uploads::{UploadId, Uploads};
 use crate::query::DatasetName;
 

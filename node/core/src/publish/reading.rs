@@ -306,7 +306,8 @@ impl Publisher {
         name: &str,
     ) -> Result<Option<Previous>, PublishError> {
         let Some(dataset) = dataset else { return Ok(None) };
-        let (index, own_files, name) = (self.index.clone(), self.own_files.clone(), name.to_owned());
+        let (index, own_files, name) =
+            (self.index.clone(), self.own_files.clone(), name.to_owned());
         blocking(move || {
             let named = DatasetRef { agency: index.own(), dataset };
             let file = own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
@@ -357,4 +358,3 @@ fn media_type_of(name: &str, said: Option<&str>) -> String {
     let said = said.filter(|said| !UNTOLD.contains(said));
     said.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
 }
-

@@ -95,4 +95,3 @@ pub(super) fn cut(text: &str) -> String {
         None => text.to_owned(),
     }
 }
-

@@ -122,7 +122,8 @@ fn is_same_row<'a>(cells: impl Iterator<Item = &'a str>, signed: &[String]) -> b
     let plain = |text: &str| -> String {
         text.trim().chars().take(COMPARED).filter(char::is_ascii_alphanumeric).collect()
     };
-    let same: Vec<bool> = cells.zip(signed).map(|(one, other)| plain(one) == plain(other)).collect();
+    let same: Vec<bool> =
+        cells.zip(signed).map(|(one, other)| plain(one) == plain(other)).collect();
     same.iter().filter(|is_same| **is_same).count() * 2 > same.len()
 }
 

@@ -128,12 +128,14 @@ pub(crate) async fn list(
     // Release 0.1.0 signed no warnings. They are found by reading, which is done for one file.
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let mut pairs = files.iter_mut().zip(view.files);
-    if let Some((listed, file)) = pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
+    if let Some((listed, file)) =
+        pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
         && let Some(edition) = file.editions.into_iter().next()
         && let Some(table) = app.small_table(Shared { named, name: file.name, edition }).await
     {
         let warnings = table.warnings().iter();
-        listed.warnings = warnings.map(|it| table_warning(&listed.name, "", it, language)).collect();
+        listed.warnings =
+            warnings.map(|it| table_warning(&listed.name, "", it, language)).collect();
         listed.schema_status = Some(table.status());
     }
     Ok(Json(FileList { files }))

@@ -83,7 +83,8 @@ pub(crate) async fn publish(
             let supplied = Supplied::uploaded(&app, schema, options.language).await?;
             let (file, more) = match (upload, name) {
                 (Some(upload), Some(name)) => {
-                    let (received, how) = (uploads::whole(&app, upload).await?, supplied.options(None));
+                    let (received, how) =
+                        (uploads::whole(&app, upload).await?, supplied.options(None));
                     let file = publisher.read_for(received, (&name, None), None, &how).await?;
                     let file = file.meant(anyway, options.language)?;
                     supplied.demand_fit(&file)?;

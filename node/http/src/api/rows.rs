@@ -340,7 +340,8 @@ fn json_head(table: &Table, page: &Page<'_>, next: Option<&str>) -> Value {
 /// Returns the codes of a table's warnings. They are signed by any agency, and so are checked.
 fn warning_codes(table: &Table) -> Option<HeaderValue> {
     let is_code = |code: &&str| {
-        (1..=40).contains(&code.len()) && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
+        (1..=40).contains(&code.len())
+            && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
     };
     let codes = table.warnings().iter().map(|warning| warning.code.as_str()).filter(is_code);
     let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");

@@ -89,7 +89,8 @@ impl Supplied {
 
     /// Returns the id of the upload that the parameter `schema` names.
     pub(crate) fn named(parameters: &mut Parameters) -> Result<Option<UploadId>, ApiError> {
-        parameters.parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
+        parameters
+            .parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
     }
 
     /// Reads the schemas in a completed upload. It stays for a repeated request.
@@ -187,7 +188,8 @@ pub(crate) async fn set(
 ) -> Result<Json<FileReport>, ApiError> {
     let question = Question { file: parameters.one("_file")?, ..Question::default() };
     let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
-    let (dry_run, language) = (parameters.flag("dry_run")?, language_of(&mut parameters, &headers)?);
+    let (dry_run, language) =
+        (parameters.flag("dry_run")?, language_of(&mut parameters, &headers)?);
     parameters.finish()?;
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
     let supplied = blocking(move || Supplied::read(&bytes, language)).await?;

@@ -43,7 +43,11 @@ impl App {
     }
 
     /// Returns a table of an edition. The file is fetched, or read again, if that is needed.
-    pub(crate) async fn table(&self, shared: &Shared, index: usize) -> Result<Arc<Table>, ApiError> {
+    pub(crate) async fn table(
+        &self,
+        shared: &Shared,
+        index: usize,
+    ) -> Result<Arc<Table>, ApiError> {
         let (files, file) = (self.shelf(shared).await?, shared.edition.file);
         let (app, wanted) = (self.clone(), shared.clone());
         let how = move || instructions(&app.index, wanted.named, &wanted.name, &wanted.edition);

@@ -50,7 +50,9 @@ pub(crate) async fn chart_image(
         source.push(visit.address.of(&format!("/dataset/{}", dataset.id)));
         let drawn = image::draw(&caption, table.title(), &notes.collect::<Vec<_>>(), &source);
         // XML allows neither control characters nor these two.
-        Ok::<_, ApiError>(visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
+        Ok::<_, ApiError>(
+            visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"),
+        )
     };
     let headers = [
         (CONTENT_TYPE, "image/svg+xml; charset=utf-8"),

@@ -208,7 +208,7 @@ pub(super) async fn preview(State(app): State<App>, signed: SignedIn) -> Respons
                     trashed.as_slice(),
                 ))
             };
-            signed.show(app, make).await
+            Box::pin(signed.show(app, make)).await
         }
         Ok(Outcome::Faults(_)) => {
             go(language, "/share/dataset", [("draft", draft.as_str()), ("check", "1")], "errors")

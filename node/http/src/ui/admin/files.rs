@@ -310,7 +310,7 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
     if is_draft {
         return begin_with(&app, &signed, &id, file).await;
     }
-    put_aside(&app, &signed, &id, file);
+    put_aside(&app, &signed, &id, &file);
     go(language, PATH, [("dataset", id.as_str())], "waiting")
 }
 
@@ -328,10 +328,10 @@ async fn destination(
 }
 
 /// Makes a file the one under review for a published dataset, in place of any other.
-pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: WaitingFile) {
+pub(super) fn put_aside(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
     let waiting = (dataset.to_owned(), file.clone());
     let before = app.with_workspace(&signed.key, |workspace| workspace.file.replace(waiting));
-    forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), &file);
+    forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), file);
 }
 
 /// Deletes the upload of a file whose place another has taken.

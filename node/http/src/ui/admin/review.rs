@@ -243,7 +243,7 @@ async fn begin(app: &App, submitted: &Submitted) -> Result<Response, PublishErro
         Err(refusal) => return Ok(refusal),
     };
     let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await?;
-    put_aside(app, signed, dataset, file);
+    put_aside(app, signed, dataset, &file);
     Ok(go(language, super::files::PATH, [("dataset", dataset)], "waiting"))
 }
 
