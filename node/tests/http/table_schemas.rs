@@ -329,3 +329,15 @@ async fn an_edition_of_the_release_keeps_its_table_order() {
     assert_eq!(read(&node, "rows").await["columns"][0]["name"], "halt");
     assert_eq!(read(&node, "rows?_table=1").await["columns"][0]["name"], "ort");
 }
+
+#[tokio::test]
+async fn a_signed_table_that_is_none_keeps_its_place_until_a_schema_is_confirmed() {
+    let signed: [(&[&str], &[&str]); 2] = [(&["Läs", "mig"], &[]), (&["Plats", "Halt"], &[])];
+    let node = shared_by_release(AMBIGUOUS, &signed).await;
+    let first = read(&node, "rows").await;
+    assert_eq!((&first["total"], &first["columns"][1]["name"]), (&json!(0), &json!("mig")));
+    assert_eq!(codes(&first["warnings"], "code"), ["read-differently"]);
+    assert_eq!(read(&node, "rows?_table=1").await["total"], 2);
+    ok(&set(&node, "", &decimal_comma()).await);
+    assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.25);
+}

@@ -243,6 +243,11 @@ impl Publisher {
         })?;
         let how = schemas.map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
+        // A placeholder for a signed table that is none cannot be part of a schema.
+        if file.contents.schema.is_none() && file.edition.tables.iter().any(|it| it.rows == 0) {
+            let (received, media_type) = (file.received, file.edition.media_type);
+            file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
+        }
         file.edition.issued_at = edition.issued_at;
         (file.is_uploaded, file.is_shared) = (false, true);
         Ok(file)

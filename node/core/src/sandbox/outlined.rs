@@ -39,24 +39,39 @@ pub(super) fn read(
         drop(tables);
         tables = read_with(file, hint, &schemas)?;
     }
-    doubts.extend(missing.into_iter().map(|outline| (0, not_found(outline))));
     for (index, doubt) in doubts {
         if let Some(table) = tables.get_mut(index) {
             let others = table.warnings().iter().filter(|one| one.code != MISFIT).cloned();
             table.set_warnings(core::iter::once(doubt).chain(others).collect());
         }
     }
+    for (index, outline) in missing {
+        tables.insert(index.min(tables.len()), placeholder(outline)?);
+    }
     Ok(tables)
 }
 
+/// Returns a table without rows, in the place of a signed one that is no table, such as a readme
+/// file in an archive. The tables after it keep their indexes.
+fn placeholder(outline: &TableOutline) -> Result<Table, Unreadable> {
+    let mut schema = TableSchema::default();
+    (schema.dialect.delimiter, schema.dialect.header_rows) = (Some(';'), Some(vec![1]));
+    let names = outline.columns.iter().map(|column| column.name.replace('"', "\"\""));
+    let header = format!("\"{}\"\n", names.collect::<Vec<_>>().join("\";\""));
+    let read = |header: &str| read_with(header.as_bytes(), Hint::default(), &[schema.clone()]);
+    let mut table = read(&header).or_else(|_| read("column_1\n"))?.swap_remove(0);
+    table.set_warnings(vec![not_found(outline)]);
+    Ok(table)
+}
+
 /// Moves the tables that have an outline to the front, in the order of the outlines. Returns the
-/// outlines of those tables, and the outlines that have no table.
+/// outlines of those tables, and the outlines that have no table with their indexes.
 fn in_signed_order<'a>(
     tables: &mut [Table],
     outlines: &'a [TableOutline],
-) -> (Vec<&'a TableOutline>, Vec<&'a TableOutline>) {
+) -> (Vec<&'a TableOutline>, Vec<(usize, &'a TableOutline)>) {
     let (mut found, mut missing) = (Vec::new(), Vec::new());
-    for outline in outlines {
+    for (index, outline) in outlines.iter().enumerate() {
         let rest = tables.get_mut(found.len()..).unwrap_or_default();
         let has_title = |table: &Table| cut(table.title().unwrap_or_default()) == outline.title;
         let has_names = |table: &Table| has_signed_names(table, outline);
@@ -70,7 +85,7 @@ fn in_signed_order<'a>(
                 up_to_it.rotate_right(1);
                 found.push(outline);
             }
-            None => missing.push(outline),
+            None => missing.push((index, outline)),
         }
     }
     (found, missing)
@@ -173,8 +188,14 @@ fn other_names(table: &Table, are_kept: bool) -> Warning {
 fn not_found(outline: &TableOutline) -> Warning {
     let title = cut(&outline.title);
     let message = Sentence {
-        swedish: format!("”{title}” visades som en tabell när filen delades, men är ingen tabell."),
-        english: format!("“{title}” was shown as a table when the file was shared, but is none."),
+        swedish: format!(
+            "”{title}” visades som en tabell när filen delades, men är ingen tabell. Filens \
+             övriga tabeller finns kvar."
+        ),
+        english: format!(
+            "“{title}” was shown as a table when the file was shared, but is not one. The file's \
+             other tables are still available."
+        ),
     };
     Warning::new("read-differently", message)
 }
