@@ -20,6 +20,7 @@ mod questions;
 mod recovering;
 mod references;
 mod scenarios;
+mod schemas;
 mod smoke;
 mod tidy;
 mod upgrade;

@@ -80,6 +80,16 @@ impl Client {
         question: &[(&str, &str)],
         format: RowFormat,
     ) -> Result<RowStream, ClientError> {
+        Ok(self.row_stream_with_flag(dataset, question, format)?.0)
+    }
+
+    /// Like [`Self::row_stream`], and also returns whether the table has warnings.
+    pub(crate) fn row_stream_with_flag(
+        &self,
+        dataset: &str,
+        question: &[(&str, &str)],
+        format: RowFormat,
+    ) -> Result<(RowStream, bool), ClientError> {
         let query = [question, &[("_format", format.name())]].concat();
         let url = self.node.url(&["api", "v1", "datasets", dataset, "rows"], &query);
         let mut response = self.send(Request::get(url), (), None)?;
@@ -89,12 +99,10 @@ impl Client {
         let headers = response.headers();
         let total = text(headers, "x-total-count").and_then(|total| total.parse().ok());
         let next = text(headers, header::LINK.as_str()).and_then(after);
+        let has_warnings = headers.contains_key("x-table-warnings");
         let body = response.into_body().into_reader();
-        Ok(RowStream {
-            body: Box::new(ResponseReader { body, node: self.node.to_string() }),
-            total,
-            next,
-        })
+        let body = Box::new(ResponseReader { body, node: self.node.to_string() });
+        Ok((RowStream { body, total, next }, has_warnings))
     }
 }
 

@@ -143,10 +143,6 @@ impl RowsArgs {
         let client = global.client();
         let dataset = self.dataset.resolve(&client)?;
         if self.csv || self.jsonl {
-            // These formats have no place for warnings, so one row is requested as JSON.
-            let first =
-                ask(&self.question(Some(1), None), |question| client.rows(&dataset, question))?;
-            first.extension::<Doubts>().print(output);
             return self.copy(&client, &dataset, output);
         }
         let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
@@ -195,9 +191,14 @@ impl RowsArgs {
             } else {
                 Some(PAGE_ROWS.min(end - after))
             };
-            let stream = ask(&self.question(limit, Some(after)), |question| {
-                client.row_stream(dataset, question, format)
+            let (stream, has_warnings) = ask(&self.question(limit, Some(after)), |question| {
+                client.row_stream_with_flag(dataset, question, format)
             })?;
+            if has_warnings && after == self.offset.unwrap_or_default() {
+                // These formats have no place for warnings, so one row is requested as JSON.
+                let row = ask(&self.question(Some(1), None), |it| client.rows(dataset, it))?;
+                row.extension::<Doubts>().print(output);
+            }
             let mut body = BufReader::new(stream.body);
             if self.csv && after > self.offset.unwrap_or_default() {
                 // The names of the columns stand above the first piece.

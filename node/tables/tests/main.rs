@@ -5,6 +5,7 @@
 mod archives;
 mod calamine_cells;
 mod charts;
+mod column_types;
 mod dialects;
 mod differences;
 mod exchange;
@@ -19,7 +20,6 @@ mod questions;
 mod schemas;
 mod summaries;
 mod traps;
-mod types;
 mod workbooks;
 
 use dela_tables::{Column, Hint, Table, read};

@@ -67,9 +67,10 @@ async fn what_the_description_promises_is_taken() {
     let description: Value = get(&node, "/api/v1/openapi.json").await.json();
     let id = super::id_of(&node, "realtid").await;
     let file = format!("/api/v1/datasets/{id}/files?name=prover.csv");
-    let shared =
-        super::write(&node, "POST", &file, "text/csv", "Plats;Halt\nNorr;1\nSöder;2\n").await;
-    assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
+    for edition in ["Plats;Halt\nNorr;1\n", "Plats;Halt\nNorr;1\nSöder;2\n"] {
+        let shared = super::write(&node, "POST", &file, "text/csv", edition).await;
+        assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
+    }
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
         // Events have no end.
