@@ -3,8 +3,8 @@
 use dela_tables::schema::{ColumnRole, ColumnSchema, Status, Summing, TableSchema};
 use dela_tables::{Column, Hint, Kind, Query, Table, read_with};
 
+use crate::column_types::{json, warnings};
 use crate::tables;
-use crate::types::{json, warnings};
 
 const SAMPLES: &str = "Plats,Halt,Dag,Antal,Anm\n\
     Åviken,\"1,250\",01/02/2025,5,\nAlsjön,\"2,375\",03/01/2025,-999,\nÖn,3,03/03/2025,7,\n";
