@@ -27,7 +27,7 @@ use crate::sandbox::{Contents, MISFIT};
 /// How many warnings about the tables of one file a report lists.
 const WARNINGS_MAX: usize = 100;
 
-/// What a publisher says about a file, beside its bytes and name.
+/// The publisher's options for an uploaded file.
 #[derive(Debug, Clone, Default)]
 pub struct FileOptions {
     /// The schemas of its tables. Without them, confirmed schemas carry over.

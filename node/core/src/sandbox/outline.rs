@@ -13,7 +13,7 @@ pub(super) const OUTLINE_BYTES_MAX: usize = 6 * 1024;
 /// How many letters of a value, a name or a description are signed.
 const CELL_CHARS_MAX: usize = 120;
 
-/// How many tables of one file are told of in its edition: the sheets that people look at.
+/// The maximum number of tables per file that get an outline.
 const OUTLINES_MAX: usize = 8;
 
 /// Returns what is signed of the tables of a file.
@@ -54,7 +54,7 @@ fn outline(table: &Table, room: usize) -> TableOutline {
         columns: Vec::new(),
         first_rows: Vec::new(),
     };
-    // Half of the room is for the rows: who has hundreds of columns tells of the first.
+    // Half of the space is reserved for rows, so a wide table lists only its first columns.
     let mut used = outline.title.len();
     for column in table.columns().iter().map(column) {
         used += column.name.len() + column.kind.len() + column.unit.len();

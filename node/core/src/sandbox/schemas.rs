@@ -32,7 +32,7 @@ pub(super) fn read(
             let mut tables = read_with(file, hint, schemas)?;
             for table in &mut tables {
                 if let Some(schema) = schemas.iter().find(|one| one.source == table.source()) {
-                    // What this node doubts stays, whatever the publisher has signed.
+                    // This node's own warnings are kept in addition to the signed ones.
                     let own = table.warnings().iter().cloned();
                     table.set_warnings(schema.warnings.iter().cloned().chain(own).collect());
                 }
