@@ -15,10 +15,10 @@ use dela_search::{Condition, Key, Order, Selection, Term};
 
 use crate::query::{DatasetName, Entry, Index, IndexError};
 
-/// The longest id: a UUID has 36 characters, and an alias is a word.
+/// The maximum length of an id. A UUID has 36 characters, and an alias is a word.
 const ID_BYTES_MAX: usize = 100;
 
-/// How many datasets that have the address are looked at: one, and those who repeat it.
+/// The maximum number of datasets that are examined for one URL. Normally only one has it.
 const CLAIMS_MAX: usize = 20;
 
 /// The reason why a RowStore id does not resolve to exactly one file.
@@ -38,8 +38,7 @@ pub enum ResolveError {
     Index(#[from] IndexError),
 }
 
-/// Finds the dataset that an id stands for, and its file: the one that is named, or the one
-/// that the id stands for.
+/// Resolves an id to a dataset and a file name. If `named` is given, it is used as the file name.
 pub fn resolve(
     index: &Index,
     id: &str,
@@ -66,8 +65,7 @@ pub fn resolve(
     }
 }
 
-/// Returns the datasets that have a distribution at this id and share tables, among those
-/// that fulfil a condition.
+/// Returns the datasets that match `among`, have a distribution with this id, and share a table.
 fn claims(
     index: &Index,
     id: &str,
@@ -89,7 +87,7 @@ fn claims(
     };
     let claimed = index.entries(&selection)?;
     if claimed.total > CLAIMS_MAX as u64 {
-        // Whoever repeats an address often enough would hide whose it is.
+        // Otherwise an agency could hide the real owner of a URL by repeating it in many datasets.
         let ids = claimed.entries.iter().map(|entry| entry.id).collect();
         return Err(ResolveError::SeveralDatasets(ids));
     }
@@ -104,7 +102,7 @@ fn claims(
     Ok(found)
 }
 
-/// Returns whether a distribution is what a RowStore serves under an id.
+/// Returns whether a distribution has a RowStore URL with this id.
 fn is_at(form: &Distribution, id: &str) -> bool {
     form.access_url.iter().chain(&form.download_url).any(|address| {
         let after = address.split_once("/rowstore/dataset/").map(|(_, after)| after);
@@ -113,8 +111,8 @@ fn is_at(form: &Distribution, id: &str) -> bool {
     })
 }
 
-/// Finds the file that a distribution stands for: the only one, or the one that is called as
-/// the distribution, or as the one that its API was made of.
+/// Finds the file for a RowStore distribution: the dataset's only table, or the one that is named
+/// after the distribution or its `dcterms:source`.
 fn file(
     index: &Index,
     id: &str,
@@ -147,14 +145,14 @@ fn file(
     Err(ResolveError::SeveralTables(files.iter().map(|file| file.name.clone()).collect()))
 }
 
-/// Returns what a distribution is called: its titles, and the files at its addresses.
+/// Returns a distribution's normalised names: its titles and the file names in its download URLs.
 fn names(form: &Distribution) -> Vec<String> {
     let titles = form.title.iter().map(|Text { text, .. }| bare(text));
     let files = form.download_url.iter().filter_map(|address| address.rsplit('/').next());
     titles.chain(files.map(bare)).filter(|name| !name.is_empty()).collect()
 }
 
-/// Returns a name without the end that says what it is, its capitals and its signs.
+/// Normalises a name: removes its extension, spaces and punctuation, and converts it to lower case.
 fn bare(name: &str) -> String {
     let is_end = |end: &str| end.len() <= 5 && end.chars().all(char::is_alphanumeric);
     let name = name.rsplit_once('.').filter(|(_, end)| is_end(end)).map_or(name, |(name, _)| name);
@@ -166,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_distribution_is_known_by_the_id_in_its_address() {
+    fn a_distribution_is_matched_by_the_id_in_its_url() {
         let form = |address: &str| Distribution {
             access_url: vec![address.to_owned()],
             ..Distribution::default()
@@ -180,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_alike_whatever_their_ends_and_signs() {
+    fn names_match_regardless_of_extension_and_punctuation() {
         assert_eq!(bare("Badplatser 2024.csv"), bare("badplatser_2024"));
         assert_ne!(bare("Badplatser 1.2 norr"), bare("Badplatser 1"));
     }

@@ -7,10 +7,10 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Language;
 use dela_protocol::api::HistoryPoint;
 
-/// The most rows: what a chart of the width of a page can show apart.
+/// The maximum number of rows. A page-wide chart cannot show more points distinctly.
 const ROWS_MAX: i32 = 60;
 
-/// How long one row is.
+/// The length of time that one row covers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Period {
     /// One day.
@@ -22,7 +22,7 @@ pub enum Period {
 }
 
 impl Period {
-    /// Returns the shortest with which so many days are not too many rows.
+    /// Returns the shortest period that keeps this many days within the row limit.
     const fn of(days: i32) -> Self {
         if days < ROWS_MAX {
             Self::Day
@@ -42,7 +42,7 @@ impl Period {
         }
     }
 
-    /// Returns the first day of the period before one.
+    /// Returns the first day of the previous period.
     fn before(self, begin: Day) -> Day {
         match self {
             Self::Day => begin.before(1),
@@ -52,12 +52,12 @@ impl Period {
     }
 }
 
-/// One row.
+/// The statistics of one period.
 #[derive(Debug, Clone)]
 pub struct Row {
-    /// Its first day.
+    /// The first day of the period.
     pub begin: Day,
-    /// How it was at its end.
+    /// The statistics at the end of the period.
     pub state: HistoryPoint,
     /// The number of datasets created in the period, if changes were counted.
     pub created: Option<u64>,
@@ -67,7 +67,7 @@ pub struct Row {
     pub withdrawn: Option<u64>,
 }
 
-/// A history in rows of one length, the oldest first.
+/// A history divided into periods of the same kind.
 #[derive(Debug)]
 pub struct Trend {
     /// The length of each row.
@@ -101,7 +101,7 @@ impl Trend {
         Self { period, rows: rows.collect() }
     }
 
-    /// Returns what the rows are called below a chart.
+    /// Returns the rows' labels for a chart's axis.
     pub fn labels(&self, language: Language) -> Vec<String> {
         let label = |row: &Row| match self.period {
             Period::Day | Period::Week => row.begin.short(language),
@@ -110,21 +110,20 @@ impl Trend {
         self.rows.iter().map(label).collect()
     }
 
-    /// Returns one number of each row.
+    /// Returns one value for each row.
     pub fn values(&self, value: impl Fn(&Row) -> Option<f64>) -> Vec<Option<f64>> {
         self.rows.iter().map(value).collect()
     }
 }
 
-/// Returns the row from one day until before another; `None` where nothing is
-/// known yet at its end.
+/// Returns the row from `begin` up to but excluding `end`, or `None` if the history starts later.
 fn row(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Row> {
     let is_before_end = |day: Day| end.is_none_or(|end| day < end);
     let (_, state) = days.iter().rev().find(|(day, _)| is_before_end(*day))?;
     let within = || days.iter().filter(|(day, _)| *day >= begin && is_before_end(*day));
     let sum = |count: fn(&HistoryPoint) -> Option<u64>| {
         let sum = within().filter_map(|(_, point)| count(point)).sum();
-        // A period without a line had no change, if anybody counted by then.
+        // A period without a line had no change, provided that changes were being counted.
         let counted = within().next().is_none() && state.records.is_some();
         (counted || within().any(|(_, point)| count(point).is_some())).then_some(sum)
     };
@@ -151,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn days_without_a_line_are_as_the_day_before() {
+    fn days_without_a_line_repeat_the_previous_day() {
         let history = [point("2026-11-01", 5, None), point("2026-11-03", 7, Some(2))];
         let trend = Trend::from_history(&history, day("2026-11-05"));
         let seen: Vec<_> = trend.rows.iter().map(|row| (row.state.datasets, row.created)).collect();

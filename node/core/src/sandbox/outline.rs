@@ -3,20 +3,19 @@
 use dela_protocol::edition::{ColumnOutline, TableOutline};
 use dela_tables::{Column, Table};
 
-/// How many rows of a table are signed with its edition.
+/// The number of rows of a table that are signed with its edition.
 pub(super) const FIRST_ROWS: usize = 10;
 
-/// How many bytes these rows and the columns may have together: a record has room for those
-/// of 64 files.
+/// The maximum size of a file's outlines, so that one record has room for 64 files.
 pub(super) const OUTLINE_BYTES_MAX: usize = 6 * 1024;
 
-/// How many letters of a value, a name or a description are signed.
+/// The maximum number of characters that are signed of a value, name or description.
 const CELL_CHARS_MAX: usize = 120;
 
 /// The maximum number of tables per file that get an outline.
 const OUTLINES_MAX: usize = 8;
 
-/// Returns what is signed of the tables of a file.
+/// Returns the outlines of a file's tables, as many as fit.
 pub(super) fn outlines(tables: &[Table]) -> Vec<TableOutline> {
     let mut room = OUTLINE_BYTES_MAX;
     let mut outlines = Vec::new();
@@ -87,7 +86,7 @@ fn kind_name(column: &Column) -> &'static str {
     }
 }
 
-/// Returns a text on one line, or the beginning of it.
+/// Trims a text, and truncates it with an ellipsis if it is too long.
 pub(super) fn cut(text: &str) -> String {
     let text = text.trim();
     match text.char_indices().nth(CELL_CHARS_MAX) {

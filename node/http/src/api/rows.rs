@@ -25,26 +25,26 @@ use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking, blocking_large, shown, word};
 use crate::response::conditional::Preconditions;
 
-/// The most rows of one answer, but for CSV, which people take as a whole.
+/// The maximum number of rows in a JSON response. CSV is used to download whole tables.
 const ROWS_MAX: usize = 1_000;
 
-/// The most cells of one answer: a row of JSON names all its columns.
+/// The maximum number of cells in a JSON response, where every row repeats the column names.
 const CELLS_MAX: usize = 200_000;
 
-/// The most rows of CSV: what a spreadsheet has room for.
+/// The maximum number of rows in a CSV response: as many as a spreadsheet can hold.
 const CSV_ROWS_MAX: usize = 1_048_575;
 
-/// How many rows answer a question in all: CSV and lines of JSON have no place for it.
+/// The header with the total number of matching rows, for which CSV and JSON Lines have no field.
 pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
 
 /// The codes of the warnings about a table, for formats that have no place for them.
 const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
 
-/// The longest answer, as of a whole catalogue. A value can stand once in a short file and in
-/// millions of rows.
+/// The maximum size of a response, the same as for a whole catalogue. A small file can store a
+/// value once and use it in millions of rows.
 const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// An answer in memory, which ends where it becomes too long.
+/// A response buffer that returns an error when it would exceed the size limit.
 #[derive(Debug, Default)]
 pub(crate) struct Answer(pub(crate) Vec<u8>);
 
@@ -62,7 +62,7 @@ impl Write for Answer {
     }
 }
 
-/// In which form rows are answered.
+/// The output format of rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Form {
     Json,
@@ -73,7 +73,7 @@ enum Form {
 }
 
 impl Form {
-    /// Takes the parameters that choose the form out of a question.
+    /// Removes the format parameters from a query, and returns the format that they select.
     fn take_from(question: &mut Question) -> Result<Self, ApiError> {
         let form = match question.take("_format") {
             Some(name) => word("_format", &name, &FORMS)?,
@@ -104,30 +104,30 @@ const FORMS: [(&str, Form); 4] = [
     ("csv-semicolon", Form::Spreadsheet(Csv::Semicolon)),
 ];
 
-/// What is asked of a dataset's tables, by the parameters of an address.
+/// A query on one of a dataset's tables, parsed from URL parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Question {
-    /// The file; the first, if none is named.
+    /// The name of the file. The default is the first file that has a table.
     pub(crate) file: Option<String>,
-    /// The table in it, from 0.
+    /// The index of the table in the file.
     pub(crate) table: usize,
-    /// The rest: filters and order.
+    /// The remaining parameters, such as filters and the sort order.
     pub(crate) rest: Vec<(String, String)>,
 }
 
-/// The parameter with the hash of an older edition. It stays among the rest, and so in the
-/// addresses that are made of a question.
+/// The parameter with the hash of an older edition. It stays in `rest`, so that URLs built from
+/// the query keep it.
 const EDITION: &str = "_edition";
 
 impl Question {
-    /// Reads the parameters of an address. Names with `_` in front are ours, all others are
-    /// of columns.
+    /// Parses a query string. Names that begin with `_` are reserved, and all others are column
+    /// filters.
     pub(crate) fn read(query: &str) -> Result<Self, ApiError> {
         let mut question = Self::default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             match &*name {
                 "_file" => question.file = Some(value.into_owned()).filter(|name| !name.is_empty()),
-                // As forms send what nobody filled in.
+                // HTML forms also submit their empty fields.
                 "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
                 "_table" => {
                     question.table = value.parse().map_err(|_| {
@@ -141,19 +141,19 @@ impl Question {
         Ok(question)
     }
 
-    /// Takes out what a parameter of ours says.
+    /// Removes a parameter and returns its value.
     pub(crate) fn take(&mut self, name: &str) -> Option<String> {
         let at = self.rest.iter().position(|(one, _)| one == name)?;
         Some(self.rest.remove(at).1)
     }
 
-    /// Returns the question to the table.
+    /// Parses the remaining parameters as a table query.
     pub(crate) fn query(&self) -> Result<Query, ApiError> {
         let asked = self.asked().filter(|(name, _)| *name != EDITION);
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
-    /// Returns which edition is asked, if it is not the newest.
+    /// Returns the hash of the requested edition, if one is given.
     pub(crate) fn edition(&self) -> Result<Option<FileId>, ApiError> {
         self.hash(EDITION)
     }
@@ -169,13 +169,13 @@ impl Question {
         })
     }
 
-    /// Finds the edition that is asked about.
+    /// Finds the requested edition.
     pub(crate) async fn find(&self, app: &App, dataset: DatasetName) -> Result<Shared, ApiError> {
         let (finder, file, edition) = (app.clone(), self.file.clone(), self.edition()?);
         blocking(move || files::edition(&finder, &dataset, file.as_deref(), edition.as_ref())).await
     }
 
-    /// Refuses all parameters but these, `_file` and `_table`.
+    /// Rejects any parameter other than `known`, `_file` and `_table`.
     pub(crate) fn allow_only(&self, known: &[&str]) -> Result<(), ApiError> {
         let Some((name, _)) = self.rest.iter().find(|(name, _)| !known.contains(&&**name)) else {
             return Ok(());
@@ -184,8 +184,7 @@ impl Question {
         Err(ApiError::new(Kind::BadRequest, format!("unknown parameter {}", shown(name)), hint))
     }
 
-    /// Returns the parameters that ask for something: forms send fields that nobody filled
-    /// in as well.
+    /// Returns the parameters without the empty fields that HTML forms submit.
     pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
         let needs_no_value = |name: &str| name.ends_with("null") || name.ends_with("blank");
         let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
@@ -193,7 +192,7 @@ impl Question {
     }
 }
 
-/// Says why a question has no answer.
+/// Converts a rejected query to a 400 error.
 pub(crate) fn refused(refusal: &dela_tables::Refusal) -> ApiError {
     let hint = refusal.hint.as_ref().map(ToString::to_string).unwrap_or_default();
     ApiError::new(Kind::BadRequest, refusal.message.to_string(), hint)
@@ -287,16 +286,16 @@ pub(crate) async fn rows(
             page.next.map(|next| here.of(&format!("{path}?{}", with_after(&asked.query, next))));
         answer(&table, &page, form, &shared.name, next)
     };
-    // A whole table as CSV is as long as its file.
+    // A whole table as CSV is about as large as its file.
     if is_csv { blocking_large(make).await } else { blocking(make).await }
 }
 
-/// Returns how many rows with so many columns one answer has at most.
+/// Returns the maximum number of rows in a response with this many columns.
 pub(crate) fn rows_max(columns: usize) -> usize {
     ROWS_MAX.min(CELLS_MAX / columns.max(1)).max(1)
 }
 
-/// Says that an answer is longer than one may be, and by which parameter it has fewer rows.
+/// Returns the error for a response that is too large. `limit` names the paging parameter.
 pub(crate) fn too_long(limit: &str) -> ApiError {
     ApiError::new(
         Kind::BadRequest,
@@ -305,7 +304,7 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
     )
 }
 
-/// Returns the query of the next rows.
+/// Returns the query string of the next page.
 pub(crate) fn with_after(query: &str, after: usize) -> String {
     let kept = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "_after");
     let mut next = form_urlencoded::Serializer::new(String::new());
@@ -394,18 +393,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_with_a_line_in_front_are_ours_and_all_others_columns() {
+    fn names_with_a_leading_underscore_are_reserved_and_all_others_are_filters() {
         let question = Question::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
         assert_eq!((question.file.as_deref(), question.table), (Some("a.csv"), 1));
         let query = question.query().unwrap();
-        assert_eq!(query.filters.len(), 2, "a field that nobody filled in is no filter");
+        assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
         assert_eq!(Question::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
         assert_eq!(Question::read("_table=&_format=&_file=").unwrap(), Question::default());
         assert!(Question::read("_table=x").is_err());
     }
 
     #[test]
-    fn the_next_rows_are_asked_for_in_the_same_way() {
+    fn the_next_page_keeps_the_other_parameters() {
         assert_eq!(with_after("_after=3&Plats=%C3%85viken", 6), "Plats=%C3%85viken&_after=6");
     }
 }
