@@ -86,8 +86,8 @@ fn no_longer_fits() -> Warning {
         swedish: "Filen har en annan uppställning än den som utgivaren bekräftade för en tidigare \
                   utgåva. Inget diagram visas förrän utgivaren har granskat den."
             .to_owned(),
-        english: "The file does not fit the schema that the publisher confirmed for an earlier \
-                  edition. No chart is shown until the publisher has reviewed it."
+        english: "The file's layout differs from the one that the publisher confirmed for an \
+                  earlier edition. No chart is shown until the publisher has reviewed it."
             .to_owned(),
     };
     Warning::new(MISFIT, message)
