@@ -511,6 +511,7 @@ fn second() -> DatasetSummary {
         agency_name: agency(2).name,
         agency: agency(2).id,
         formats: vec![],
+        columns: names(&["Ålder", "Kön", "Antal"]),
         ..summary()
     }
 }

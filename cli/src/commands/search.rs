@@ -323,23 +323,29 @@ fn fetch(
 }
 
 fn show_hits(page: &SearchPage, output: &mut Output) -> Result<(), Error> {
-    let mut table = Table::new([
+    let mut columns = vec![
         Column::Left("ID"),
         Column::Cut("TITLE"),
         Column::Cut("AGENCY"),
         Column::Cut("FORMATS"),
         Column::Cut("LICENCE"),
         Column::Left("CHANGED"),
-    ]);
+    ];
+    // An empty column would only take room from the titles.
+    let has_tables = page.datasets.iter().any(|hit| !hit.columns.is_empty());
+    columns.extend(has_tables.then_some(Column::Left("TABLE")));
+    let mut table = Table::new(columns);
     for hit in &page.datasets {
-        table.row([
+        let cells = [
             hit.id.short(),
             title(&hit.title, output.languages(), &hit.iri),
             hit.agency_name.clone(),
             hit.formats.join(", "),
             hit.licences.join(", "),
             hit.modified.chars().take("2026-01-01".len()).collect(),
-        ]);
+        ];
+        let mark = if hit.columns.is_empty() { "" } else { "yes" };
+        table.row(cells.into_iter().chain(has_tables.then(|| mark.to_owned())));
     }
     Ok(output.table(&table)?)
 }
