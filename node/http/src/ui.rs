@@ -29,6 +29,7 @@ use dela_protocol::id::AgencyId;
 use dela_protocol::note::NoteKind;
 use dela_search::{Filters, Term, kind_name};
 use maud::Markup;
+use public::dataset::decimals::Decimals;
 use public::{about, agency, council, dataset, federation, notes, quality, search, statistics};
 
 use crate::api::rows::Question;
@@ -181,7 +182,7 @@ pub(crate) async fn start(State(app): State<App>, visit: PageRequest) -> Respons
         return search(State(app), visit).await;
     }
     let today = Day::of(now());
-    visit.show(app, move |index, frame| Ok(start::page(frame, &index.front(today)?, today))).await
+    visit.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
 }
 
 /// What the site is, and who to ask.
@@ -310,15 +311,17 @@ pub(crate) async fn table(
         let name = datasets::name(&segment?.0)?;
         let mut question = Question::read(&visit.query)?;
         question.take("lang");
-        let picture = visualisation::ChartOptions::take(&mut question);
         let (shared, table) = rows::find(&app, name.clone(), &question).await?;
-        Ok((name, (question, picture), shared.name, table))
+        Ok((name, question, shared.name, table))
     };
     match asked.await {
         Err(refusal) => respond(Err(refusal), &visit),
-        Ok((name, (question, picture), file, table)) => {
+        Ok((name, mut question, file, table)) => {
             let make = move |index: &Index, frame: &Frame| {
                 let view = index.dataset(&name)?;
+                Decimals::new(frame.language, Some(&table.schema()))
+                    .rewrite_question(&table, &mut question);
+                let picture = visualisation::ChartOptions::take(&mut question);
                 Ok(table::page(frame, &table::Sheet { view, file, table, question, picture }))
             };
             visit.show(app, make).await

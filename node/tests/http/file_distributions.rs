@@ -44,12 +44,18 @@ async fn publish(node: &Node, name: &str, properties: &str) -> String {
 }
 
 /// Publishes a dataset from 2024 without distributions.
-async fn publish_bare(node: &Node, name: &str) -> String {
+pub(super) async fn publish_bare(node: &Node, name: &str) -> String {
     publish(node, name, "dct:modified \"2024-05-06\"").await
 }
 
 /// Uploads a file, and returns the time of the edition.
-async fn upload(node: &Node, id: &str, name: &str, media_type: &str, content: &str) -> Timestamp {
+pub(super) async fn upload(
+    node: &Node,
+    id: &str,
+    name: &str,
+    media_type: &str,
+    content: &str,
+) -> Timestamp {
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
     let answer = write(node, "POST", &path, media_type, content).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
@@ -210,6 +216,84 @@ async fn exports_list_an_uploaded_file_and_count_the_copy_of_a_link_once() {
     assert!(resources.iter().all(|one| one["datastore_active"] == true), "{package}");
     let rows = format!("datastore_search?resource_id={}", resources[0]["id"].as_str().unwrap());
     assert_eq!(ckan(&node, &rows).await["records"][0]["Badplats"], "Åviken");
+}
+
+#[tokio::test]
+async fn rdf_and_data_json_state_the_format_of_an_uploaded_file() {
+    let node = mixed_node().await;
+    let id = publish_bare(&node, "folk").await;
+    upload(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
+    let media_type = "<https://www.iana.org/assignments/media-types/text/csv>";
+    let file_type = "<http://publications.europa.eu/resource/authority/file-type/CSV>";
+    for (path, csv) in [
+        ("/datasets/dcat?format=n-triples", "\"text/csv\""),
+        ("/catalog.nt", "\"text/csv\""),
+        ("/catalog.nt?profile=dcat-ap", file_type),
+    ] {
+        let text = get(&node, path).await.text();
+        for triple in [
+            format!("/prover.csv> <http://purl.org/dc/terms/format> {csv} ."),
+            format!("/prover.csv> <http://www.w3.org/ns/dcat#mediaType> {media_type} ."),
+            "/prover.csv> <http://purl.org/dc/terms/modified> ".to_owned(),
+            "/folk.px> <http://purl.org/dc/terms/format> ".to_owned(),
+        ] {
+            assert!(text.contains(&triple), "{path} lacks {triple}: {text}");
+        }
+    }
+    let catalogue: Value = get(&node, "/data.json").await.json();
+    let datasets = catalogue["dataset"].as_array().unwrap();
+    for (title, format) in [("prover", "CSV"), ("rapport", "PDF"), ("folk", "PC-Axis")] {
+        let dataset = datasets.iter().find(|one| one["title"] == title).unwrap();
+        assert_eq!(dataset["distribution"][0]["format"], format, "{dataset}");
+    }
+}
+
+#[tokio::test]
+async fn the_review_of_a_document_advises_another_format_instead_of_a_field() {
+    let node = empty_node();
+    let browser = Browser::sign_in(&node).await;
+    let mut fields = cycles();
+    fields.retain(|(name, _)| !name.starts_with("d0."));
+    let sent = browser.begin_with_file("", "rapport.pdf", "%PDF-1.7\n\0\u{1}\u{2}").await;
+    let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
+    fields.push(("draft", &draft));
+    let advice = browser.post("/share/dataset/check?lang=en", &fields).await.text();
+    assert!(advice.contains("Also offer the data in a"), "{advice}");
+    assert!(!advice.contains("#where"), "{advice}");
+}
+
+#[tokio::test]
+async fn the_sitemap_follows_editions_and_the_ldes_feed_only_descriptions() {
+    let node = empty_node();
+    let id = publish_bare(&node, "prover").await;
+    for content in [SAMPLES, CORRECTED] {
+        let before = get(&node, "/sitemap/0.xml").await;
+        let at = upload(&node, &id, "prover.csv", "text/csv", content).await;
+        let after = get(&node, "/sitemap/0.xml").await;
+        let entry = format!("/dataset/{id}</loc><lastmod>{at}</lastmod>");
+        assert!(after.text().contains(&entry), "{}", after.text());
+        assert_ne!(before.header("etag"), after.header("etag"));
+    }
+    let root = get(&node, "/feed").await.text();
+    let (log, _) = root.split_once(".s0>").unwrap();
+    let (_, log) = log.rsplit_once('/').unwrap();
+    let page = get(&node, &format!("/feed/{log}.p0")).await.text();
+    assert!(page.contains("sjovik.example/prover>") && page.contains("Create"), "{page}");
+    assert!(!page.contains("prover.csv") && !page.contains("Update"), "{page}");
+}
+
+#[tokio::test]
+async fn the_start_page_tells_a_new_edition_from_other_changes() {
+    let node = empty_node();
+    let id = publish_bare(&node, "prover").await;
+    upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
+    let start = get(&node, "/?lang=en").await.text();
+    assert!(start.contains("has updated") && !start.contains("new edition"), "{start}");
+
+    upload(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
+    let start = get(&node, "/?lang=en").await.text();
+    assert!(start.contains("has published a new edition of <a"), "{start}");
+    assert!(get(&node, "/?lang=sv").await.text().contains("en ny utgåva av <a"));
 }
 
 #[tokio::test]

@@ -3,9 +3,12 @@
 //! Invariant: a batch is complete. An unreadable record ends the batch with an error; only entries
 //! that have just been withdrawn are skipped.
 
+use dela_catalogue::shared_files;
 use dela_protocol::api::DatasetKind;
+use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::Record;
 use dela_protocol::time::Timestamp;
 use dela_search::{Part, Query};
 
@@ -139,12 +142,37 @@ impl Index {
         Ok(Listing { total: found.total, entries, next: last.filter(|_| more) })
     }
 
-    /// Returns how much is offered in all, and of a part of it, by id, when it was
-    /// signed.
+    /// Returns the total number of entries, and the signing times of a range of them, in id order.
     pub fn signed_at(
         &self,
         skip: usize,
         limit: usize,
+    ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
+        self.dated(skip, limit, |record| Ok(record.issued_at()))
+    }
+
+    /// Returns the same as [`Self::signed_at`], with the time of an entry's newest edition if that
+    /// is later.
+    pub fn changed_at(
+        &self,
+        skip: usize,
+        limit: usize,
+    ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
+        self.dated(skip, limit, |record| {
+            let files = self.public_files(&record.agency(), &record.entity())?;
+            // Most entries have no files, and their descriptions need not be decoded.
+            let description = if files.is_empty() { None } else { description(record)? };
+            Ok(description.map_or(record.issued_at(), |description| {
+                shared_files::changed_at(record.issued_at(), &Resource::of(&description), &files)
+            }))
+        })
+    }
+
+    fn dated(
+        &self,
+        skip: usize,
+        limit: usize,
+        time_of: impl Fn(&Record) -> Result<Timestamp, IndexError>,
     ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
         self.demand_ready()?;
         let part = Part { among: None, after: None, skip, limit };
@@ -152,8 +180,8 @@ impl Index {
         let mut signed = Vec::with_capacity(found.ids.len());
         for id in found.ids {
             let Some(record) = self.parts.reader.newest(&id)? else { continue };
-            let kind = dataset_kind(record.kind());
-            signed.extend(kind.map(|kind| (id, kind, record.issued_at())));
+            let Some(kind) = dataset_kind(record.kind()) else { continue };
+            signed.push((id, kind, time_of(&record)?));
         }
         Ok((found.total, signed))
     }

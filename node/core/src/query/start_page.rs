@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
 use dela_catalogue::calendar::Day;
-use dela_catalogue::shared_files::with_files;
+use dela_catalogue::shared_files::{last_change, with_files};
 use dela_catalogue::vocabulary;
 use dela_protocol::api::{DatasetKind, FacetValue, Sort};
 use dela_protocol::dcat::{Resource, Text};
@@ -107,6 +107,18 @@ impl Index {
                 .collect(),
             news: self.news(today)?,
         })
+    }
+
+    /// Returns whether an agency's latest change is a new edition of one of the dataset's files.
+    pub fn is_new_edition(&self, news: &AgencyNews) -> Result<bool, IndexError> {
+        let files = self.public_files(&news.agency, &news.latest)?;
+        if files.is_empty() {
+            return Ok(false);
+        }
+        let Some(record) = self.parts.reader.newest(&news.latest)? else { return Ok(false) };
+        let Some(description) = description(&record)? else { return Ok(false) };
+        let change = last_change(&Resource::of(&description), &files);
+        Ok(change.is_some_and(|change| change.is_new_edition && Day::of(change.at) == news.on))
     }
 
     /// Returns what is new on a day, without looking again as long as nothing has

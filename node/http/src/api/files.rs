@@ -14,7 +14,8 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use dela_catalogue::links::{Link, links};
+use dela_catalogue::shared_files::with_files_at;
+use dela_catalogue::vocabulary;
 use dela_core::files::cache::{CacheError, DatasetRef};
 use dela_core::files::tables::file_schemas;
 use dela_core::files::uploads::{UploadError, UploadId};
@@ -23,7 +24,7 @@ use dela_core::query::{Index, IndexError};
 use dela_core::usage::UsageKind;
 use dela_files::{Condition, Files, Received};
 use dela_protocol::api::{EditionReport, Extended, Problem};
-use dela_protocol::dcat::{Distribution, Resource, Text, term};
+use dela_protocol::dcat::{Distribution, Resource, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
 use dela_protocol::edition::{DataFile, Edition, is_bidi_control};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
@@ -330,33 +331,26 @@ pub(crate) fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile)
     here.of(&format!("/dataset/{dataset}/file/{}", url::segment(&file.name)))
 }
 
-/// Returns the files that are shared of a dataset, as DCAT has them, for those who read
-/// catalogues.
-pub(crate) fn distributions(
+/// Returns the distributions that a dataset's uploaded files add to its description.
+fn distributions(
     here: &PublicAddress,
     dataset: &EntityId,
     files: &[DataFile],
     resource: &Resource,
 ) -> Vec<Distribution> {
-    let stated = resource.distribution.iter().flat_map(|one| &one.license);
-    let licences: BTreeSet<&String> = resource.license.iter().chain(stated).collect();
-    // Under several licences nobody knows which holds for the file.
-    let licence = licences.first().filter(|_| licences.len() == 1);
-    let newest = files.iter().filter_map(|file| Some((file, file.newest()?)));
-    let distributions = newest.map(|(file, edition)| {
-        let address = address(here, dataset, file);
-        Distribution {
-            iri: Some(address.clone()),
-            title: vec![Text { text: file.name.clone(), language: None }],
-            access_url: vec![here.of(&format!("/dataset/{dataset}"))],
-            download_url: vec![address],
-            media_type: vec![format!("{MEDIA_TYPES}{}", edition.media_type)],
-            byte_size: Some(edition.bytes.to_string()),
-            license: licence.into_iter().map(|licence| (*licence).clone()).collect(),
-            ..Distribution::default()
-        }
-    });
-    distributions.collect()
+    let effective = with_files_at(resource, files, |file| address(here, dataset, file));
+    effective.distribution.iter().skip(resource.distribution.len()).cloned().collect()
+}
+
+/// Returns a format as DCAT-AP-SE writes it: as a media type, if there is one that identifies it.
+/// The `dcat-ap` profile converts that to the EU's vocabulary.
+fn format_object(format: String) -> Object {
+    let is_same = |iri: &String| vocabulary::format(iri).key == vocabulary::format(&format).key;
+    match vocabulary::media_type(&format).filter(is_same) {
+        Some(iri) => Object::plain(iri.trim_start_matches(MEDIA_TYPES)),
+        None if format.contains("://") => Object::Iri(format),
+        None => Object::plain(format),
+    }
 }
 
 /// Returns what an agency offers, for portals of data, with the files that it shares. They
@@ -386,13 +380,7 @@ pub(crate) fn add_files(
         return Ok(());
     }
     let resource = Resource::of(description);
-    let mut shared = distributions(here, &dataset, &files, &resource);
-    // What was read from a distribution is one already.
-    let links = links(&resource);
-    shared.retain(|one| {
-        let is = |link: &Link<'_>| one.title.iter().any(|title| title.text == link.file_name);
-        !links.iter().any(is)
-    });
+    let shared = distributions(here, &dataset, &files, &resource);
     let entity = Node::Iri(description.iri().to_owned());
     let known = description.triples();
     let mut triples: Vec<Triple> = known
@@ -411,10 +399,17 @@ pub(crate) fn add_files(
         for title in one.title {
             say(term::DCTERMS_TITLE, Object::plain(title.text));
         }
+        for format in one.format {
+            say(term::DCTERMS_FORMAT, format_object(format));
+        }
+        if let Some(at) = one.modified {
+            say(term::DCTERMS_MODIFIED, Object::typed(at, format!("{}dateTime", term::XSD)));
+        }
+        let iri = |name: &String| format!("{MEDIA_TYPES}{}", name.trim_start_matches(MEDIA_TYPES));
         for (predicate, addresses) in [
-            (term::DCAT_ACCESS_URL, one.access_url),
+            (term::DCAT_ACCESS_URL, vec![here.of(&format!("/dataset/{dataset}"))]),
             (term::DCAT_DOWNLOAD_URL, one.download_url),
-            (term::DCAT_MEDIA_TYPE, one.media_type),
+            (term::DCAT_MEDIA_TYPE, one.media_type.iter().map(iri).collect()),
             (term::DCTERMS_LICENSE, one.license),
         ] {
             for iri in addresses {
@@ -429,7 +424,7 @@ pub(crate) fn add_files(
     Ok(())
 }
 
-/// Where the names of media types are that DCAT wants.
+/// The prefix of the IRIs of media types.
 const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
 
 /// An edition of a file, and where it is named.

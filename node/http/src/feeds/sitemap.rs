@@ -1,7 +1,8 @@
 //! `/robots.txt` and the sitemap, for search engines.
 //!
-//! Invariant: every dataset page is in exactly one part of the sitemap, with the time its content
-//! was last signed. Each part stays within the sitemap protocol's limits (50,000 URLs, 50 MB).
+//! Invariant: every dataset page is in exactly one part of the sitemap, with the time at which its
+//! description or files last changed. Each part stays within the sitemap protocol's limits (50,000
+//! URLs, 50 MB).
 
 use core::fmt::Write as _;
 
@@ -87,7 +88,7 @@ pub(crate) async fn part(
             return Err(nothing());
         }
         version.answer(&asked, XML, || {
-            let (_, pages) = app.index.signed_at(skip, PART_PAGES)?;
+            let (_, pages) = app.index.changed_at(skip, PART_PAGES)?;
             let mut text = begin("urlset");
             if number == 0 {
                 entry(&mut text, "url", &here.of("/"), None);

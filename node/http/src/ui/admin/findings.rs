@@ -203,6 +203,10 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Mark
         .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))
         .partition(|(_, field)| field.is_some());
     gains.sort_by_key(|(indicator, _)| core::cmp::Reverse(indicator.points));
+    // A format that is stated cannot be filled in. The data is needed in another one as well.
+    let has_format = score.outcomes().any(|(it, met)| it.name == "format" && met == Outcome::Met);
+    let needs_other_format =
+        |name: &str| has_format && ["machine_readable", "non_proprietary"].contains(&name);
     let rest: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
     html! {
         h2 { (text(say::SCORE)) }
@@ -217,7 +221,11 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Mark
                 @for (indicator, field) in gains.iter().take(GAINS_SHOWN) {
                     li {
                         strong { "+" (indicator.points) " " (indicator.label.text(language)) } ". "
-                        @if let Some(field) = field { (mend(language, form, field)) }
+                        @if needs_other_format(indicator.name) {
+                            (capitalised(text(indicator.remedy))) "."
+                        } @else if let Some(field) = field {
+                            (mend(language, form, field))
+                        }
                     }
                 }
             }

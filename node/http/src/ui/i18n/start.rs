@@ -19,6 +19,9 @@ pub(crate) const THEMES: Words = words("Ämnen", "Themes");
 pub(crate) const NEWS: Words = words("Nytt senaste veckan", "New in the last week");
 pub(crate) const LATEST: Words = words("Senast uppdaterat", "Last updated");
 pub(crate) const CHANGED: Words = words("har uppdaterat", "has updated");
+pub(crate) const NEW_EDITION: Words =
+    words("har publicerat en ny utgåva av", "has published a new edition of");
+pub(crate) const AND_CHANGED: Words = words("och uppdaterat", "and updated");
 pub(crate) const AT_LEAST: Words = words("minst", "at least");
 pub(crate) const AND_OTHERS: Words = words("och", "and");
 pub(crate) const OTHER: Words = words("till", "more");

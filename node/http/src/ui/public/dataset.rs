@@ -19,6 +19,7 @@ use crate::url;
 
 pub(crate) mod changes;
 mod code_samples;
+pub(crate) mod decimals;
 mod distributions;
 pub(crate) mod files;
 mod origin;

@@ -4,7 +4,7 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::vocabulary;
-use dela_core::query::{AgencyNews, News, StartPage};
+use dela_core::query::{AgencyNews, Index, IndexError, News, StartPage};
 use dela_protocol::api::FacetValue;
 use maud::{Markup, html};
 
@@ -19,7 +19,14 @@ use crate::url;
 const NEWS_SHOWN: usize = 6;
 
 /// Returns the start page.
-pub(crate) fn page(frame: &Frame, front: &StartPage, today: Day) -> Markup {
+pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, IndexError> {
+    let front = &index.front(today)?;
+    let shown = front.news.agencies.iter().take(NEWS_SHOWN);
+    let rows = shown.map(|one| {
+        let is_edition = index.is_new_edition(one)?;
+        Ok(row(frame, one, (is_edition, front.news.is_cut), today))
+    });
+    let rows: Vec<Markup> = rows.collect::<Result<_, IndexError>>()?;
     let name = frame.site_name();
     let main = html! {
         div.front {
@@ -36,12 +43,12 @@ pub(crate) fn page(frame: &Frame, front: &StartPage, today: Day) -> Markup {
         }
         div.wide {
             (themes(frame, &front.themes))
-            (news(frame, &front.news, today))
+            (news(frame, &front.news, &rows))
             (more(frame))
         }
     };
     let said = Some(how_much(frame, front)).filter(|_| front.datasets > 0);
-    frame.telling(&said.unwrap_or_default(), "/").around(&name, &html! {}, &main)
+    Ok(frame.telling(&said.unwrap_or_default(), "/").around(&name, &html! {}, &main))
 }
 
 /// Says how much there is, and from how many.
@@ -122,16 +129,12 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
     }
 }
 
-fn news(frame: &Frame, news: &News, today: Day) -> Markup {
+fn news(frame: &Frame, news: &News, rows: &[Markup]) -> Markup {
     html! {
         @if !news.agencies.is_empty() {
             section.news {
                 h2 { (frame.text(if news.is_fresh { say::NEWS } else { say::LATEST })) }
-                ul.plain {
-                    @for one in news.agencies.iter().take(NEWS_SHOWN) {
-                        li { (row(frame, one, news.is_cut, today)) }
-                    }
-                }
+                ul.plain { @for row in rows { li { (row) } } }
                 p.quiet {
                     (frame.text(say::NEWS_NOTE)) " "
                     a href=(url::with_query("/search", [("lang", frame.language.tag()), ("sort", "modified")])) {
@@ -143,17 +146,18 @@ fn news(frame: &Frame, news: &News, today: Day) -> Markup {
     }
 }
 
-fn row(frame: &Frame, news: &AgencyNews, is_cut: bool, today: Day) -> Markup {
+fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Markup {
     let (title, spoken) =
         frame.language.choose_text(&news.title).unwrap_or((frame.words.untitled, None));
     let others = news.datasets - 1;
     html! {
         time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
         div {
-            strong { (news.name) } " " (frame.text(say::CHANGED)) " "
+            strong { (news.name) } " "
+            (frame.text(if is_edition { say::NEW_EDITION } else { say::CHANGED })) " "
             a href=(frame.path(&format!("/dataset/{}", news.latest))) { span lang=[spoken] { (title) } }
             @if others > 0 {
-                " " (frame.text(say::AND_OTHERS)) " "
+                " " (frame.text(if is_edition { say::AND_CHANGED } else { say::AND_OTHERS })) " "
                 a href=(of_agency(frame, &news.agency.to_string())) {
                     @if is_cut { (frame.text(say::AT_LEAST)) " " }
                     (frame.language.number(others)) " " (frame.text(say::OTHER))
