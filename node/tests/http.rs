@@ -44,6 +44,7 @@ mod shares;
 mod site;
 mod sources;
 mod strict;
+mod table_page;
 mod table_schemas;
 mod tables;
 mod uploads;

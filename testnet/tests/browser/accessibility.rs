@@ -85,6 +85,27 @@ fn no_page_is_wider_than_a_phone_or_a_window_at_twice_the_size() {
 }
 
 #[test]
+fn a_number_that_the_edge_of_a_phone_cuts_is_marked_until_it_is_in_view() {
+    let site = Site::start();
+    let browser = Browser::of(PHONE);
+    browser.go(&format!("{}/dataset/{}/table", site.first(), site.id_of("badvattenprover")));
+    let cell = "document.querySelector('#rows td:nth-child(5)')";
+    let scroll = |beyond_edge: i32| {
+        let script = format!(
+            "const region = document.getElementById('rows'), text = document.createRange();
+             text.selectNodeContents({cell});
+             region.scrollLeft += text.getBoundingClientRect().right
+                 - region.getBoundingClientRect().right - ({beyond_edge}); return true"
+        );
+        browser.run(&script, &[]);
+    };
+    scroll(10);
+    browser.wait_until(&format!("{cell}.dataset.cut === 'right'"));
+    scroll(-10);
+    browser.wait_until(&format!("{cell}.dataset.cut === undefined"));
+}
+
+#[test]
 fn the_year_of_an_agency_is_one_sheet_of_paper() {
     let site = Site::start();
     let browser = Browser::of(DESK);

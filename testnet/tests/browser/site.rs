@@ -5,7 +5,8 @@ use std::path::Path;
 
 use dela_cli::SearchQuery;
 use dela_testnet::cluster::{Cluster, Member};
-use dela_testnet::{sample, up};
+use dela_testnet::sample::{self, SampleFile};
+use dela_testnet::up;
 
 use super::driver::Browser;
 
@@ -21,7 +22,11 @@ impl Site {
     pub(crate) fn start() -> Self {
         let agency = &sample::agencies(1)[0];
         let mut site = Self::with_catalogue(agency.catalogue.unwrap());
-        up::share(&site.cluster.members[0].client, &agency.files[0]).unwrap();
+        let (client, file) = (&site.cluster.members[0].client, &agency.files[0]);
+        // An earlier edition without the last row gives the page of changes something to list.
+        let end = file.bytes.trim_ascii_end().iter().rposition(|byte| *byte == b'\n').unwrap();
+        up::share(client, &SampleFile { bytes: &file.bytes[..=end], ..*file }).unwrap();
+        up::share(client, file).unwrap();
         site.shared = Some(site.id_of("badvattenprover"));
         up::write_notes(&site.cluster, &[0, 1]).unwrap();
         site
@@ -81,6 +86,7 @@ impl Site {
             [
                 format!("/dataset/{id}"),
                 format!("/dataset/{id}/table?_sort=Badplats&Badplats=Klippan"),
+                format!("/dataset/{id}/changes"),
             ]
         });
         let pages = vec![

@@ -1,5 +1,5 @@
 // Progressive enhancement: search as you type, live-updating lists, live form
-// validation, drag-and-drop uploads and copy buttons.
+// validation, drag-and-drop uploads, copy buttons and marks for cut-off numbers.
 // Every page works without this script. It only fetches whole pages from this
 // site, and swaps in the part that it needs.
 "use strict";
@@ -181,6 +181,33 @@
     if (places.length > 0) tick();
   };
 
+  // Marks the numbers, dates and codes that an edge of a scrolling table cuts in two.
+  const markCutValues = () => {
+    for (const region of document.querySelectorAll(".rows")) {
+      const cells = [...region.querySelectorAll("td.amount, td.brief")];
+      const text = document.createRange();
+      const mark = () => {
+        const left = region.getBoundingClientRect().left + region.clientLeft;
+        const right = left + region.clientWidth;
+        const sides = cells.map((cell) => {
+          text.selectNodeContents(cell.querySelector("mark") ?? cell);
+          const box = text.getBoundingClientRect();
+          // A value that is wider than the region can only be read in parts.
+          if (box.width > region.clientWidth) return null;
+          if (box.left < right && box.right > right + 1) return "right";
+          return box.left < left - 1 && box.right > left ? "left" : null;
+        });
+        // All cells are measured first, so that the layout is computed only once.
+        cells.forEach((cell, index) => {
+          if (sides[index]) cell.dataset.cut = sides[index];
+          else delete cell.dataset.cut;
+        });
+      };
+      region.addEventListener("scroll", mark, { passive: true });
+      new ResizeObserver(mark).observe(region);
+    }
+  };
+
   // Buttons that copy: <button hidden data-copy="text">.
   const prepare = (part) => {
     if (!navigator.clipboard) return;
@@ -204,5 +231,6 @@
   check();
   drop();
   countDown();
+  markCutValues();
   prepare(document);
 })();

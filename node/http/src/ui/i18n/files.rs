@@ -21,6 +21,14 @@ pub(crate) const COLUMNS: Words = words("Vad kolumnerna betyder", "What the colu
 
 // The page of a table
 
+pub(crate) const ABOUT_DATASET: Words = words("Om datamängden", "About the dataset");
+pub(crate) const SEARCH_ROWS: Words = words("Sök i tabellen", "Search the table");
+pub(crate) const NO_ROWS_FOUND: Words = words(
+    "Inga rader passar. Sök på färre eller kortare ord.",
+    "No rows match. Try fewer or shorter words.",
+);
+pub(crate) const NEWEST_FIRST: Words =
+    words("Visa de senaste raderna först", "Show the latest rows first");
 pub(crate) const FILTER: Words = words("Filtrera", "Filter");
 pub(crate) const CONTAINS: Words = words("innehåller", "contains");
 pub(crate) const FROM: Words = words("från", "from");

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use dela_protocol::api::DatasetView;
-use dela_tables::{Column, Kind, Page, Refusal, Table};
+use dela_tables::{Column, Kind, Page, Refusal, Role, Table};
 use maud::{Markup, html};
 
-use super::dataset::files::{alignment, kind, rows, table_page};
+use super::dataset::decimals::Decimals;
+use super::dataset::files::{alignment, kind, rows, table_page, width};
 use super::dataset::{above_table, reading};
 use crate::api::rows::{ESCAPE_FORMULAS, Question};
 use crate::ui::components::layout::{Frame, sentence};
@@ -50,16 +51,16 @@ impl Sheet {
         found.map_or("", |(_, value)| value.as_str())
     }
 
-    /// Returns the address of this page with other parameters; those without a value are
-    /// left out.
-    fn with(&self, frame: &Frame, changed: &[(&str, String)]) -> String {
+    /// Returns the URL of this page's rows with some parameters changed. Empty ones are removed.
+    fn rows_with(&self, frame: &Frame, changed: &[(&str, String)]) -> String {
         let is_kept = |(name, _): &(&str, &str)| changed.iter().all(|(other, _)| name != other);
         let kept = self.question.asked().filter(is_kept).chain(self.picture.pairs());
         let new = changed.iter().map(|(name, value)| (*name, value.as_str()));
         let new = new.filter(|(_, value)| !value.is_empty());
         let page = table_page(frame, &self.view, &self.file, self.question.table);
         let rest: Vec<_> = kept.chain(new).collect();
-        if rest.is_empty() { page } else { format!("{page}&{}", url::query(rest)) }
+        let separator = if rest.is_empty() { "" } else { "&" };
+        format!("{page}{separator}{}#rows", url::query(rest))
     }
 
     /// Returns the fields by which a form comes back to this table.
@@ -108,12 +109,17 @@ pub(crate) fn page(frame: &Frame, sheet: &Sheet) -> Markup {
     });
     let main = html! {
         div.wide.sheet {
-            p.by { a href=(frame.path(&format!("/dataset/{}", sheet.view.summary.id))) lang=[spoken] { (title) } }
-            h1 { (sheet.table.title().unwrap_or(&sheet.file)) }
+            p.by { a href=(frame.path(&format!("/dataset/{}", sheet.view.summary.id))) { (frame.text(say::ABOUT_DATASET)) } }
+            h1 lang=[spoken] { (title) }
+            p.quiet {
+                (sheet.file)
+                @if let Some(table) = sheet.table.title().filter(|table| *table != title) { " – " (table) }
+            }
             (above_table(frame, &sheet.view, &sheet.file, sheet.question.table))
             (reading::status(frame, sheet.table.status()))
             (reading::warnings(frame, sheet.table.warnings()))
             (reading::remarks(frame, &sheet.table))
+            (search(frame, sheet))
             (filters(frame, sheet))
             @match answer {
                 Ok(Ok((page, rows))) => (answered(frame, sheet, &page, &rows)),
@@ -147,8 +153,11 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
     let after = after.min(page.total);
     html! {
         h2.count aria-live="polite" {
-            @if total == 0 { (frame.text(say::NO_ROWS)) } @else { (rows(frame, total)) }
+            @if total > 0 { (rows(frame, total)) }
+            @else if sheet.given("_search").is_empty() { (frame.text(say::NO_ROWS)) }
+            @else { (frame.text(say::NO_ROWS_FOUND)) }
         }
+        @if total > 1 { (newest_first(frame, sheet)) }
         @if left_out > 0 {
             p.warning role="note" {
                 (frame.language.number(left_out)) " "
@@ -161,13 +170,13 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
             (cells(frame, sheet, page))
             nav.pages aria-label=(frame.text(say::ROWS)) {
                 @if after > 0 {
-                    a.button.second rel="prev" href=(sheet.with(frame, &[("_after", before(after))])) {
+                    a.button.second rel="prev" href=(sheet.rows_with(frame, &[("_after", before(after))])) {
                         (frame.text(say::PREVIOUS))
                     }
                 }
                 span { (after + 1) "–" (after + page.rows().len()) " " (frame.text(say::OF)) " " (frame.language.number(total)) }
                 @if let Some(next) = page.next {
-                    a.button.second rel="next" href=(sheet.with(frame, &[("_after", next.to_string())])) {
+                    a.button.second rel="next" href=(sheet.rows_with(frame, &[("_after", next.to_string())])) {
                         (frame.text(say::NEXT))
                     }
                 }
@@ -186,17 +195,35 @@ fn answered(frame: &Frame, sheet: &Sheet, page: &Page<'_>, rows_asked: &[u32]) -
     }
 }
 
+/// Links to the rows in descending order of time, if the table has such a column.
+fn newest_first(frame: &Frame, sheet: &Sheet) -> Markup {
+    // Periods that are text, such as names of months, do not sort by time.
+    let is_time = |column: &&Column| {
+        matches!(column.kind(), Kind::Date | Kind::Number) && column.role() == Role::Time
+    };
+    let time = sheet.table.columns().iter().take(COLUMNS_SHOWN).find(is_time);
+    html! {
+        @if let Some(column) = time.filter(|column| sheet.given("_sort_desc") != column.key()) {
+            @let changed = [("_sort", String::new()), ("_sort_desc", column.key().to_owned()), ("_after", String::new())];
+            p { a href=(sheet.rows_with(frame, &changed)) { (frame.text(say::NEWEST_FIRST)) " (" (title(column)) ")" } }
+        }
+    }
+}
+
 /// Shows the rows of a page, with odd cells marked.
 fn cells(frame: &Frame, sheet: &Sheet, page: &Page<'_>) -> Markup {
     let columns: Vec<&Column> = page.columns().collect();
     let rows = || page.places().iter().map(|row| *row as usize);
+    let decimals = Decimals::new(frame.language, Some(&sheet.table.schema()));
     html! {
         div.rows #rows role="region" tabindex="0" aria-label=(sheet.file) {
             table {
                 thead { tr { @for column in &columns { (heading(frame, sheet, column)) } } }
                 tbody { @for row in rows() { tr { @for column in &columns {
-                    td class=[alignment(kind_name(column.kind()))] {
-                        (reading::cell(frame, &cut(column.value(row)), column.is_odd(column.value(row))))
+                    @let value = column.value(row);
+                    @let is_odd = column.is_odd(value);
+                    td class=[alignment(kind_name(column.kind())).or_else(|| width(value))] {
+                        (reading::cell(frame, &cut(&decimals.show(column.key(), value, is_odd)), is_odd))
                     }
                 } } } }
             }
@@ -242,7 +269,7 @@ fn heading(frame: &Frame, sheet: &Sheet, column: &Column) -> Markup {
     let changed = [("_sort", sort), ("_sort_desc", turned), ("_after", String::new())];
     html! {
         th class=[alignment(kind_name(column.kind()))] scope="col" aria-sort=[order] {
-            a href=(format!("{}#rows", sheet.with(frame, &changed))) {
+            a href=(sheet.rows_with(frame, &changed)) {
                 span.hidden { (frame.text(say::SORT_BY)) " " } (title(column))
                 @match order {
                     Some("ascending") => span aria-hidden="true" { " ▲" },
@@ -251,6 +278,21 @@ fn heading(frame: &Frame, sheet: &Sheet, column: &Column) -> Markup {
                 }
             }
             @if let Some(unit) = column.unit().filter(|unit| !unit.is_empty()) { " " span.quiet { "(" (unit) ")" } }
+        }
+    }
+}
+
+/// Shows the field that searches all columns. A search keeps the filters, the order and the chart.
+fn search(frame: &Frame, sheet: &Sheet) -> Markup {
+    let kept = sheet.question.asked().filter(|(name, _)| *name != "_search");
+    let action = format!("/dataset/{}/table#rows", sheet.view.summary.id);
+    html! {
+        form.search role="search" method="get" action=(action) {
+            (sheet.fields(frame, kept.chain(sheet.picture.pairs())))
+            label.hidden for="row-search" { (frame.text(say::SEARCH_ROWS)) }
+            input #row-search type="search" name="_search" value=(sheet.given("_search"))
+                placeholder=(frame.text(say::SEARCH_ROWS)) autocomplete="off";
+            button type="submit" { (frame.words.search_button) }
         }
     }
 }

@@ -9,6 +9,7 @@ use dela_tables::diff::{Counts, Difference, RowChange};
 use maud::{Markup, html};
 
 use super::date;
+use super::files::width;
 use crate::api::tables::Compared;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::files::OF;
@@ -174,7 +175,9 @@ fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Markup {
         tr {
             th scope="row" { (frame.text(label)) }
             @for (place, _) in columns {
-                td {
+                // A difference has no column types, so any short value may be a number.
+                @let sides = [change.old.get(*place), change.new.get(*place)];
+                td class=(sides.into_iter().flatten().find_map(|value| width(value)).unwrap_or("brief")) {
                     @if let Some((old, new)) = changed_cell(change, *place) {
                         span.hidden { (frame.text(say::BEFORE)) " " } del { (shown(old)) }
                         span aria-hidden="true" { " → " }

@@ -19,6 +19,7 @@ use dela_tables::{Chart, Table};
 use maud::{Markup, html};
 
 use super::code_samples::examples;
+use super::decimals::Decimals;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
 use super::{changes, date, reading, url};
@@ -146,6 +147,8 @@ impl Glance<'_> {
         let has_odd = columns.iter().any(|(place, column)| {
             rows().filter_map(|row| row.get(*place)).any(|value| is_odd(column, value))
         });
+        let read = self.table.map(Table::schema);
+        let decimals = Decimals::new(frame.language, read.as_ref().or(self.schema));
         html! {
             div.rows role="region" tabindex="0" aria-label=(format!("{} {}", frame.text(say::FIRST_ROWS), self.name)) {
                 table {
@@ -157,10 +160,10 @@ impl Glance<'_> {
                         }
                     } } }
                     tbody { @for row in rows() { tr { @for (place, column) in &columns {
-                        td class=[alignment(&column.kind)] {
-                            @if let Some(value) = row.get(*place) {
-                                (reading::cell(frame, value, is_odd(column, value)))
-                            }
+                        @let value = row.get(*place).map_or("", String::as_str);
+                        @let is_odd = is_odd(column, value);
+                        td class=[alignment(&column.kind).or_else(|| width(value))] {
+                            (reading::cell(frame, &decimals.show(&column.name, value, is_odd), is_odd))
                         }
                     } } } }
                 }
@@ -309,8 +312,18 @@ pub(crate) fn rows(frame: &Frame, count: u64) -> String {
     format!("{} {}", frame.language.number(count), frame.text(word))
 }
 
-/// Returns how the cells of a column stand: amounts to the right, and what is short on one
-/// line.
+/// Returns the CSS class that gives a text room by its length, so that it wraps to only a few
+/// lines.
+pub(crate) fn width(text: &str) -> Option<&'static str> {
+    match text.chars().count() {
+        0..=15 => None,
+        16..=30 => Some("phrase"),
+        31..=60 => Some("sentence"),
+        _ => Some("paragraph"),
+    }
+}
+
+/// Returns the CSS class of a column: numbers are right-aligned, and short values do not wrap.
 pub(crate) fn alignment(kind: &str) -> Option<&'static str> {
     match kind {
         "number" => Some("amount"),

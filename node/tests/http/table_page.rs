@@ -1,0 +1,85 @@
+//! The table page: its heading, search field, order and decimal marks.
+
+use super::file_distributions::{publish_bare, upload};
+use super::fixture::{Node, empty_node};
+use super::get;
+
+const RATES: &str = "Ort,SNI-kod,År,Tal,Belopp,Version\n\
+    Åby,62.010,2022,22.3,\"1,250\",v1.5\n\
+    Åby,47.111,2023,1.250,\"12,000.5\",v2.5\n\
+    Berga,62.010,2024,<0.5,7,v3.5\n\
+    Berga,47.111,2021,21.9,8,\"21,9\"\n";
+
+/// Starts a node that shares [`RATES`], and returns it with the path of the dataset's page.
+async fn node_with_rates() -> (Node, String) {
+    let node = empty_node();
+    let id = publish_bare(&node, "prover").await;
+    upload(&node, &id, "tal.csv", "text/csv", RATES).await;
+    (node, format!("/dataset/{id}"))
+}
+
+#[tokio::test]
+async fn swedish_pages_have_decimal_commas_in_numbers_only() {
+    let (node, dataset) = node_with_rates().await;
+    for path in [dataset.clone(), format!("{dataset}/table")] {
+        let swedish = get(&node, &format!("{path}?lang=sv")).await.text();
+        for cell in ["22,3", "1,250", "1\u{a0}250", "12\u{a0}000,5", "62.010", "2022", "v1.5"] {
+            assert!(swedish.contains(&format!(">{cell}</td>")), "{path} lacks {cell}: {swedish}");
+        }
+        assert!(swedish.contains("&lt;0.5"), "{swedish}");
+        let english = get(&node, &format!("{path}?lang=en")).await.text();
+        assert!(english.contains(">22.3</td>") && english.contains(">12,000.5</td>"), "{english}");
+    }
+    assert_eq!(get(&node, &format!("{dataset}/file/tal.csv?lang=sv")).await.text(), RATES);
+    let rows = dataset.replace("/dataset/", "/api/v1/datasets/");
+    let csv = get(&node, &format!("{rows}/rows?_format=csv")).await.text();
+    assert!(csv.contains("Åby,62.010,2022,22.3,1250,v1.5"), "{csv}");
+}
+
+#[tokio::test]
+async fn numbers_are_found_as_the_page_shows_them() {
+    let (node, dataset) = node_with_rates().await;
+    for (query, count, download) in [
+        ("_search=22%2C3", "1 rad<", "_search=22.3"),
+        ("_search=22.3", "1 rad<", "_search=22.3"),
+        ("_search=21%2C9", "1 rad<", "_search=21%2C9"),
+        ("Tal__greater=1%2C250", "3 rader<", "Tal__greater=1.250"),
+    ] {
+        let page = get(&node, &format!("{dataset}/table?lang=sv&{query}")).await.text();
+        assert!(page.contains(&format!("aria-live=\"polite\">{count}")), "{query}: {page}");
+        assert!(page.contains(&format!("_format=json&amp;{download}\"")), "{query}: {page}");
+    }
+}
+
+#[tokio::test]
+async fn the_search_field_keeps_the_filters_and_starts_at_the_first_row() {
+    let (node, dataset) = node_with_rates().await;
+    let query = "lang=en&_search=berga&Tal__greater=2&_sort=Ort&_after=0";
+    let page = get(&node, &format!("{dataset}/table?{query}")).await.text();
+    assert!(page.contains(">1 row</h2>"), "{page}");
+    let (_, form) = page.split_once("role=\"search\"").unwrap();
+    let (form, _) = form.split_once("</form>").unwrap();
+    for (name, value) in [("_search", "berga"), ("Tal__greater", "2"), ("_sort", "Ort")] {
+        let field = format!("name=\"{name}\" value=\"{value}\"");
+        assert_eq!(form.matches(&field).count(), 1, "{form}");
+    }
+    assert!(!form.contains("_after"), "{form}");
+
+    let page = get(&node, &format!("{dataset}/table?lang=en&_search=%22%3Cb%3E")).await.text();
+    assert!(page.contains("Try fewer or shorter words"), "{page}");
+    assert!(page.contains("name=\"_search\" value=\"&quot;&lt;b&gt;\""), "{page}");
+}
+
+#[tokio::test]
+async fn the_page_is_headed_by_the_dataset_and_offers_the_latest_rows_first() {
+    let (node, dataset) = node_with_rates().await;
+    let page = get(&node, &format!("{dataset}/table?lang=sv&_sort=Ort")).await.text();
+    assert!(page.contains(">prover</h1>"), "{page}");
+    let sorted = format!("{dataset}/table?lang=sv&_file=tal.csv&_sort_desc=%C3%85r");
+    let link = format!("{}#rows\">Visa de senaste raderna först", sorted.replace('&', "&amp;"));
+    assert!(page.contains(&link), "{page}");
+
+    let page = get(&node, &sorted).await.text();
+    assert!(page.find(">2024</td>").unwrap() < page.find(">2021</td>").unwrap(), "{page}");
+    assert!(!page.contains("Visa de senaste raderna först"), "{page}");
+}
