@@ -185,7 +185,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
 
 fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     // DOS ends text files with this character.
-    let file = text.trim_end_matches('\u{1a}');
+    let file = without_code_fence(text.trim_end_matches('\u{1a}'));
     let begin = file.trim_start();
     if px::is_px(begin) {
         Ok(vec![px::read(begin)?])
@@ -200,6 +200,14 @@ fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Tab
     } else {
         Ok(vec![separated::read(file, dialects.of(""))?])
     }
+}
+
+/// Removes the Markdown code fence around pasted text. The lines keep their numbers.
+fn without_code_fence(text: &str) -> &str {
+    let inside = text.strip_prefix("```").and_then(|rest| rest.trim_end().strip_suffix("```"));
+    let body = inside.map(|rest| rest.trim_start_matches(char::is_alphanumeric));
+    body.filter(|body| body.starts_with(['\r', '\n']) && body.ends_with(['\r', '\n']))
+        .unwrap_or(text)
 }
 
 fn is_named_csv(hint: Hint<'_>) -> bool {

@@ -34,6 +34,10 @@ const DRAWN_MAX: f64 = 1e15;
 const PERIODS: &str = "år läsår termin kvartal månad vecka dag timme tid period \
     year quarter month week day hour time";
 
+/// Words in the names of dates.
+const DATES: &str = "datum date dag day tid time tidpunkt timestamp tidsstämpel period månad month \
+    från till from to start slut end uppdaterad updated skapad created";
+
 /// Names of ordered whole numbers along which other things are measured.
 const SCALES: &str = "ålder age årskurs";
 
@@ -268,6 +272,11 @@ impl Column {
     pub(crate) fn greatest_if_total(&self) -> f64 {
         let is_total = self.words().iter().any(|word| is_listed(word, "total totalt tot summa"));
         self.extent().filter(|_| is_total).map_or(0.0, |(_, greatest)| greatest)
+    }
+
+    /// Returns whether its name suggests dates rather than amounts.
+    pub(crate) fn is_named_date(&self) -> bool {
+        self.mentions("datum date") || (self.mentions(DATES) && !self.is_named_quantity())
     }
 
     pub(crate) fn is_scale(&self) -> bool {

@@ -199,3 +199,16 @@ fn tabs_say_nothing_about_the_decimal_mark() {
     let beside = &crate::tables(b"Djup\tHalt\n0,5\t1,250\n1,5\t2,500\n")[0];
     assert_eq!((beside.columns()[1].kind(), beside.warnings()), (Kind::Number, &[][..]));
 }
+
+#[test]
+fn dates_saved_as_serial_numbers_get_a_warning() {
+    for name in ["Datum", "Provdatum", "Sample date", "Uppdaterad"] {
+        let table = table(&format!("Plats;{name}\nA;45444\nB;45451,5\n"));
+        assert_eq!(warnings(&table), [format!("serial-dates {name}")]);
+        assert!(table.warnings()[0].message.english.contains("“45444” would be 2024-06-01"));
+    }
+    for (name, value) in [("Antal per dag", 45444), ("Invånare", 45444), ("Dag", 17)] {
+        let table = table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
+        assert_eq!(warnings(&table), [""; 0], "{name}");
+    }
+}

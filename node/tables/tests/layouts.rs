@@ -335,3 +335,21 @@ fn a_sheet_is_read_by_its_dialect() {
     let table = &read_with(&file, Hint::default(), &[schema]).unwrap()[0];
     assert_eq!((&*cells(table), &*codes(table)), ("10|20 / 11|25 / 12|27", ""));
 }
+
+#[test]
+fn a_row_of_only_dashes_below_the_header_is_read_as_units() {
+    let (cells, guessed) = ("Bad|Län|Prov|Djup / A|X|1|2 / B|Y|3|4", "units-guessed");
+    check(&[
+        ("Bad,Län,Prov,Djup\n,,-,-\nA,X,1,2\nB,Y,3,4\n", cells, guessed),
+        ("Bad,Län,Prov,Djup\n-,-,-,-\nA,X,1,2\nB,Y,3,4\n", cells, guessed),
+    ]);
+}
+
+#[test]
+fn a_code_fence_around_pasted_text_is_no_part_of_the_table() {
+    check(&[
+        ("```csv\nBad,Prov\nA,1\nB,3\n```\n", "Bad|Prov / A|1 / B|3", ""),
+        ("```\r\nBad;Prov\r\nA;1\r\nB;3\r\n```", "Bad|Prov / A|1 / B|3", ""),
+        ("```json\n[{\"Bad\":\"A\",\"Prov\":1}]\n```\n", "Bad|Prov / A|1", ""),
+    ]);
+}

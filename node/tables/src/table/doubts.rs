@@ -23,7 +23,8 @@ impl Table {
         }
         let mut by_code: BTreeMap<&str, Vec<(String, Sentence)>> = BTreeMap::new();
         for column in &self.columns {
-            if let Some((code, message)) = column.doubt() {
+            let serial = column.serial_dates().filter(|_| self.status != Status::Confirmed);
+            for (code, message) in column.doubt().into_iter().chain(serial) {
                 by_code.entry(code).or_default().push((column.key.clone(), message));
             }
         }
@@ -118,6 +119,35 @@ impl Column {
             format!("The column “{name}” is read as text: {english}"),
         );
         Some((code, message))
+    }
+
+    /// Returns a warning if its numbers look like the day numbers that spreadsheets store for dates.
+    fn serial_dates(&self) -> Option<(&'static str, Sentence)> {
+        /// The day numbers of the years 1930 to 2099.
+        const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
+        /// The day number of 1970-01-01.
+        const EPOCH: i64 = 25_569;
+        let (least, greatest) = self.extent().filter(|_| self.kind == Kind::Number)?;
+        if !(DAYS.contains(&least) && DAYS.contains(&greatest) && self.is_named_date()) {
+            return None;
+        }
+        #[expect(clippy::cast_possible_truncation, reason = "it is within DAYS")]
+        let (year, month, day) = date::year_month_day(least as i64 - EPOCH);
+        let (name, example) = (excerpt(&self.key), excerpt(self.values.text(0)));
+        let date = format!("{year}-{month:02}-{day:02}");
+        let message = say(
+            format!(
+                "Kolumnen ”{name}” läses som tal, men kan vara datum som kalkylprogrammet har \
+                 sparat som dagnummer: ”{example}” är då {date}. Formatera i så fall kolumnen som \
+                 datum och spara filen igen."
+            ),
+            format!(
+                "The column “{name}” is read as numbers, but may hold dates that a spreadsheet \
+                 saved as serial numbers: “{example}” would be {date}. If so, format the column \
+                 as dates and save the file again."
+            ),
+        );
+        Some(("serial-dates", message))
     }
 
     fn describe_both_numbers(&self) -> Option<Sentence> {

@@ -44,7 +44,8 @@ pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
     let profile = Profile::new(below);
     let words: Vec<_> = row.filled().filter(|(_, cell)| !is_placeholder(cell.text)).collect();
     if words.is_empty() {
-        return row.count > 1 && row.cell(profile.first()).look != Look::Blank;
+        // A name with dashes for its values is data, but such a row has a word.
+        return row.count > 1;
     }
     let is_captioned = row.label().contains(char::is_alphabetic) && is_placeholder(row.label());
     let known = words.iter().filter(|(_, cell)| is_unit(cell.text)).count();

@@ -30,7 +30,7 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// Returns the delimiter that a `sep=` line names.
 fn named_delimiter(line: &str) -> Option<char> {
     let rest = line.strip_prefix('"').unwrap_or(line).strip_prefix("sep=")?;
-    rest.chars().next().filter(|mark| *mark != '"' && !mark.is_alphanumeric())
+    rest.chars().next().filter(|mark| !['"', '\0'].contains(mark) && !mark.is_alphanumeric())
 }
 
 /// Returns the text of a comment, which is empty for a `sep=` line.
