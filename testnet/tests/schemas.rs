@@ -72,3 +72,16 @@ fn a_schema_is_proposed_corrected_and_used_by_another_node() {
     let (_, chart) = page.split_once("<figure").expect("the signed chart is shown");
     assert!(chart.contains("1.75"), "{chart}");
 }
+
+/// The database library makes its own system calls, which only a real reader process can refuse.
+#[test]
+fn a_geopackage_is_read_in_the_sandbox() {
+    let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
+    let file = include_bytes!("../../fuzz/tables/corpus/table_geopackage/layers");
+    fs::write(cluster.folder().join("bad.gpkg"), file).unwrap();
+    expect(dela(&cluster, 0, "check bad.gpkg"), 0, &["Åviken"]);
+    let published = expect(dela(&cluster, 0, "put bad.gpkg --new --description Badvatten"), 0, &[]);
+    let id = published.split_whitespace().skip_while(|word| *word != "id").nth(1).unwrap();
+    let rows = ["fid,namn,kod,geometry\r\n", "1,Åviken,0164,", "[17.5,59.25]", "2,Alsjön,1480,"];
+    expect(dela(&cluster, 0, &format!("rows {id} --csv")), 0, &rows);
+}

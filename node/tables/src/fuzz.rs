@@ -17,6 +17,7 @@ use crate::{
 /// Every target by its name, which is also the name of its fuzzer and of its corpus.
 pub const TARGETS: &[Target] = &[
     ("table_archive", table_archive),
+    ("table_geopackage", table_geopackage),
     ("table_json", table_json),
     ("table_markup", table_markup),
     ("table_ods", table_ods),
@@ -54,6 +55,13 @@ pub fn table_px(data: &[u8]) {
 pub fn table_parquet(data: &[u8]) {
     if data.starts_with(b"PAR1") {
         check_file(data, "a.parquet");
+    }
+}
+
+/// A GeoPackage, which has no checksums.
+pub fn table_geopackage(data: &[u8]) {
+    if data.starts_with(b"SQLite format 3") {
+        check_file(data, "a.gpkg");
     }
 }
 

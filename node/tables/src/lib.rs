@@ -2,9 +2,9 @@
 //!
 //! [`read`](fn@read) parses the bytes of a file into tables. It supports CSV delimited by `;`, `,`,
 //! tabs or `|`, in UTF-8, UTF-16 and legacy Windows, Mac and DOS encodings; workbooks (xlsx, ods,
-//! xls); Parquet; PC-Axis and JSON-stat; GeoJSON and lists of JSON objects; and zip archives of any
-//! of these or of shapefiles. Titles above a table, notes below it and repeated header rows are
-//! separated from the data. Doubts become [`Warning`]s, in Swedish and English.
+//! xls); Parquet; GeoPackage; PC-Axis and JSON-stat; GeoJSON and lists of JSON objects; and zip
+//! archives of any of these or of shapefiles. Titles above a table, notes below it and repeated
+//! header rows are separated from the data. Doubts become [`Warning`]s, in Swedish and English.
 //!
 //! [`read_with`] reads a file by a [`schema`] instead of by inference. [`exchange`] converts schemas
 //! to and from standard formats, and [`diff`] compares two editions of a table.

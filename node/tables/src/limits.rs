@@ -117,6 +117,18 @@ pub const PARQUET_FOOTER_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The longest decimal number in a Parquet file: 76 digits, the most that Arrow has.
 pub const PARQUET_DECIMAL_BYTES_MAX: usize = 32;
 
+/// How many cells and bytes may be read from a GeoPackage for each of its own bytes. Stored values
+/// take at most two; the rest is for the default values of columns that were added later.
+pub const SQLITE_WORK_PER_BYTE_MAX: usize = 8;
+
+/// The most tables, indexes and triggers in a GeoPackage, and the most rows in one of its metadata
+/// tables. A layer with a spatial index has some 15 objects, and rarely describes 50 columns.
+pub const SQLITE_OBJECTS_MAX: usize = 50 * TABLES_MAX;
+
+/// The longest SQL statement in the schema of a GeoPackage: 500 bytes for each of the 2,000 columns
+/// that SQLite allows in a table.
+pub const SQLITE_STATEMENT_BYTES_MAX: usize = 1_000_000;
+
 /// How many keys deep in a JSON file tables are looked for. Each level parses its text again.
 pub const JSON_DEPTH_MAX: usize = 8;
 

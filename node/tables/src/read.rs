@@ -9,10 +9,12 @@ pub(crate) mod delimited;
 mod documentation;
 mod footnotes;
 mod geometry;
+pub(crate) mod geopackage;
 pub(crate) mod json;
 pub(crate) mod layout;
 mod parquet;
 pub(crate) mod px;
+pub(crate) mod scalar;
 mod separated;
 mod shape;
 pub(crate) mod text;
@@ -47,8 +49,8 @@ impl From<Refusal> for Unreadable {
     }
 }
 
-/// Reads the tables of a file: one for each visible sheet of a workbook, each list in a JSON file
-/// and each table in an archive.
+/// Reads the tables of a file: one for each visible sheet of a workbook, each list in a JSON file,
+/// each layer of a GeoPackage and each table in an archive.
 pub fn read(bytes: &[u8], hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
     read_with(bytes, hint, &[])
 }
@@ -93,8 +95,10 @@ fn file(
         workbook::xls::read(bytes, dialects)
     } else if parquet::is_parquet(bytes) {
         Ok(vec![parquet::read(bytes, was_packed)?])
-    } else if let Some(refusal) = map_data(bytes) {
-        Err(refusal)
+    } else if bytes.starts_with(geopackage::database::SIGNATURE) {
+        geopackage::read(bytes)
+    } else if bytes.starts_with(shape::SIGNATURE) {
+        Err(unpacked_shapefile())
     } else if bytes.starts_with(b"\x1f\x8b") && !was_packed {
         file(&room.unpack(bytes)?, hint, true, room, dialects)
     } else {
@@ -116,41 +120,20 @@ fn too_large() -> Refusal {
 fn as_other() -> crate::Sentence {
     say(
         "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), JSON, \
-         Parquet, PC-Axis, GeoJSON eller zippad shapefil.",
+         Parquet, PC-Axis, GeoJSON, GeoPackage eller zippad shapefil.",
         "the file can still be downloaded; to show a table, share it as CSV, Excel (xlsx), JSON, \
-         Parquet, PC-Axis, GeoJSON or a zipped shapefile",
+         Parquet, PC-Axis, GeoJSON, GeoPackage or a zipped shapefile",
     )
 }
 
-/// Recognises map data that must be exported or packed before it can be read.
-fn map_data(bytes: &[u8]) -> Option<Refusal> {
-    let is_geopackage = bytes.starts_with(b"SQLite format 3")
-        && matches!(bytes.get(68..72), Some(b"GPKG" | b"GP10" | b"GP11"));
-    let (message, hint) = if is_geopackage {
-        let message = say(
-            "Filen är ett GeoPackage, som inte kan visas som tabell.",
-            "the file is a GeoPackage, which cannot be shown as a table",
-        );
-        let hint = say(
-            "Filen kan hämtas som den är. Dela också varje lager som GeoJSON för att visa tabell \
-             och karta: högerklicka på lagret i QGIS och välj Exportera.",
-            "the file can still be downloaded; to show a table and a map, also share each layer \
-             as GeoJSON: right-click the layer in QGIS and choose Export, or run \
-             `ogr2ogr layer.geojson file.gpkg LAYER`",
-        );
-        (message, hint)
-    } else if bytes.starts_with(shape::SIGNATURE) {
-        let message =
-            say("Filen är bara en del av en shapefil.", "the file is only one part of a shapefile");
-        let hint = say(
+fn unpacked_shapefile() -> Refusal {
+    Refusal::with_hint(
+        say("Filen är bara en del av en shapefil.", "the file is only one part of a shapefile"),
+        say(
             "Packa filerna .shp, .shx, .dbf, .prj och .cpg i en zip-fil och dela den.",
             "put the .shp, .shx, .dbf, .prj and .cpg files in one zip archive and share that",
-        );
-        (message, hint)
-    } else {
-        return None;
-    };
-    Some(Refusal::with_hint(message, hint))
+        ),
+    )
 }
 
 /// Reads a file that is text.
@@ -244,8 +227,6 @@ fn known_form(bytes: &[u8]) -> Option<crate::Sentence> {
         || begins(b"MM\0*")
     {
         Some(say("Filen är en bild.", "the file is an image"))
-    } else if begins(b"SQLite format 3") {
-        Some(say("Filen är en SQLite-databas.", "the file is an SQLite database"))
     } else if begins(b"{\\rtf") || begins(b"MIME-Version:") || begins(b"BEGIN:VC") {
         Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
     } else if begins(b"@prefix") || begins(b"PREFIX ") {

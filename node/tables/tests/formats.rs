@@ -1,5 +1,7 @@
-//! Tests of the formats that name their columns: JSON, JSON-stat, PC-Axis, Parquet and shapefiles.
+//! Tests of the formats that name their columns: JSON, JSON-stat, PC-Axis, Parquet, GeoPackage and
+//! shapefiles.
 
+mod geopackage;
 mod json;
 mod json_stat;
 mod parquet;
@@ -64,13 +66,4 @@ fn count_refusals(file: &[u8], pack: impl Fn(&[u8]) -> Vec<u8>) -> usize {
         }
     }
     refused
-}
-
-#[test]
-fn a_geopackage_is_refused_with_a_way_to_export_it() {
-    let mut file = b"SQLite format 3\0".to_vec();
-    file.resize(100, 0);
-    assert_refused(&file, "SQLite database");
-    file[68..72].copy_from_slice(b"GPKG");
-    assert!(assert_refused(&file, "GeoPackage").hint.unwrap().english.contains("GeoJSON"));
 }

@@ -18,8 +18,8 @@ use crate::output::{self, Output, clean, count};
 use crate::source::Source;
 
 /// The extensions of tables. Such a file is an error if it has no table.
-const TABLE_EXTENSIONS: [&str; 10] =
-    ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson", "parquet"];
+const TABLE_EXTENSIONS: [&str; 11] =
+    ["csv", "tsv", "tab", "xlsx", "xlsm", "xls", "ods", "px", "geojson", "parquet", "gpkg"];
 
 /// The extensions that only RDF has.
 const RDF_EXTENSIONS: [&str; 9] =

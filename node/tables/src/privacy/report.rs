@@ -196,6 +196,22 @@ impl Log {
         ));
     }
 
+    /// Reports a database from which deleted rows can be recovered.
+    pub(super) fn add_deleted_rows(&mut self, place: &Place) {
+        let Sentence { swedish: filen, english: file } = place.subject();
+        self.add(finding(
+            say(
+                format!("{filen} innehåller borttagna rader som går att återskapa."),
+                format!("{file} contains deleted rows that can be recovered."),
+            ),
+            say(
+                "Exportera lagren till en ny fil, eller komprimera databasen (VACUUM) så försvinner \
+                 de.",
+                "Export the layers to a new file, or compact the database (VACUUM).",
+            ),
+        ));
+    }
+
     pub(super) fn has_reported(&self, number: u64) -> bool {
         self.numbers.contains(&number)
     }

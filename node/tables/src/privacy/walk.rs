@@ -9,8 +9,9 @@ use super::dbase::DbaseFile;
 use super::markup::Dialect;
 use super::report::{Gap, Log, Place};
 use super::tally::{Field, Judged, Tally};
-use super::{binary, has_identity_number, json, lines, markup, tar};
+use super::{binary, has_identity_number, json, lines, markup, sqlite, tar};
 use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
+use crate::read::geopackage::database;
 use crate::read::workbook::xls::{self, Content};
 use crate::read::zip::{Room, Zip, place};
 use crate::read::{Hint, is_markup, may_be_table, read, text};
@@ -122,6 +123,7 @@ impl<'a> Walk<'a> {
             _ if bytes.starts_with(b"PAR1") && bytes.ends_with(b"PAR1") => {
                 return self.parquet(bytes, part);
             }
+            _ if bytes.starts_with(database::SIGNATURE) => return self.geopackage(bytes, part),
             _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
             _ => None,
         };
@@ -219,6 +221,23 @@ impl<'a> Walk<'a> {
             self.log.add_unsupported(&part.place);
         }
         if !table.is_whole() || table.columns().len() >= COLUMNS_MAX {
+            self.log.add_gap(&part.place, Gap::TooLarge);
+        }
+    }
+
+    fn geopackage(&mut self, bytes: &[u8], part: &Part<'_>) {
+        let mut tally = self.tally(part);
+        let Some(outcome) = sqlite::search(bytes, &mut tally) else {
+            return self.unknown(bytes, part);
+        };
+        self.log.add_numbers(&part.place, tally.finish(), None);
+        if outcome.has_deleted_rows {
+            self.log.add_deleted_rows(&part.place);
+        }
+        if outcome.has_unchecked {
+            self.log.add_unsupported(&part.place);
+        }
+        if outcome.is_too_large {
             self.log.add_gap(&part.place, Gap::TooLarge);
         }
     }

@@ -17,14 +17,14 @@ use crate::table::Table;
 use crate::warning::Warning;
 
 /// The extensions of members that are read, also if `.gz` follows.
-const READ: [&str; 16] = [
+const READ: [&str; 17] = [
     "csv", "tsv", "tab", "skv", "txt", "px", "json", "geojson", "jsonl", "ndjson", "xlsx", "xlsm",
-    "xls", "ods", "parquet", "shp",
+    "xls", "ods", "parquet", "shp", "gpkg",
 ];
 
 /// The extensions of data files that are not read in an archive.
-const NOT_READ: [&str; 11] =
-    ["zip", "7z", "rar", "tar", "tgz", "xlsb", "dbf", "gpkg", "sqlite", "mdb", "accdb"];
+const NOT_READ: [&str; 10] =
+    ["zip", "7z", "rar", "tar", "tgz", "xlsb", "dbf", "sqlite", "mdb", "accdb"];
 
 /// Reads a zip file. Inside another archive, only a workbook is read.
 pub(super) fn read(

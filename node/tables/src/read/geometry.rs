@@ -2,6 +2,8 @@
 //!
 //! Invariant: coordinates are never converted to another system.
 
+pub(super) mod wkb;
+
 use core::fmt::Write as _;
 use core::ops::Range;
 
@@ -16,6 +18,9 @@ pub(super) const COLUMN: &str = "geometry";
 
 /// The name of that column if an attribute is called [`COLUMN`].
 pub(super) const OTHER_COLUMN: &str = "geometry_2";
+
+/// How many bytes of GeoJSON one byte of a shape can become.
+pub(super) const GEOJSON_GROWTH: usize = 4;
 
 /// Formats a geometry whose coordinates are already JSON.
 pub(super) fn object(kind: &str, coordinates: &str) -> String {

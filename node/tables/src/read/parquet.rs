@@ -10,7 +10,6 @@ mod encoding;
 mod leaf;
 mod thrift;
 mod value;
-mod wkb;
 
 use std::sync::Arc;
 

@@ -9,7 +9,7 @@ use std::io::Cursor;
 use shapefile::record::traits::HasXY;
 use shapefile::{Point, PointM, PointZ, PolygonRing, ReadableShape as _, Shape};
 
-use super::geometry::{self, System, list, object};
+use super::geometry::{self, GEOJSON_GROWTH, System, list, object};
 use crate::column::Heading;
 use crate::grid::{Grid, Left, Marks};
 use crate::limits::HOLE_SEARCHES_MAX;
@@ -22,9 +22,6 @@ use crate::warning::Warning;
 pub(super) const SIGNATURE: &[u8] = b"\0\0\x27\x0a";
 
 const HEADER_BYTES: usize = 100;
-
-/// How many bytes of GeoJSON one byte of a shape can become.
-const GEOJSON_GROWTH: usize = 4;
 
 /// Reads a `.shp` file with the files of the same name: attributes, projection and encoding.
 pub(crate) fn read(

@@ -70,11 +70,11 @@ pub(crate) const CHOOSE_OR_DROP: Words =
     words("Välj en fil, eller släpp den här", "Choose a file, or drop it here");
 pub(crate) const FILE_HINT: Words = words(
     "Filen läses, och du får se vad som finns i den. Ingen annan ser den förrän du säger till. \
-     CSV, Excel, OpenDocument, PC-Axis och GeoJSON visas som tabell; andra filer går att ladda \
-     ner.",
+     CSV, Excel, OpenDocument, JSON, Parquet, PC-Axis, GeoJSON, GeoPackage och zippade shapefiler \
+     visas som tabell; andra filer går att ladda ner.",
     "You will see a preview of the file. Nobody else can see it until you share it. CSV, Excel, \
-     OpenDocument, PC-Axis and GeoJSON files are shown as tables. Other files are offered as \
-     downloads.",
+     OpenDocument, JSON, Parquet, PC-Axis, GeoJSON and GeoPackage files and zipped shapefiles are \
+     shown as tables. Other files are offered as downloads.",
 );
 pub(crate) const GO_ON: Words = words("Fortsätt", "Continue");
 pub(crate) const IS_SENT: Words =

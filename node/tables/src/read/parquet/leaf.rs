@@ -9,9 +9,7 @@ use super::value::Format;
 use crate::column::Heading;
 use crate::grid::Draft;
 use crate::kind::Kind;
-
-/// Longer integers cannot be compared exactly as numbers.
-const EXACT_DIGITS: usize = 15;
+use crate::read::scalar::has_long_integers;
 
 /// A field with a primitive type.
 pub(super) struct Leaf {
@@ -96,11 +94,10 @@ fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mu
 impl Leaf {
     /// Returns the heading of the column, whose values are in `draft`.
     pub(super) fn heading(&self, draft: &Draft) -> Heading {
-        let is_long = |number| draft.values.text(number).trim_matches('-').len() > EXACT_DIGITS;
         let declared = match self.format {
             _ if !self.lists.is_empty() => Some(Kind::Text),
             // Inference takes them for identifiers.
-            Format::Integer { .. } if (0..draft.values.len()).any(is_long) => None,
+            Format::Integer { .. } if has_long_integers(draft) => None,
             format => Some(format.kind()),
         };
         Heading { name: self.name.clone(), declared, ..Heading::default() }

@@ -3,17 +3,17 @@
 //! Invariant: no value is rounded. Decimals keep their scale, and floating-point numbers get the
 //! shortest text that identifies them.
 
-use core::fmt::{Display, LowerExp};
 use std::borrow::Cow;
 
 use parquet::basic::{ConvertedType, LogicalType, TimeUnit, Type as Physical};
 use parquet::schema::types::ColumnDescriptor;
 
 use super::encoding::Input;
-use super::wkb;
 use crate::date;
 use crate::kind::Kind;
 use crate::limits::PARQUET_DECIMAL_BYTES_MAX;
+use crate::read::geometry::wkb;
+use crate::read::scalar::{binary, float, hex};
 
 const DAY_SECONDS: i128 = 86_400;
 
@@ -133,16 +133,11 @@ impl Format {
                 parts.collect::<Option<Vec<_>>>()?.join("-")
             }
             Self::Geometry => wkb::geojson(bytes).unwrap_or_else(|| format!("0x{}", hex(bytes))),
-            Self::Text | Self::Binary => {
-                // Older programs do not mark their strings as such.
-                let is_control = |mark: char| mark.is_control() && !mark.is_ascii_whitespace();
-                match core::str::from_utf8(bytes) {
-                    Ok(text) if self == Self::Text || !text.contains(is_control) => {
-                        return Some(text.into());
-                    }
-                    _ => format!("0x{}", hex(bytes)),
-                }
+            Self::Text => {
+                return Some(core::str::from_utf8(bytes).map_or_else(|_| binary(bytes), Cow::from));
             }
+            // Older programs do not mark their strings as such.
+            Self::Binary => return Some(binary(bytes)),
         }))
     }
 
@@ -165,20 +160,6 @@ fn integer(bytes: &[u8], is_signed: bool) -> Option<i128> {
         (_, true) => i64::from_le_bytes(bytes.try_into().ok()?).into(),
         (_, false) => u64::from_le_bytes(bytes.try_into().ok()?).into(),
     })
-}
-
-fn float<F: Copy + Display + LowerExp + Into<f64>>(number: F) -> String {
-    let value: f64 = number.into();
-    if value.is_infinite() {
-        if value < 0.0 { "-Infinity" } else { "Infinity" }.to_owned()
-    } else if value.abs() >= 1e15 {
-        // Without the sign, `1e20` would be read as a code.
-        format!("{number:e}").replace('e', "e+")
-    } else if value != 0.0 && value.abs() < 1e-7 {
-        format!("{number:e}")
-    } else {
-        number.to_string()
-    }
 }
 
 /// Converts a 16-bit floating-point number.
@@ -237,9 +218,4 @@ fn time(ticks: i128, digits: u32) -> String {
 fn timestamp(ticks: i128, digits: u32) -> Option<String> {
     let length = DAY_SECONDS * 10_i128.pow(digits);
     Some(format!("{}T{}", day(ticks.div_euclid(length))?, time(ticks.rem_euclid(length), digits)))
-}
-
-fn hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0x0f]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }
