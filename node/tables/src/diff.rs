@@ -6,14 +6,14 @@
 mod cells;
 mod matching;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
 use crate::column::Column;
 use crate::limits::{DIFFERENCE_BYTES_MAX, DIFFERENCE_ROWS_MAX};
 use crate::sentence::excerpt;
-use crate::table::Table;
+use crate::table::{Table, fold_name};
 use cells::SharedColumn;
 use matching::Matching;
 
@@ -77,32 +77,43 @@ pub struct RowChange {
 /// else by all their values. Numbers are compared by value, and other cells as text without
 /// surrounding spaces.
 pub fn compare(old: &Table, new: &Table) -> Difference {
-    let (old_columns, new_columns) = (by_key(old), by_key(new));
-    let shared: Vec<SharedColumn<'_>> = new
-        .columns()
-        .iter()
-        .filter_map(|column| Some(SharedColumn::new(old_columns.get(column.key())?, column)))
-        .collect();
+    let shared = shared_columns(old, new);
     let matching = Matching::find(old, new, &shared);
     Difference {
         counts: matching.counts(),
         key: matching.key.clone(),
-        columns_added: absent(new, &old_columns),
-        columns_removed: absent(old, &new_columns),
+        columns_added: absent(new, shared.iter().map(|column| column.new)),
+        columns_removed: absent(old, shared.iter().map(|column| column.old)),
         columns: shared.iter().map(|column| column.new.key().to_owned()).collect(),
         rows: first_changes(&matching, &shared),
         is_partial: !old.is_whole() || !new.is_whole(),
     }
 }
 
+/// Pairs the columns of two editions by name, and the rest ignoring case and spacing.
+fn shared_columns<'t>(old: &'t Table, new: &'t Table) -> Vec<SharedColumn<'t>> {
+    let (old_columns, new_columns) = (by_key(old), by_key(new));
+    let mut renamed: BTreeMap<String, VecDeque<&Column>> = BTreeMap::new();
+    for column in old.columns().iter().filter(|column| !new_columns.contains_key(column.key())) {
+        renamed.entry(fold_name(column.key())).or_default().push_back(column);
+    }
+    let pair = |column: &'t Column| {
+        let same = old_columns.get(column.key()).copied();
+        let earlier = same.or_else(|| renamed.get_mut(&fold_name(column.key()))?.pop_front())?;
+        Some(SharedColumn::new(earlier, column))
+    };
+    new.columns().iter().filter_map(pair).collect()
+}
+
 fn by_key(table: &Table) -> BTreeMap<&str, &Column> {
     table.columns().iter().map(|column| (column.key(), column)).collect()
 }
 
-/// Returns the columns of a table that the other edition lacks.
-fn absent(table: &Table, other: &BTreeMap<&str, &Column>) -> Vec<String> {
+/// Returns the columns of a table that are not among its shared ones.
+fn absent<'t>(table: &Table, shared: impl Iterator<Item = &'t Column>) -> Vec<String> {
+    let shared: BTreeSet<&str> = shared.map(Column::key).collect();
     let keys = table.columns().iter().map(Column::key);
-    keys.filter(|key| !other.contains_key(key)).map(str::to_owned).collect()
+    keys.filter(|key| !shared.contains(key)).map(str::to_owned).collect()
 }
 
 /// Lists the rows that differ, as far as the limits allow.

@@ -198,3 +198,10 @@ fn counts_from_another_version_are_decoded() {
     let counts: Counts = serde_json::from_str(r#"{"added": 2, "moved": 7}"#).unwrap();
     assert_eq!((counts.added, counts.removed), (2, 0));
 }
+
+#[test]
+fn columns_are_matched_ignoring_case_and_spacing() {
+    let found = difference("Plats;Antal\nA;1\nB;2\nC;4\n", "PLATS;antal\nA;1\nB;99\nC;4\n");
+    assert_eq!(counts(&found), [0, 0, 1, 2]);
+    assert!(found.columns_added.is_empty() && found.columns_removed.is_empty());
+}

@@ -63,7 +63,9 @@ impl Matching {
 
 /// Returns a table's primary key, if it has one and both editions have all its columns.
 fn primary_key<'a>(table: &Table, shared: &'a [SharedColumn<'a>]) -> Option<Key<'a>> {
-    let find = |name: &String| shared.iter().find(|column| column.new.key() == name);
+    let find = |name: &String| {
+        shared.iter().find(|column| column.new.key() == name || column.old.key() == name)
+    };
     table.primary_key.iter().map(find).collect::<Option<Key<'a>>>().filter(|key| !key.is_empty())
 }
 
