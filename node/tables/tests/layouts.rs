@@ -193,6 +193,12 @@ fn escapes_padding_and_spaces_are_not_part_of_values() {
         ("a\nx\0\0\ny\0\0\n", "a / x / y", ""),
         ("A\u{30a}r;Ort\n1;O\u{308}n\n", "År|Ort / 1|Ön", ""),
         ("a, b, c\nx, , 1\ny, z, 2\n", "a|b|c / x||1 / y|z|2", ""),
+        (
+            "a, b, c\nx, 980.25,\"Alger, lite\"\ny, 2, z\n",
+            "a|b|c / x|980.25|Alger, lite / y|2|z",
+            "",
+        ),
+        ("a,\"b\"\nx, y\nz,\"w\"\n", "a|b / x| y / z|w", ""),
         ("a,b\nx, y\nz,w\n", "a|b / x| y / z|w", ""),
         ("a,b\nÅ,18,5\nÖ,19\n", "a|b|column_3 / Å|18|5 / Ö|19|", "numbers-split"),
         ("a,b\nx,y,1\nz,2\n", "a|b|column_3 / x|y|1 / z|2|", "rows-uneven"),

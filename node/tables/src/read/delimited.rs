@@ -152,11 +152,12 @@ pub(crate) fn splits(text: &str, delimiter: char) -> bool {
     false
 }
 
-/// Returns whether a space follows every delimiter at the beginning of a text.
+/// Returns whether a space follows every delimiter at the beginning of a text. A minority of
+/// quoted cells may lack it, because many programs only read a quote directly after a delimiter.
 pub(crate) fn is_spaced(text: &str, syntax: Syntax) -> bool {
     let (mut rows, mut cells) = (Rows::new(beginning(text, SAMPLE_BYTES), syntax), Vec::new());
     while !rows.has_unspaced_cell && rows.read(&mut cells) {}
-    !rows.has_unspaced_cell
+    !rows.has_unspaced_cell && rows.unspaced_quotes < rows.spaced_cells.max(1)
 }
 
 /// Counts the stray quotation marks and the changes of row length when a text has this syntax.
@@ -235,8 +236,12 @@ pub(crate) struct Rows<'a> {
     pub(crate) has_open_quote: bool,
     /// Whether a cell had a quotation mark that was neither doubled nor escaped.
     has_stray_quote: bool,
-    /// Whether a cell began directly after a delimiter.
+    /// Whether an unquoted cell began directly after a delimiter.
     has_unspaced_cell: bool,
+    /// The number of quoted cells that began directly after a delimiter.
+    unspaced_quotes: usize,
+    /// The number of delimiters that a space followed.
+    spaced_cells: usize,
 }
 
 impl<'a> Rows<'a> {
@@ -253,6 +258,8 @@ impl<'a> Rows<'a> {
             has_open_quote: false,
             has_stray_quote: false,
             has_unspaced_cell: false,
+            unspaced_quotes: 0,
+            spaced_cells: 0,
         }
     }
 
@@ -310,8 +317,11 @@ impl<'a> Rows<'a> {
             if self.syntax.skips_spaces {
                 self.at = self.after_spaces(self.at);
             } else if !self.has_unspaced_cell {
-                self.has_unspaced_cell =
-                    self.byte(self.at) != Some(b' ') && !self.is_boundary(self.at);
+                match self.byte(self.at) {
+                    Some(b' ') => self.spaced_cells += 1,
+                    Some(b'"') => self.unspaced_quotes += 1,
+                    _ => self.has_unspaced_cell = !self.is_boundary(self.at),
+                }
             }
         }
     }
