@@ -205,11 +205,11 @@ impl Filter {
         let lowercase = operand.to_lowercase();
         match self.comparison {
             Comparison::Exact | Comparison::Differs => {
-                compare::mark_equal(column, [&*operand], &mut wanted);
+                compare::mark_equal(column, [&*operand], &mut wanted)?;
             }
             Comparison::In | Comparison::NotIn => {
                 let between = if operand.contains(BETWEEN) { BETWEEN } else { ',' };
-                compare::mark_equal(column, operand.split(between), &mut wanted);
+                compare::mark_equal(column, operand.split(between), &mut wanted)?;
             }
             Comparison::Contains | Comparison::NotContains => {
                 by_text(&mut wanted, &|value| value.to_lowercase().contains(&lowercase));

@@ -148,7 +148,7 @@ fn a_cell_is_found_by_its_own_text() {
     let table = table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
     for (question, expected) in [
         ("Belopp=1.200", "Åsa"),
-        ("Belopp=1.500", "Ön"),
+        ("Belopp=1.5", "Ön"),
         ("Belopp=0", "Vik"),
         ("Plats=A\u{30a}sa", "Åsa"),
         ("Plats__startswith=o\u{308}", "Ön"),
@@ -304,4 +304,19 @@ fn spreadsheet_fields_are_never_formulas() {
     }
     assert_eq!(dela_tables::spreadsheet_field("\r=\"a\"", ';'), "\"'\r=\"\"a\"\"\"");
     assert_eq!(dela_tables::spreadsheet_field("a;=1", ','), "\"a;=1\"");
+}
+
+#[test]
+fn a_point_is_ambiguous_in_a_column_that_groups_thousands_with_it() {
+    let grouped = table("Namn;Belopp\nA;950,50\nB;1.200\nC;12.500,75\n");
+    for filter in ["Belopp__strictly_greater", "Belopp", "Belopp__in"] {
+        let error = grouped.matching(&Query::parse([(filter, "1.201")]).unwrap()).unwrap_err();
+        assert!(format!("{error:?}").contains("write 1201 for the whole number, or 1.2010"));
+    }
+    for (operand, expected) in
+        [("1.200", "C"), ("1201", "C"), ("1.2010", "A B C"), ("950.5", "B C")]
+    {
+        assert_eq!(names(&grouped, &format!("Belopp__strictly_greater={operand}")), expected);
+    }
+    assert_eq!(names(&table("Namn;Halt\nA;1,5\nB;2,25\n"), "Halt=1.500"), "A");
 }

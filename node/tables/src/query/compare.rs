@@ -6,7 +6,7 @@
 
 use core::cmp::Ordering;
 use core::ops::Range;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{Comparison, Unanswerable};
 use crate::column::Column;
@@ -25,8 +25,9 @@ pub(super) fn mark_equal<'a>(
     column: &Column,
     operands: impl IntoIterator<Item = &'a str>,
     wanted: &mut [bool],
-) {
+) -> Result<(), Unanswerable> {
     let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
+    reject_ambiguous(column, texts.iter().copied())?;
     let (mut periods, mut ranges) = (BTreeSet::new(), BTreeSet::new());
     for text in &texts {
         if let Some(period) = period(column, text) {
@@ -46,6 +47,7 @@ pub(super) fn mark_equal<'a>(
             }
         }
     }
+    Ok(())
 }
 
 /// Marks the values that satisfy an order comparison.
@@ -58,6 +60,7 @@ pub(super) fn mark_ordered(
     if column.kind == Kind::Text && is_amount(operand) && has_amounts_as_text(column) {
         return Err(read_as_text(column, operand));
     }
+    reject_ambiguous(column, [operand.trim()])?;
     if let Some(period) = period(column, operand) {
         let equal = period.start..period.start + period.length;
         mark_dates(column, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
@@ -66,6 +69,51 @@ pub(super) fn mark_ordered(
         mark(side(comparison, equal, 0..column.ranked), wanted);
     }
     Ok(())
+}
+
+/// Rejects an operand such as `1.201` if the column groups thousands with points, because programs
+/// write a decimal point whatever the column has. The text of a cell always means that cell.
+fn reject_ambiguous<'a>(
+    column: &Column,
+    operands: impl IntoIterator<Item = &'a str>,
+) -> Result<(), Unanswerable> {
+    if column.kind != Kind::Number || !column.writing.decimal_comma {
+        return Ok(());
+    }
+    let has_point = |text: &&str| number::without_unit(text, column.unit()).contains('.');
+    let readings = |text: &'a str| {
+        let read = |decimal_comma| column.parse(text, Writing { decimal_comma, ..column.writing });
+        Some((text, (read(true)?, read(false)?)))
+    };
+    let mut doubtful: BTreeMap<_, _> =
+        operands.into_iter().filter(has_point).filter_map(readings).collect();
+    if doubtful.is_empty() {
+        return Ok(());
+    }
+    let mut groups_with_points = false;
+    for cell in column.different().take(column.ranked as usize).filter(has_point) {
+        groups_with_points = true;
+        doubtful.remove(cell.trim());
+    }
+    let Some((operand, (large, small))) = doubtful.pop_first().filter(|_| groups_with_points)
+    else {
+        return Ok(());
+    };
+    let (name, value) = (excerpt(column.key()), excerpt(operand));
+    Err(Unanswerable(Refusal::with_hint(
+        say(
+            format!(
+                "”{value}” kan läsas på två sätt, eftersom kolumnen ”{name}” har punkt mellan tusental."
+            ),
+            format!(
+                "“{value}” has two readings, because the column “{name}” groups thousands with points"
+            ),
+        ),
+        say(
+            format!("Skriv {large} för heltalet, eller {small:.4} för decimaltalet."),
+            format!("write {large} for the whole number, or {small:.4} for the decimal number"),
+        ),
+    )))
 }
 
 /// Returns the part of `all` that a comparison selects, given the part that is equal.
