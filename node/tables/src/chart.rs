@@ -3,7 +3,7 @@
 //! Invariants: the JSON form is signed and exchanged between versions, so fields are only added and
 //! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +14,7 @@ use crate::limits::{
 };
 use crate::marks::Marks;
 use crate::plan::Counts;
+use crate::role::leading_year;
 use crate::schema::{ChartSpec, Operation};
 use crate::sentence::excerpt;
 use crate::step::Step;
@@ -37,6 +38,10 @@ pub struct Chart {
     /// the last step may then be incomplete.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub joined_dates: Option<(String, String)>,
+    /// The key of a time column that the chart does not show, with the first and the last period
+    /// of the rows shown, if the rows are of several periods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mixed_periods: Option<(String, String, String)>,
     /// The key of the measure; `None` if rows are counted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measure: Option<String>,
@@ -130,6 +135,7 @@ impl Chart {
                 step => step,
             }),
             joined_dates: steps.filter(|steps| steps.is_coarser).and_then(|_| date_range(marks)),
+            mixed_periods: period_range(marks),
             measure: marks.measure.map(|measure| measure.key.clone()),
             unit,
             units,
@@ -215,6 +221,8 @@ impl Chart {
         let pairs = pairs.chain(&self.units).flat_map(<[&String; 2]>::from);
         let names = self.series.iter().filter_map(|series| series.name.as_ref());
         let columns = [&self.measure, &self.unit, &self.by].into_iter().flatten();
+        let periods = self.mixed_periods.iter().flat_map(|(key, first, last)| [key, first, last]);
+        let columns = columns.chain(periods);
         columns.chain([&self.along]).chain(pairs).chain(names).chain(&self.total_names)
     }
 }
@@ -251,4 +259,24 @@ fn date_range(marks: &Marks<'_>) -> Option<(String, String)> {
     let dates = || counts.codes().filter(|code| *code < along.ranked);
     let text = |code: u32| excerpt(along.values.text(code));
     Some((text(dates().min()?), text(dates().max()?)))
+}
+
+/// Returns the time column that a chart does not show, with its first and last period.
+fn period_range(marks: &Marks<'_>) -> Option<(String, String, String)> {
+    let plan = &marks.plan;
+    let column = plan.mixed_periods?;
+    let rows = plan.rows.iter().map(|row| *row as usize);
+    let shown =
+        rows.filter(|row| plan.axis.is_some() || marks.places.contains(&plan.along.code(*row)));
+    let mut codes: Vec<u32> = shown.map(|row| column.code(row)).collect();
+    codes.retain(|code| *code < column.ranked);
+    if column.number(0).is_some() || leading_year(column.values.text(0)).is_some() {
+        codes.sort_unstable();
+    } else {
+        // Names of months do not sort, so they keep the order of the file.
+        let mut seen = BTreeSet::new();
+        codes.retain(|code| seen.insert(*code));
+    }
+    let text = |code: &u32| excerpt(column.values.text(*code));
+    Some((column.key.clone(), text(codes.first()?), text(codes.last()?)))
 }

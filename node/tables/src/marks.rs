@@ -26,6 +26,8 @@ struct Cell {
     missing: usize,
     /// Whether some row has a text such as `..` or `<5` in place of its number.
     is_withheld: bool,
+    /// Whether a part that earlier and later periods have has no row.
+    lacks_row: bool,
     sum: f64,
     /// All numbers, if the median is wanted.
     numbers: Vec<f64>,
@@ -40,7 +42,7 @@ impl Cell {
             && self.missing * ROWS_PER_BLANK_MIN <= self.rows + self.missing;
         match how {
             _ if self.rows == 0 => None,
-            How::Sum if self.missing > 0 && !lacks_few => None,
+            How::Sum if self.lacks_row || (self.missing > 0 && !lacks_few) => None,
             How::Each | How::Count | How::Sum => Some(self.sum),
             How::Mean => Some(self.sum / f64::from(u32::try_from(self.rows).ok()?)),
             How::Median => {
@@ -90,7 +92,10 @@ impl<'t> Marks<'t> {
             earlier_steps: 0,
             rows_without_label: 0,
         };
-        marks.collect(&planner.amounts, &lines.of);
+        let placed = marks.collect(&planner.amounts, &lines.of);
+        for point in planner.incomplete_points(&marks.plan, &placed) {
+            marks.cells.entry(point).and_modify(|cell| cell.lacks_row = true);
+        }
         let has_single_rows = marks.cells.values().all(|cell| cell.rows + cell.missing == 1);
         match marks.how {
             How::Each if !has_single_rows => return None,
@@ -116,7 +121,13 @@ impl<'t> Marks<'t> {
         (points.iter().any(|points| *points > 1) && !is_scattered).then_some(marks)
     }
 
-    fn collect(&mut self, amounts: &Amounts<'_>, line_of: &[Option<usize>]) {
+    /// Adds each row to its mark, and returns the rows with their places and lines.
+    fn collect(
+        &mut self,
+        amounts: &Amounts<'_>,
+        line_of: &[Option<usize>],
+    ) -> Vec<(u32, (u32, usize))> {
+        let mut placed = Vec::new();
         let Plan { along, axis, by, rows, .. } = &self.plan;
         for row in rows {
             let code = along.code(*row as usize);
@@ -132,6 +143,7 @@ impl<'t> Marks<'t> {
                 continue;
             };
             let Some(line) = line_of.get(series as usize).copied().flatten() else { continue };
+            placed.push((*row, (place, line)));
             let new = || Cell { first_row: *row, ..Cell::default() };
             let cell = self.cells.entry((place, line)).or_insert_with(new);
             if let Some(amount) = amounts.of(*row) {
@@ -144,6 +156,7 @@ impl<'t> Marks<'t> {
                     amounts.measure.is_some_and(|measure| !is_blank(measure.value(*row as usize)));
             }
         }
+        placed
     }
 
     /// Keeps the latest positions that fit, and adds the empty ones of a regular series.

@@ -7,6 +7,7 @@
 //! - A total is never added to its parts, and no sum crosses a category that must not be added.
 
 mod dimension;
+mod parts;
 mod selection;
 
 use core::cmp::Reverse;
@@ -47,6 +48,8 @@ pub(crate) struct Plan<'t> {
     pub(crate) rows: Vec<u32>,
     /// Columns that are fixed at one value.
     pub(crate) only: Vec<(&'t Column, u32)>,
+    /// A time column that the chart does not show, although its rows are of several periods.
+    pub(crate) mixed_periods: Option<&'t Column>,
     /// Totals that are left out.
     pub(crate) totals: Vec<&'t str>,
 }
@@ -160,13 +163,15 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         let dimensions = table.columns.iter().enumerate().filter(|(index, column)| {
             (*index < limit || is_wished(column)) && measure.is_none_or(|one| one.key != column.key)
         });
-        let trusts_names = summing == Summing::Never && (how == How::Each || !is_trusted);
+        let trusts_names = summing == Summing::Never && (how != How::Count || !is_trusted);
         let dimensions = dimensions.filter_map(|(index, column)| {
             Dimension::new(index, column, table.status, trusts_names)
         });
         let (mut dimensions, amounts) = (dimensions.collect::<Vec<_>>(), Amounts::new(measure));
-        for dimension in dimensions.iter_mut().filter(|_| how == How::Sum) {
-            dimension.is_addable &= !dimension.parts_exceed_totals(table.rows, &amounts);
+        for dimension in dimensions.iter_mut().filter(|_| how != How::Count) {
+            dimension.find_evident_totals(table.rows, &amounts);
+            dimension.is_addable &=
+                how != How::Sum || !dimension.parts_exceed_totals(table.rows, &amounts);
         }
         Some(Self {
             rows,

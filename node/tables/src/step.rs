@@ -1,14 +1,15 @@
 //! The x-axis of a line chart, in steps of hours, days, months, years or whole numbers.
 //!
 //! Invariants: positions are proportional to time, so slopes are not distorted. Different moments
-//! share a position only if the caller allows longer steps.
+//! share a position only if the caller allows longer steps. A date is in the same day, month and
+//! year as for a filter.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::column::Column;
-use crate::date;
+use crate::date::{self, DAY, Span};
 use crate::kind::Kind;
 use crate::limits::CHART_STEP_BYTES_MAX;
 use crate::plan::Counts;
@@ -21,6 +22,9 @@ const FILLED_PERCENT: usize = 70;
 /// A series with rows for fewer steps than this in a hundred is irregular, such as a survey every
 /// second or third year. Its empty steps are not missing values.
 const REGULAR_PERCENT: usize = 80;
+
+/// The time from the start of a week to its Thursday, which decides its month and year.
+const TO_THURSDAY: i64 = 3 * DAY;
 
 /// The unit of the axis of a line chart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,6 +78,8 @@ pub(crate) struct Axis<'t> {
     places: Vec<Option<u32>>,
     /// Labels as the file writes them, for weeks and school years.
     written: BTreeMap<u32, &'t str>,
+    /// The seconds to add to the labels from a position on, to get the time as it is written.
+    shifts: BTreeMap<u32, i64>,
 }
 
 impl<'t> Axis<'t> {
@@ -91,22 +97,45 @@ impl<'t> Axis<'t> {
         if column.kind() == Kind::Number && !is_scale() {
             return None;
         }
-        #[expect(clippy::cast_possible_truncation, reason = "seconds, years and ages")]
-        let moment = |code: u32| match text(code) {
-            text if is_text => leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX),
-            _ => column.number(code).map(|number| number as i64),
+        #[expect(clippy::cast_possible_truncation, reason = "years and ages")]
+        let span = |code: u32| {
+            let start = match text(code) {
+                text if is_text => {
+                    leading_year(text).filter(|_| text.len() <= CHART_STEP_BYTES_MAX)
+                }
+                text if column.kind() == Kind::Date => {
+                    return date::span(text, column.writing.month_first)
+                        .filter(|_| code < column.ranked);
+                }
+                _ => column.number(code).map(|number| number as i64),
+            };
+            start.map(|start| Span { start, length: 1, offset: 0 })
         };
-        let dated: Vec<(u32, i64)> =
-            used.codes().filter_map(|code| Some((code, moment(code)?))).collect();
-        let moments: Vec<i64> = dated.iter().map(|(_, moment)| *moment).collect();
+        let dated: Vec<(u32, Span)> =
+            used.codes().filter_map(|code| Some((code, span(code)?))).collect();
+        let is_week = |span: &Span| span.length == 7 * DAY;
+        let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
+        let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
         if is_text && (moments.len() < used.used || !moments.is_sorted_by(|one, next| one < next)) {
             return None;
         }
+        moments.sort_unstable();
         let mut steps = match steps_max {
             _ if column.kind() != Kind::Date => Steps::by(Step::Number, 1, &moments)?.0,
             Some(steps_max) => Steps::through(&moments, steps_max)?,
             None => Steps::exact(&moments)?,
         };
+        // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
+        let (zone, is_hourly) = (dated.first()?.1.offset, steps.step == Step::Hour);
+        let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };
+        let moment = |span: &Span| as_written(span) - shift(span);
+        if dated.iter().any(|(_, span)| shift(span) != 0) {
+            steps = steps.with_hours(dated.iter().map(|(_, span)| moment(span)).collect())?;
+        }
+        let mut shifts = BTreeMap::new();
+        if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
+            shifts.insert(0, -TO_THURSDAY);
+        }
         let has_letter = |letters: [char; 4]| {
             let has = |text: &str| text.len() <= 8 && text.contains(letters);
             !steps.is_coarser && dated.iter().all(|(code, _)| has(text(*code)))
@@ -115,12 +144,17 @@ impl<'t> Axis<'t> {
         steps.is_quarterly = has_letter(['K', 'k', 'Q', 'q']);
         let mut places = vec![None; column.values.len() as usize];
         let mut written = BTreeMap::new();
-        for (code, moment) in dated {
-            let place = u32::try_from(steps.place(moment)).ok()?;
+        let mut last_shift = 0;
+        for (code, span) in dated {
+            let place = u32::try_from(steps.place(moment(&span))).ok()?;
+            if shift(&span) != last_shift {
+                last_shift = shift(&span);
+                shifts.insert(place, last_shift);
+            }
             *places.get_mut(code as usize)? = Some(place);
             written.extend(keeps_text.then(|| (place, text(code))));
         }
-        Some(Self { steps, places, written })
+        Some(Self { steps, places, written, shifts })
     }
 
     pub(crate) fn place(&self, code: u32) -> Option<u32> {
@@ -129,7 +163,8 @@ impl<'t> Axis<'t> {
 
     pub(crate) fn label(&self, place: u32) -> String {
         let written = self.written.get(&place);
-        written.map_or_else(|| self.steps.label(place as usize), |text| (*text).to_owned())
+        let shift = self.shifts.range(..=place).next_back().map_or(0, |(_, shift)| *shift);
+        written.map_or_else(|| self.steps.label(place as usize, shift), |text| (*text).to_owned())
     }
 
     /// Returns whether a series with rows at so many of the positions is irregular.
@@ -195,6 +230,14 @@ impl Steps {
         found
     }
 
+    /// Lays out steps of hours anew for other moments.
+    fn with_hours(self, mut moments: Vec<i64>) -> Option<Self> {
+        moments.sort_unstable();
+        let has_minutes = !self.is_coarser && moments.iter().any(|moment| moment % 3_600 != 0);
+        let (steps, _) = Self::by(Step::Hour, if has_minutes { 60 } else { 1 }, &moments)?;
+        Some(Self { is_coarser: self.is_coarser, ..steps })
+    }
+
     /// Finds the positions for a step, and how many of them have a moment.
     fn by(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
         let first = step.of(moments.first()?.checked_mul(parts)?);
@@ -220,11 +263,11 @@ impl Steps {
     }
 
     /// Names a position by the moment in which it begins: `2024`, `2024-03`, `2024-K1`,
-    /// `2024-03-05`, `2024-03-05 14:00`.
-    fn label(&self, place: usize) -> String {
+    /// `2024-03-05`, `2024-03-05 14:00`. `shift` is added to that moment, in seconds.
+    fn label(&self, place: usize, shift: i64) -> String {
         let place = i64::try_from(place).unwrap_or_default();
         let number = self.first + place * self.stride;
-        let moment = self.step.begin(number) / self.parts;
+        let moment = self.step.begin(number) / self.parts + shift;
         let (year, month, day) = date::year_month_day(moment.div_euclid(86_400));
         match self.step {
             Step::Month | Step::Year if self.is_quarterly => {
@@ -260,7 +303,7 @@ mod tests {
         let steps = Steps::through(&moments, 400).unwrap();
         let places = moments.iter().map(|moment| steps.place(*moment));
         assert!(places.is_sorted() && steps.place(*moments.last().unwrap()) == steps.places - 1);
-        (0..steps.places).map(|place| steps.label(place)).collect()
+        (0..steps.places).map(|place| steps.label(place, 0)).collect()
     }
 
     #[test]
@@ -299,6 +342,6 @@ mod tests {
     fn exact_steps_keep_minutes_apart() {
         let steps = Steps::exact(&[600, 1_200, 4_200]).unwrap();
         assert_eq!((steps.places, steps.place(4_200), steps.is_coarser), (7, 6, false));
-        assert_eq!(steps.label(6), "1970-01-01 01:10");
+        assert_eq!(steps.label(6, 0), "1970-01-01 01:10");
     }
 }

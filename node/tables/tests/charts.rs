@@ -466,3 +466,88 @@ fn likely_totals_are_offered() {
     offered.sort_unstable();
     assert_eq!(offered, totals);
 }
+
+fn sum_along(column: &str) -> Wish<'_> {
+    Wish { how: Some(How::Sum), ..along(column) }
+}
+
+#[test]
+fn a_total_is_not_added_to_some_of_its_parts() {
+    let text = districts(|_, _| None) + "2022;Riket;1000\n2023;Riket;1100\n2024;Riket;1200\n";
+    let expected = "Each of Antal along År, Område is Riket; all: 1000 1100 1200";
+    assert_eq!(default(&confirmed(&text, &[summed("Antal", "within_periods")])), expected);
+    assert_eq!(describe(chart(&inferred(&text), &[], &sum_along("År"))), expected);
+
+    let two = "Kön;Ort;Antal\nTotalt;Aby;100\nKvinnor;Aby;40\nTotalt;Bby;200\nKvinnor;Bby;90\n";
+    for text in [two.to_owned(), format!("{two}Män;Aby;60\nMän;Bby;110\n")] {
+        let sums = chart(&inferred(&text), &[("Kön__differs", "Män")], &sum_along("Ort"));
+        assert_eq!(describe(sums), "Each of Antal along Ort, Kön is Totalt; all: 200 100");
+    }
+}
+
+#[test]
+fn timestamps_belong_to_the_day_that_they_are_written_with() {
+    let days = inferred("Tid;Antal\n2024-06-01T00:00:00+02:00;5\n2024-06-02T00:00:00+02:00;7\n");
+    assert_eq!(days.default_chart().unwrap().labels, ["2024-06-01", "2024-06-02"]);
+    let text = "Tid;Belopp\n2024-05-10T12:00:00+02:00;1\n2024-06-01T00:30:00+02:00;10\n\
+        2024-06-15T12:00:00+02:00;100\n2024-07-01T01:00:00+02:00;1000\n";
+    let table = confirmed(text, &[summed("Belopp", "always")]);
+    assert_eq!(default(&table), "Sum of Belopp along Tid; all: 1 110 1000");
+}
+
+#[test]
+fn the_repeated_hour_at_the_end_of_summer_time_has_two_points() {
+    let text = "Tid;Antal\n2024-10-27T01:00+02:00;1\n2024-10-27T02:00+02:00;2\n\
+        2024-10-27T02:00+01:00;4\n2024-10-27T03:00+01:00;8\n";
+    for table in [inferred(text), confirmed(text, &[summed("Antal", "always")])] {
+        let chart = table.default_chart().unwrap();
+        assert_eq!(chart.labels, [1, 2, 2, 3].map(|hour| format!("2024-10-27 0{hour}:00")));
+        assert_eq!(describe(Some(chart)), "Each of Antal along Tid; all: 1 2 4 8");
+    }
+}
+
+#[test]
+fn a_week_belongs_to_the_month_of_its_thursday() {
+    let mut text = "Vecka;Antal\n".to_owned();
+    for (year, week) in (2012..2021).flat_map(|year| (1..53).map(move |week| (year, week))) {
+        writeln!(text, "{year}-W{week:02};{}", year - 2010).unwrap();
+    }
+    let months = confirmed(&text, &[summed("Antal", "always")]).default_chart().unwrap();
+    assert_eq!((&*months.labels[96], months.series[0].values[96]), ("2020-01", Some(50.0)));
+}
+
+#[test]
+fn indicators_are_not_added_whether_or_not_the_schema_is_confirmed() {
+    let text = "Ort;Indikator;Värde\nAby;Invånare;1000\nAby;Skattesats;32\nBby;Invånare;2000\n\
+        Bby;Skattesats;31\n";
+    for table in [inferred(text), confirmed(text, &[summed("Värde", "never")])] {
+        let sums = describe(chart(&table, &[], &sum_along("Ort")));
+        assert_eq!(sums, "Each of Värde along Ort, Indikator is Invånare; all: 2000 1000");
+    }
+}
+
+#[test]
+fn a_sum_with_an_absent_row_is_a_gap() {
+    let text = districts(|_, _| None).replace("2023;Del 5;16\n", "");
+    let within = confirmed(&text, &[summed("Antal", "within_periods")]).default_chart();
+    for sums in [within, chart(&inferred(&text), &[], &sum_along("År"))] {
+        assert_eq!(sums.as_ref().unwrap().incomplete_sums, 1);
+        assert_eq!(describe(sums), "Sum of Antal along År; all: 108 – 124");
+    }
+    let ledger = confirmed(&text, &[summed("Antal", "always")]);
+    assert_eq!(default(&ledger), "Sum of Antal along År; all: 108 100 124");
+}
+
+#[test]
+fn periods_are_kept_apart_or_named() {
+    let text = "Ort;År;Invånare\nAby;2023;100\nBby;2023;200\nAby;2024;110\nBby;2024;210\n";
+    let sum = json!({"show": "chosen", "along": "Ort", "measure": "Invånare", "operation": "sum"});
+    let latest = read_by(text, json!({ "status": "confirmed", "chart": sum })).default_chart();
+    assert_eq!(latest.as_ref().unwrap().mixed_periods, None);
+    assert_eq!(describe(latest), "Each of Invånare along Ort, År is 2024; all: 210 110");
+
+    let table =
+        inferred("Ort;År;Invånare\nAby;1990;100\nBby;2024;200\nCby;2024;150\nDby;2024;170\n");
+    let periods = table.default_chart().unwrap().mixed_periods;
+    assert_eq!(periods, Some(("År".into(), "1990".into(), "2024".into())));
+}

@@ -20,6 +20,8 @@ pub(super) struct Dimension<'t> {
     pub(super) is_addable: bool,
     stated_totals: Vec<u32>,
     likely_totals: Vec<u32>,
+    /// The likely totals that the numbers of the whole table support.
+    evident_totals: Vec<u32>,
 }
 
 impl<'t> Dimension<'t> {
@@ -53,6 +55,7 @@ impl<'t> Dimension<'t> {
             is_addable: !meaning.never_added && !may_overlap,
             stated_totals: codes.filter(is_stated).collect(),
             likely_totals: column.likely_total_codes(),
+            evident_totals: Vec::new(),
         })
     }
 
@@ -86,8 +89,30 @@ impl<'t> Dimension<'t> {
         (sums.iter().sum::<f64>() - totals).abs() > totals.abs() * 1.02
     }
 
-    /// Returns the totals among some rows: those that are stated, and those that look like a total
-    /// and also equal the sum of the other values.
+    /// Finds the likely totals that cover their parts in the whole table, so that no filter makes a
+    /// total look like a part. The table need not list all parts of a total.
+    pub(super) fn find_evident_totals(&mut self, table_rows: usize, amounts: &Amounts<'_>) {
+        if self.likely_totals.is_empty() {
+            return;
+        }
+        let rows: Vec<u32> = (0..).take(table_rows).collect();
+        let (counts, sums) = (Counts::new(self.column, &rows), amounts.sums(self.column, &rows));
+        let sum = |code: u32| sums.get(code as usize).copied().unwrap_or_default();
+        let all: f64 = sums.iter().sum();
+        let is_part = |code: &u32| {
+            self.likely_totals.binary_search(code).is_err()
+                && self.stated_totals.binary_search(code).is_err()
+        };
+        let parts = counts.codes().filter(is_part).map(sum).reduce(|one, other| one + other);
+        let is_evident = |code: &u32| {
+            let own = sum(*code);
+            own.abs() >= parts.unwrap_or(all - own).abs() || adds_up(own, all - own)
+        };
+        self.evident_totals = self.likely_totals.iter().copied().filter(is_evident).collect();
+    }
+
+    /// Returns the totals among some rows: those that are stated or evident, and those that look
+    /// like a total and equal the sum of the other values in these rows.
     pub(super) fn totals(&self, rows: &[u32], amounts: &Amounts<'_>) -> Vec<u32> {
         if self.stated_totals.is_empty() && self.likely_totals.is_empty() {
             return Vec::new();
@@ -95,16 +120,12 @@ impl<'t> Dimension<'t> {
         let counts = Counts::new(self.column, rows);
         let sums = amounts.sums(self.column, rows);
         let all: f64 = sums.iter().sum();
-        let adds_up = |code: &u32| {
+        let is_sum = |code: &u32| {
             let own = sums.get(*code as usize).copied().unwrap_or_default();
-            // Counties beside their municipalities make the others add up to the total twice, and
-            // withheld parts make them fall short.
-            let ratio = (all - own) / own;
-            let levels = ratio.round();
-            (0.7..=1.0).contains(&ratio)
-                || ((1.0..=3.0).contains(&levels) && (ratio - levels).abs() <= 0.02)
+            counts.used > 2 && adds_up(own, all - own)
         };
-        let likely = self.likely_totals.iter().copied().filter(|_| counts.used > 2).filter(adds_up);
+        let likely = self.likely_totals.iter().copied().filter(is_sum);
+        let likely = likely.chain(self.evident_totals.iter().copied());
         let totals = self.stated_totals.iter().copied().chain(likely);
         let mut totals: Vec<u32> = totals.filter(|code| counts.of(*code) > 0).collect();
         totals.sort_unstable();
@@ -143,6 +164,15 @@ impl<'t> Dimension<'t> {
             || (0..column.ranked).all(|code| leading_year(column.values.text(code)).is_some());
         if is_sorted { codes.filter(|code| *code < column.ranked).max() } else { codes.next_back() }
     }
+}
+
+/// Returns whether the other values add up to a total. Counties beside their municipalities add up
+/// to it twice, and withheld parts make the others fall short.
+fn adds_up(total: f64, others: f64) -> bool {
+    let ratio = others / total;
+    let levels = ratio.round();
+    (0.7..=1.0).contains(&ratio)
+        || ((1.0..=3.0).contains(&levels) && (ratio - levels).abs() <= 0.02)
 }
 
 /// Returns whether the stated meaning of a column limits how its rows may be added.

@@ -98,6 +98,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             is_time: along.is_time,
             by: self.by.map(|by| by.column),
             joins_others,
+            mixed_periods: self.mixed_periods(),
             rows: self.rows,
             only: self.only,
             totals: self.totals,
@@ -274,6 +275,16 @@ impl<'t, 'p> Selection<'t, 'p> {
         (!is_forbidden).then_some(if has_events { EVENT_STEPS_MAX } else { STEPS_MAX })
     }
 
+    /// Returns the first time column in which the rows differ, unless the chart shows the time.
+    fn mixed_periods(&self) -> Option<&'t Column> {
+        if self.along.is_time || self.by.is_some_and(|by| by.is_time) {
+            return None;
+        }
+        let times = self.others().into_iter().filter(|one| one.is_time).map(|one| one.column);
+        let mixed = times.filter(|column| Counts::new(column, &self.rows).used > 1);
+        mixed.min_by_key(|column| !has_dates_or_years(column))
+    }
+
     /// Records the period, the contents and the only line if all rows agree on them, because the
     /// numbers cannot be understood without them.
     fn name_constants(&mut self) {
@@ -305,9 +316,7 @@ fn keeps_periods_apart(planner: &Planner<'_, '_>, periods: &Counts) -> bool {
             Summing::Always => false,
             Summing::WithinPeriods => true,
             // Statistics repeat the same rows for each period, and those are rarely meant to add up.
-            Summing::Never => {
-                planner.chooser == Chooser::Reader && periods.most > 1 && periods.is_even()
-            }
+            Summing::Never => periods.most > 1 && periods.is_even(),
         }
 }
 

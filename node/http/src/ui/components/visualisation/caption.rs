@@ -108,6 +108,10 @@ impl<'a> Caption<'a> {
             let (label, column) = (self.text(say::DATES_IN), name(&chart.along));
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
+        if let Some((column, first, last)) = &chart.mixed_periods {
+            let (label, column) = (self.text(say::DATES_IN), name(column));
+            sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
+        }
         let rows = self.text(if chart.rows == 1 { say::ROW } else { say::ROWS });
         sentences.push(format!("{} {} {rows}.", self.text(say::RESTS_ON), self.count(chart.rows)));
         sentences.extend(self.omissions());
