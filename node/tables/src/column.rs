@@ -72,6 +72,8 @@ pub struct Column {
     /// The key that the reader gave it, if a schema has renamed it.
     pub(crate) header: Option<String>,
     pub(crate) title: Option<String>,
+    /// The unit in the file, if a schema has replaced it.
+    pub(crate) file_unit: Option<String>,
     /// The markers for missing values that a schema adds to the usual ones.
     pub(crate) missing_values: BTreeSet<String>,
 }
@@ -221,6 +223,7 @@ impl Column {
             notation: Notation::default(),
             clues: Clues::default(),
             header: None,
+            file_unit: None,
             title: None,
             missing_values: BTreeSet::new(),
         }

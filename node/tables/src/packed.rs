@@ -77,6 +77,7 @@ struct ColumnHead {
     notation: Notation,
     clues: Clues,
     header: Option<String>,
+    file_unit: Option<String>,
     title: Option<String>,
     missing_values: BTreeSet<String>,
     /// The numbers of distinct, ranked and odd values, and the total length of the values.
@@ -112,6 +113,7 @@ impl Table {
             notation: column.notation,
             clues: column.clues,
             header: column.header.clone(),
+            file_unit: column.file_unit.clone(),
             title: column.title.clone(),
             missing_values: column.missing_values.clone(),
             values: column.values.ends.len(),
@@ -193,6 +195,7 @@ impl<'a> Rest<'a> {
             notation: head.notation,
             clues: head.clues,
             header: head.header,
+            file_unit: head.file_unit,
             title: head.title,
             missing_values: head.missing_values,
             values: Values { text, ends },

@@ -7,6 +7,7 @@
 //! only added, unknown fields are ignored, and an unknown word is read as the cautious choice.
 
 pub(crate) mod apply;
+mod drift;
 
 use std::collections::BTreeMap;
 
@@ -116,6 +117,14 @@ pub struct ColumnSchema {
     /// Texts that stand for a missing value, such as `-999`, beside the usual ones.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_values: Vec<String>,
+    /// The unit in the file that this schema was made from: empty if it had none, and `None` if
+    /// unknown. A file with another unit does not fit the schema.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_unit: Option<String>,
+    /// The comma or point, if the numbers of that file had only one of them. A file whose numbers
+    /// have only the other one does not fit, because its decimals could be read as thousands.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_mark: Option<char>,
     /// What the column means, which decides how it may be drawn and summed.
     #[serde(flatten)]
     pub meaning: Meaning,

@@ -281,3 +281,30 @@ fn the_widest_table_is_renamed_and_keyed() {
     let table = &read_by(&file, &[schema])[0];
     assert_eq!((keys(table)[16_383], warnings(table)), ("K16383", vec![]));
 }
+
+#[test]
+fn a_later_file_with_another_unit_does_not_fit() {
+    let costs = |unit: &str| format!("År;Kostnad;Längd\n;{unit};m\n2021;12;5\n2022;15;6\n");
+    let unit = |table: &Table| table.columns()[1].unit().map(str::to_owned);
+    let reworded = |schema: &mut TableSchema| schema.columns[1].unit = Some("tusen kr".to_owned());
+    let schemas = [corrected(&costs("tkr"), reworded).schema()];
+
+    let same = &read_by(&costs("tkr"), &schemas)[0];
+    assert_eq!((unit(same).as_deref(), warnings(same)), (Some("tusen kr"), vec![]));
+    let other = &read_by(&costs("kr"), &schemas)[0];
+    assert_eq!(unit(other).as_deref(), Some("kr"));
+    assert_eq!(warnings(other), ["schema-misfit Kostnad"]);
+
+    let percent = confirmed("Plats;Andel\nA;87,5%\nB;50,5%\n");
+    let fractions = &read_by("Plats;Andel\nA;0,875\nB;0,505\n", &[percent])[0];
+    assert_eq!((unit(fractions), warnings(fractions)), (None, vec!["schema-misfit Andel".into()]));
+}
+
+#[test]
+fn a_later_file_with_another_decimal_mark_is_not_read_as_thousands() {
+    let schemas = [confirmed("Plats;Halt\nA;1,25\nB;2,5\n")];
+    let points = &read_by("Plats;Halt\nA;1.250\nB;2.500\n", &schemas)[0];
+    assert_eq!(warnings(points), ["schema-misfit Halt", "ambiguous-number Halt"]);
+    let grouped = &read_by("Plats;Halt\nA;1.250\nB;2,5\n", &schemas)[0];
+    assert_eq!((&*json(grouped, "Halt"), warnings(grouped)), ("1250 2.5", vec![]));
+}

@@ -341,3 +341,19 @@ async fn a_signed_table_that_is_none_keeps_its_place_until_a_schema_is_confirmed
     ok(&set(&node, "", &decimal_comma()).await);
     assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.25);
 }
+
+#[tokio::test]
+async fn an_earlier_editions_notes_do_not_cut_rows_off_a_later_one() {
+    let first = "Plats;Halt\nA;1,5\nB;2\nC;4\n\nKälla: Provby kommun\nUppdaterad i maj\n";
+    let (node, _) = sharing(first).await;
+    ok(&set(&node, "", &read(&node, "schema").await).await);
+    let later = "Plats;Halt\nA;1,5\nB;2\nC;4\nD;8\nE;16\n";
+    let report = ok(&put(&node, "name=prover.csv", later).await);
+    assert_eq!(codes(&report["warnings"], "rule")[0], "schema-misfit");
+    assert_eq!(report["difference"]["counts"]["added"], 2);
+    let rows = read(&node, "rows").await;
+    assert_eq!(
+        (&rows["rows"][4]["Halt"], &rows["schema_status"]),
+        (&json!(16), &json!("inferred"))
+    );
+}

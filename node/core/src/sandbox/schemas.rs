@@ -44,7 +44,12 @@ pub(super) fn read(
 
 /// Reads a new edition by the confirmed schemas of an earlier one.
 fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table>, Unreadable> {
-    let tables = read_with(file, hint, old)?;
+    let mut tables = read_with(file, hint, old)?;
+    let moved: Vec<bool> = tables.iter().zip(old).map(|(new, old)| skips_data(new, old)).collect();
+    if moved.contains(&true) {
+        drop(tables);
+        tables = with_inferred_rows(file, hint, old, &moved)?;
+    }
     let misfits = |table: &Table| -> Vec<Warning> {
         table.warnings().iter().filter(|warning| warning.code == MISFIT).cloned().collect()
     };
@@ -72,6 +77,37 @@ fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table
         warnings.insert(0, no_longer_fits());
         warnings.extend(table.warnings().iter().filter(|one| one.code != MISFIT).cloned());
         table.set_warnings(warnings);
+    }
+    Ok(tables)
+}
+
+/// Returns whether an earlier edition's rows of units or notes hold data in this one.
+fn skips_data(table: &Table, old: &TableSchema) -> bool {
+    let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.code == "rows-skipped");
+    skips(table.warnings()) && !skips(&old.warnings)
+}
+
+/// Reads a file by schemas, but infers where the rows are in the tables that have `moved`.
+fn with_inferred_rows(
+    file: &[u8],
+    hint: Hint<'_>,
+    old: &[TableSchema],
+    moved: &[bool],
+) -> Result<Vec<Table>, Unreadable> {
+    let mut schemas = old.to_vec();
+    for (schema, _) in schemas.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
+        let rows = &mut schema.dialect;
+        (rows.header_rows, rows.unit_row) = (None, None);
+        (rows.first_row, rows.footer_rows) = (None, None);
+    }
+    let mut tables = read_with(file, hint, &schemas)?;
+    for (table, _) in tables.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
+        let message = Sentence {
+            swedish: "Rader som tidigare inte hörde till tabellen ser nu ut att ha data."
+                .to_owned(),
+            english: "Rows that were not part of the table now seem to hold data.".to_owned(),
+        };
+        table.set_warnings([&[Warning::new(MISFIT, message)], table.warnings()].concat());
     }
     Ok(tables)
 }

@@ -56,10 +56,14 @@ impl Table {
                 new.push(new_column(&column.key));
                 continue;
             };
-            mistyped.extend(column.apply(stated).err().map(|why| (column.key.clone(), why)));
+            let file_unit = column.units_text();
+            let (stated, changes) = column.without_outdated(stated);
+            let misfits = changes.into_iter().chain(column.apply(&stated).err());
+            mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
-                column.heading.meaning = stated.meaning.clone();
+                column.heading.meaning = stated.meaning;
             }
+            column.file_unit = Some(file_unit).filter(|unit| *unit != column.units_text());
         }
         // A schema without columns only gives the dialect or the chart.
         if !schema.columns.is_empty() {
@@ -119,8 +123,8 @@ impl Table {
         let warning = if let Some(key) = unknown.first() {
             let name = excerpt(key);
             let message = say(
-                format!("Schemats nyckel har kolumnen ”{name}”, som inte finns i tabellen."),
-                format!("The schema's primary key has the column “{name}”, which the table lacks."),
+                format!("Nyckeln har kolumnen ”{name}”, som inte finns i tabellen."),
+                format!("The primary key has the column “{name}”, which the table lacks."),
             );
             Some(Warning::new(MISFIT, message).about(key))
         } else {
@@ -147,6 +151,11 @@ impl Column {
             decimal_comma: self.notation.decimal_comma,
             month_first: self.notation.month_first,
             missing_values: self.missing_values.iter().cloned().collect(),
+            file_unit: self
+                .file_unit
+                .clone()
+                .or_else(|| Some(self.units_text()).filter(|it| !it.is_empty())),
+            file_mark: self.only_mark(),
             meaning: self.heading.meaning.clone(),
         }
     }
@@ -325,8 +334,8 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
 fn absent_column(column: &ColumnSchema) -> (String, Sentence) {
     let name = excerpt(column.header.as_deref().unwrap_or(&column.name));
     let message = say(
-        format!("Kolumnen ”{name}” finns i schemat men saknas i filen."),
-        format!("The column “{name}” is in the schema but missing from the file."),
+        format!("Kolumnen ”{name}” väntades men saknas i filen."),
+        format!("The column “{name}” was expected but is missing from the file."),
     );
     (column.name.clone(), message)
 }
@@ -334,8 +343,8 @@ fn absent_column(column: &ColumnSchema) -> (String, Sentence) {
 fn new_column(key: &str) -> (String, Sentence) {
     let name = excerpt(key);
     let message = say(
-        format!("Kolumnen ”{name}” finns i filen men inte i schemat."),
-        format!("The column “{name}” is in the file but not in the schema."),
+        format!("Kolumnen ”{name}” finns i filen men väntades inte."),
+        format!("The column “{name}” is in the file but was not expected."),
     );
     (key.to_owned(), message)
 }
@@ -351,11 +360,11 @@ fn mistyped_column(column: &Column, kind: Kind) -> Sentence {
     };
     say(
         format!(
-            "De flesta cellerna i kolumnen ”{name}” är inte {swedish} skrivna så som schemat \
-             anger. Kolumnens typ har därför bestämts av innehållet."
+            "De flesta cellerna i kolumnen ”{name}” är inte {swedish} skrivna på väntat \
+             sätt. Kolumnens typ har därför bestämts av innehållet."
         ),
         format!(
-            "Most cells of the column “{name}” are not {english} written as the schema states. \
+            "Most cells of the column “{name}” are not {english} written in the expected way. \
              Its type was inferred from the cells instead."
         ),
     )
@@ -364,11 +373,11 @@ fn mistyped_column(column: &Column, kind: Kind) -> Sentence {
 fn absent_tables(sources: &[&str]) -> Warning {
     let names = excerpt(&sources.join(", "));
     let message = if sources.iter().all(|source| source.is_empty()) {
-        say("Schemat har fler tabeller än filen.", "The schema has more tables than the file.")
+        say("Filen har färre tabeller än väntat.", "The file has fewer tables than expected.")
     } else {
         say(
-            format!("Schemat har tabeller som saknas i filen: ”{names}”."),
-            format!("The schema has tables that are missing from the file: “{names}”."),
+            format!("Väntade tabeller saknas i filen: ”{names}”."),
+            format!("Expected tables are missing from the file: “{names}”."),
         )
     };
     Warning::new(MISFIT, message)
