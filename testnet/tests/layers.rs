@@ -10,14 +10,18 @@ use crate::tidy::{Findings, read, root, rust_files};
 
 /// Each crate below `node/`, and the workspace crates that it may depend on.
 const CRATES: &[(&str, &[&str])] = &[
-    ("catalogue", &["protocol"]),
     ("tables", &[]),
+    ("catalogue", &["protocol", "tables"]),
+    ("outbound", &[]),
     ("os", &["protocol"]),
     ("files", &["protocol", "tables", "os"]),
     ("store", &["protocol", "os"]),
     ("search", &["protocol", "catalogue"]),
-    ("p2p", &["protocol", "os", "files"]),
-    ("core", &["protocol", "catalogue", "tables", "os", "files", "store", "search", "p2p"]),
+    ("p2p", &["protocol", "os", "outbound", "files"]),
+    (
+        "core",
+        &["protocol", "catalogue", "tables", "os", "outbound", "files", "store", "search", "p2p"],
+    ),
     ("http", &["protocol", "catalogue", "tables", "os", "files", "search", "p2p", "core"]),
 ];
 
@@ -38,7 +42,7 @@ const CONFINED: &[(&str, &str)] = &[
     ("sled", "node/store/"),
     ("soketto", "node/http/src/middleware/websocket"),
     ("tantivy", "node/search/"),
-    ("ureq", "node/core/src/fetch"),
+    ("ureq", "node/core/src/fetch node/outbound/"),
 ];
 
 /// Returns source code without its comments and inline tests.
@@ -127,7 +131,8 @@ fn large_libraries_stay_in_one_place() {
         let candidates = sources.iter().filter(|file| file.text.contains(library));
         let users: Vec<_> = candidates.filter(|file| usage.is_match(&code(&file.text))).collect();
         assert!(!users.is_empty(), "nothing uses {library}");
-        for file in users.iter().filter(|file| !file.path.starts_with(home)) {
+        let is_home = |path: &str| home.split(' ').any(|home| path.starts_with(home));
+        for file in users.iter().filter(|file| !is_home(&file.path)) {
             findings.add(&file.path, 1, format!("only {home} may use {library}"));
         }
     }

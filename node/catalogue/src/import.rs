@@ -19,7 +19,7 @@ use dela_protocol::description::{Description, DescriptionError};
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
 
-use crate::rdf::{self, FINDINGS_MAX, Graph, ParseError, Remark, TermId};
+use crate::rdf::{self, Annotations, FINDINGS_MAX, Graph, ParseError, Remark, TermId};
 
 mod canonical;
 mod form;
@@ -30,6 +30,7 @@ mod split;
 mod url;
 
 pub use form::Form;
+pub(crate) use harvest::harvest_annotated;
 pub use harvest::{Harvest, HarvestError, HarvestOptions, Harvested, harvest};
 
 /// How to read a file.
@@ -178,13 +179,14 @@ impl ImportError {
 
 /// Reads a file for `agency`, which names what has no IRI.
 ///
-/// Blocks while it reads: seconds for the largest files.
+/// Blocks while it reads: seconds for the largest files. [`reading`](crate::reading) gives further
+/// warnings, and names the formats that are no [`Form`].
 pub fn read(
     bytes: &[u8],
     options: &ImportOptions,
     agency: &AgencyId,
 ) -> Result<Imported, ImportError> {
-    read_keeping(bytes, options, agency, |entry| entry)
+    Ok(read_keeping(bytes, options, agency, |entry| entry)?.0)
 }
 
 /// Reads a file, and keeps of each entry only what `keep` makes of it, as soon as it is there.
@@ -193,7 +195,7 @@ pub(crate) fn read_keeping<E>(
     options: &ImportOptions,
     agency: &AgencyId,
     keep: impl Fn(Entry) -> E,
-) -> Result<Imported<E>, ImportError> {
+) -> Result<(Imported<E>, Annotations), ImportError> {
     divide(reader::whole(bytes, options)?, agency, keep)
 }
 
@@ -202,7 +204,7 @@ fn divide<E>(
     page: reader::Page,
     agency: &AgencyId,
     keep: impl Fn(Entry) -> E,
-) -> Result<Imported<E>, ImportError> {
+) -> Result<(Imported<E>, Annotations), ImportError> {
     let reader::Page { form, mut graph, left_out, .. } = page;
     let mut warnings = graph.warnings().to_vec();
     let triples = graph.len();
@@ -223,14 +225,15 @@ fn divide<E>(
         entries.push((graph.iri(part.entity), keep(entry(&graph, part)?)));
     }
     entries.sort_by_key(|(iri, _)| *iri);
-    Ok(Imported {
+    let imported = Imported {
         format: form,
         triples: count(triples).saturating_add(left_out.triples),
         entries: entries.into_iter().map(|(_, kept)| kept).collect(),
         distributions: count(parts.instances(&graph, term::DCAT_CLASS_DISTRIBUTION)),
         not_carried,
         warnings,
-    })
+    };
+    Ok((imported, graph.annotations))
 }
 
 /// Makes the entry of one part of the graph.

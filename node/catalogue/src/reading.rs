@@ -3,7 +3,7 @@
 //! The request and the result are serialisable, so this can run in a sandboxed process where a
 //! malicious file can do no harm.
 
-use dela_protocol::api::{CheckReport, Finding, ImportReport, SourceKind};
+use dela_protocol::api::{CheckReport, Finding, ImportReport, Severity, SourceKind};
 use dela_protocol::dcat::Resource;
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::{RecordKind, Statement};
@@ -13,11 +13,11 @@ use crate::check::{self, CheckOptions};
 use crate::export::Profile;
 use crate::fetch::{Fetch, FetchError, NoWeb, Validators};
 use crate::import::{
-    self, Entry, Form, HarvestError, HarvestOptions, Harvested, ImportError, ImportOptions,
-    Imported,
+    self, Entry, Form, HarvestError, HarvestOptions, ImportError, ImportOptions, Imported,
 };
 use crate::language::Language;
 use crate::links::{self, LeadsTo};
+use crate::rdf::Annotations;
 
 /// The most findings that are listed of one file; its counts are of all.
 const LISTED_MAX: usize = 1_000;
@@ -175,18 +175,24 @@ pub fn read(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Readin
             let options = ImportOptions { format: *form, base: base.clone(), is_whole: *is_whole };
             if task.check.is_none() {
                 // Only a check needs all descriptions at once.
-                let read =
+                let (read, annotations) =
                     import::read_keeping(file, &options, &task.agency, |entry| task.keep(&entry))?;
-                return Ok(Some(task.tell(read, None, Validators::default())));
+                let reading = task.tell(read, None, Validators::default());
+                return Ok(Some(task.annotate(reading, &annotations)));
             }
-            let read = import::read(file, &options, &task.agency)?;
-            Ok(Some(task.check_and_tell(read, file, Validators::default())))
+            let (read, annotations) =
+                import::read_keeping(file, &options, &task.agency, |entry| entry)?;
+            let reading = task.check_and_tell(read, file, Validators::default());
+            Ok(Some(task.annotate(reading, &annotations)))
         }
         Place::Address { address, kind, known } => {
             let options = HarvestOptions { kind: *kind };
-            let read = import::harvest(fetch, address, &options, known.as_ref(), &task.agency)?;
-            let Harvested::Read(whole) = read else { return Ok(None) };
-            Ok(Some(task.check_and_tell(whole.imported, &whole.body, whole.validators)))
+            let read =
+                import::harvest_annotated(fetch, address, &options, known.as_ref(), &task.agency)?;
+            Ok(read.map(|(whole, annotations)| {
+                let reading = task.check_and_tell(whole.imported, &whole.body, whole.validators);
+                task.annotate(reading, &annotations)
+            }))
         }
     }
 }
@@ -199,6 +205,27 @@ struct Kept {
 }
 
 impl Task {
+    /// Adds the format's name and the notices to the report and to the check.
+    fn annotate(&self, mut reading: Reading, annotations: &Annotations) -> Reading {
+        let Account { report, check, .. } = &mut reading.account;
+        let notices = || annotations.notices().iter().map(|notice| notice.finding(self.language));
+        if let Some(format) = annotations.format {
+            format.clone_into(&mut report.format);
+        }
+        report.warnings.splice(..0, notices());
+        report.warnings.truncate(LISTED_MAX);
+        if let Some(check) = check {
+            check.format.clone_from(&report.format);
+            // They go before the other warnings, so that the limit does not hide them.
+            let is_error = |finding: &Finding| finding.severity == Severity::Error;
+            let errors = check.findings.partition_point(is_error);
+            check.findings.splice(errors..errors, notices());
+            check.findings.truncate(LISTED_MAX);
+            check.warnings = import::count(check.findings.len().saturating_sub(errors));
+        }
+        reading
+    }
+
     fn keep(&self, entry: &Entry) -> Kept {
         let statement = self.is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
         Kept { kind: entry.kind, readable_links: readable_links(entry), statement }

@@ -9,7 +9,7 @@
 //! - The number of requests and the memory used are limited, whatever the server returns.
 
 use crate::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
-use crate::rdf::{self, FILE_BYTES_MAX, Format, Remark};
+use crate::rdf::{self, Annotations, FILE_BYTES_MAX, Format, Remark};
 use dela_protocol::api::SourceKind;
 use dela_protocol::id::AgencyId;
 
@@ -85,19 +85,30 @@ pub fn harvest(
     known: Option<&Validators>,
     agency: &AgencyId,
 ) -> Result<Harvested, HarvestError> {
+    let read = harvest_annotated(fetch, address, options, known, agency)?;
+    Ok(read.map_or(Harvested::NotModified, |(harvest, _)| Harvested::Read(Box::new(harvest))))
+}
+
+/// Does the same as [`harvest`]. Returns `None` if the source has not changed.
+pub(crate) fn harvest_annotated(
+    fetch: &dyn Fetch,
+    address: &str,
+    options: &HarvestOptions,
+    known: Option<&Validators>,
+    agency: &AgencyId,
+) -> Result<Option<(Harvest, Annotations)>, HarvestError> {
     let mut session = Session::new(fetch);
-    let Some(whole) = whole(&mut session, address, options, known)? else {
-        return Ok(Harvested::NotModified);
-    };
+    let Some(whole) = whole(&mut session, address, options, known)? else { return Ok(None) };
     let import = |error| HarvestError::Import { address: address.to_owned(), error };
-    let imported = divide(whole.page, agency, |entry| entry).map_err(import)?;
-    Ok(Harvested::Read(Box::new(Harvest {
+    let (imported, annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
+    let harvest = Harvest {
         imported,
         validators: whole.validators,
         body: whole.body,
         documents: session.documents,
         bytes: session.bytes,
-    })))
+    };
+    Ok(Some((harvest, annotations)))
 }
 
 /// A whole catalogue, not divided yet.

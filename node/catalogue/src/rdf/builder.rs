@@ -14,7 +14,7 @@ use dela_protocol::description::{Literal, LiteralKind, Object};
 use oxiri::Iri;
 use oxrdf::{BlankNode, GraphName, NamedOrBlankNode, Quad, Term};
 
-use super::graph::{Graph, TermId};
+use super::graph::{Annotations, Graph, TermId};
 use super::iri::{self, FALLBACK_BASE};
 use super::{
     FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Noticed, ParseError, Remark, lines,
@@ -70,6 +70,7 @@ pub(crate) struct Builder {
     named: BTreeMap<TermId, Vec<[TermId; 3]>>,
     named_triples: usize,
     remarks: Vec<Remark>,
+    pub(crate) annotations: Annotations,
     /// Relative IRIs that would be media types, if they are used as such.
     media_types: BTreeMap<TermId, String>,
     base: Iri<String>,
@@ -104,6 +105,7 @@ impl Builder {
             named: BTreeMap::new(),
             named_triples: 0,
             remarks: Vec::new(),
+            annotations: Annotations::default(),
             media_types: BTreeMap::new(),
             base,
             base_given: false,
@@ -390,7 +392,7 @@ impl Builder {
         for remark in &mut self.remarks {
             remark.subject = shorten(core::mem::take(&mut remark.subject));
         }
-        let graph = Graph::new(self.terms, self.triples, self.remarks);
+        let graph = Graph::new(self.terms, self.triples, self.remarks, self.annotations);
         NamedGraphs { graph, named: self.named }
     }
 }

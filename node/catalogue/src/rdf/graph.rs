@@ -5,10 +5,31 @@ use std::sync::Arc;
 
 use dela_protocol::description::{Node, Object, Triple};
 
-use super::Remark;
+use super::{Notice, Remark};
 
 /// The number of a term in its graph.
 pub(crate) type TermId = u32;
+
+/// The results of an import for which the released types have no field.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Annotations {
+    /// The name of the file's format, if it is no [`Form`](crate::import::Form).
+    pub(crate) format: Option<&'static str>,
+    notices: Vec<Notice>,
+}
+
+impl Annotations {
+    pub(crate) fn notices(&self) -> &[Notice] {
+        &self.notices
+    }
+
+    /// Adds a warning, unless the limit on findings is reached.
+    pub(crate) fn notice(&mut self, notice: Notice) {
+        if self.notices.len() < super::FINDINGS_MAX {
+            self.notices.push(notice);
+        }
+    }
+}
 
 /// An RDF graph. Blank nodes are numbered in the order they came.
 #[derive(Debug, Clone, Default)]
@@ -16,6 +37,7 @@ pub struct Graph {
     terms: Vec<Arc<Object>>,
     triples: Vec<[TermId; 3]>,
     warnings: Vec<Remark>,
+    pub(crate) annotations: Annotations,
 }
 
 impl Graph {
@@ -24,10 +46,11 @@ impl Graph {
         terms: Vec<Arc<Object>>,
         mut triples: Vec<[TermId; 3]>,
         warnings: Vec<Remark>,
+        annotations: Annotations,
     ) -> Self {
         triples.sort_unstable();
         triples.dedup();
-        Self { terms, triples, warnings }
+        Self { terms, triples, warnings, annotations }
     }
 
     /// Returns the number of triples.

@@ -14,7 +14,7 @@ use dela_protocol::description::Object;
 use crate::import::Form;
 use crate::import::reader::Page;
 use crate::import::reader::paging::Paging;
-use crate::rdf::{Builder, Graph, ParseError, Remark, TermId};
+use crate::rdf::{Builder, Graph, Notice, ParseError, Remark, TermId};
 
 /// How deep blank nodes in blank nodes are compared; real ones are three deep.
 const DEPTH_MAX: u32 = 8;
@@ -66,6 +66,11 @@ impl Merger {
         for remark in graph.warnings() {
             // Lines are those of a page that nobody has at hand.
             self.builder.report(Remark { line: None, ..remark.clone() });
+        }
+        let annotations = &mut self.builder.annotations;
+        annotations.format = annotations.format.or(graph.annotations.format);
+        for notice in graph.annotations.notices() {
+            annotations.notice(Notice { line: None, ..notice.clone() });
         }
         self.items = page.paging.items.map(|items| items.saturating_add(self.items.unwrap_or(0)));
         self.left_out.triples = self.left_out.triples.saturating_add(page.left_out.triples);

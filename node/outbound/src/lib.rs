@@ -1,0 +1,1 @@
+//! The outbound HTTP policy of a node and its client.
