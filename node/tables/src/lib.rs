@@ -82,6 +82,7 @@ mod plan;
 mod privacy;
 pub mod pxweb;
 mod query;
+mod rank;
 mod read;
 mod role;
 pub mod schema;
@@ -102,6 +103,7 @@ pub use packed::Damaged;
 pub use place::{Places, Position};
 pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
 pub use query::{BETWEEN, Comparison, Filter, Page, Query, Unanswerable};
+pub use rank::Rank;
 pub use read::{Hint, Unreadable, read, read_with};
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};
@@ -110,6 +112,6 @@ pub use summary::{How, Series, Summary, Wish};
 pub use table::{HeadRow, Hidden, Table};
 pub use warning::Warning;
 pub use write::{
-    Csv, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,
+    Csv, plain_cell, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,
     write_spreadsheet_csv,
 };

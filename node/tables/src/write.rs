@@ -31,6 +31,11 @@ fn plain(column: &Column, value: &str) -> Option<String> {
     if column.notation.is_percent { None } else { column.plain_number(value) }
 }
 
+/// Returns a cell as standard CSV has it, before quoting: a plain number, or its own text.
+pub fn plain_cell<'a>(column: &Column, value: &'a str) -> Cow<'a, str> {
+    plain(column, value).map_or(Cow::Borrowed(value), Cow::Owned)
+}
+
 impl Csv {
     const fn delimiter(self) -> char {
         match self {
