@@ -63,7 +63,10 @@ impl Condition {
     /// Returns the engine's query.
     pub(crate) fn query(&self, fields: &Fields) -> Result<Box<dyn Query>, SearchError> {
         Ok(match self {
-            Self::Everything => Box::new(AllQuery),
+            // Tantivy panics on a range without bounds.
+            Self::Everything | Self::Signed(Bound::Unbounded, Bound::Unbounded) => {
+                Box::new(AllQuery)
+            }
             // Nothing but signs: there is nothing that could be found.
             Self::Words(text) => {
                 query_parser::query(text, fields)?.unwrap_or_else(|| Box::new(EmptyQuery))

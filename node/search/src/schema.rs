@@ -15,13 +15,14 @@ use tantivy::schema::{
     BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
 };
 
+use crate::refinement::RefinementFields;
 use crate::term::{TABLE, YES};
 use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// Grows with every change of what is indexed or how: an index of another
 /// version is built anew.
-pub(crate) const VERSION: u32 = 10;
+pub(crate) const VERSION: u32 = 11;
 
 /// How many words of addresses are kept of one entry: those of a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
@@ -67,6 +68,7 @@ pub(crate) struct Fields {
     pub(crate) points: Field,
     /// When the record was signed, in milliseconds.
     pub(crate) signed: Field,
+    pub(crate) refinement: RefinementFields,
     terms: Terms,
     /// Licences and formats as published. Filters match them; facets do not count them.
     licence_spelling: Field,
@@ -185,6 +187,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
         form_marks: builder.add_u64_field("form_marks", FAST),
         points: builder.add_u64_field("points", FAST),
         signed: builder.add_u64_field("signed", FAST),
+        refinement: RefinementFields::new(&mut builder),
         licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
         licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
         format_spelling: builder.add_text_field("format_spelling", whole("raw")),
@@ -435,6 +438,7 @@ impl DocumentBuilder {
     fn package(&self, filled: &mut TantivyDocument, document: &Document) {
         let fields = &self.fields;
         filled.add_u64(fields.signed, document.signed_at.as_millis());
+        fields.refinement.fill(filled, document);
         let name = ckan::package_name(&document.id, &document.resource);
         filled.add_text(fields.term(Term::Package), name);
         for name in ckan::tags_of(&document.resource) {

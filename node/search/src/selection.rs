@@ -5,8 +5,10 @@
 //! cursor should use [`Query`](super::Query).
 
 use dela_protocol::id::EntityId;
+use tantivy::query::Query;
 
 use crate::facets::Facets;
+use crate::refinement::{Refinement, sort_keys};
 use crate::sort_keys::{Ranking, Rows};
 use crate::{Condition, LIMIT_MAX, Search, SearchError, Term};
 
@@ -71,15 +73,26 @@ pub struct Selected {
 impl Search {
     /// Finds what is selected.
     pub fn select(&self, selection: &Selection) -> Result<Selected, SearchError> {
+        self.select_refined(selection, &Refinement::default())
+    }
+
+    /// Finds the hits of a selection that also satisfy a refinement.
+    pub fn select_refined(
+        &self,
+        selection: &Selection,
+        refinement: &Refinement,
+    ) -> Result<Selected, SearchError> {
         let Selection { condition, order, offset, limit, counted } = selection;
         let limit = (*limit).min(LIMIT_MAX);
-        let rows = self.rows(condition, order, *offset, limit)?;
         let inner = &self.inner;
+        let query = inner.fields.refinement.restrict(condition.query(&inner.fields)?, refinement);
+        let mut order = sort_keys(order);
+        order.extend(&refinement.order);
+        let rows = self.rows(&*query, &Ranking { order: &order, offset: *offset, limit })?;
         let counts = if counted.is_empty() {
             Vec::new()
         } else {
             let terms = counted.iter().map(|term| (*term, &[][..]));
-            let query = condition.query(&inner.fields)?;
             let searcher = inner.reader.searcher();
             let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
             let counts = inner.check_damage(searcher.search(&*query, &facets))?;
@@ -96,20 +109,12 @@ impl Search {
         offset: usize,
         limit: usize,
     ) -> Result<Vec<String>, SearchError> {
-        let by_name = Order { key: Key::Package, descending: false };
-        Ok(self.rows(condition, &[by_name], offset, limit)?.first_keys())
+        let order = sort_keys(&[Order { key: Key::Package, descending: false }]);
+        let query = condition.query(&self.inner.fields)?;
+        Ok(self.rows(&*query, &Ranking { order: &order, offset, limit })?.first_keys())
     }
 
-    fn rows(
-        &self,
-        condition: &Condition,
-        order: &[Order],
-        offset: usize,
-        limit: usize,
-    ) -> Result<Rows, SearchError> {
-        let inner = &self.inner;
-        let query = condition.query(&inner.fields)?;
-        let ranking = Ranking { order, offset, limit };
-        inner.check_damage(inner.reader.searcher().search(&*query, &ranking))
+    fn rows(&self, query: &dyn Query, ranking: &Ranking<'_>) -> Result<Rows, SearchError> {
+        self.inner.check_damage(self.inner.reader.searcher().search(query, ranking))
     }
 }

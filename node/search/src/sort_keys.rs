@@ -11,11 +11,13 @@ use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 
+use crate::refinement::{CREATED, SortKey};
 use crate::selection::{Key, Order};
 
 /// Collects hits from an offset on, and counts all.
 pub(crate) struct Ranking<'a> {
-    pub(crate) order: &'a [Order],
+    /// The keys, each with whether it descends.
+    pub(crate) order: &'a [(SortKey, bool)],
     pub(crate) offset: usize,
     pub(crate) limit: usize,
 }
@@ -75,13 +77,13 @@ impl Rows {
 
 impl Ranking<'_> {
     /// Returns the keys that count: nothing after an id changes the order.
-    fn keys(&self) -> impl Iterator<Item = Order> {
-        let until_id = self.order.iter().take_while(|order| order.key != Key::Id);
+    fn keys(&self) -> impl Iterator<Item = (SortKey, bool)> {
+        let until_id = self.order.iter().take_while(|(key, _)| *key != SortKey::Basic(Key::Id));
         until_id.take(Order::KEYS_MAX).copied()
     }
 
     fn id_descends(&self) -> bool {
-        self.order.iter().any(|order| order.key == Key::Id && order.descending)
+        self.order.contains(&(SortKey::Basic(Key::Id), true))
     }
 }
 
@@ -96,12 +98,13 @@ impl Collector for Ranking<'_> {
     ) -> tantivy::Result<RankingOfSegment> {
         let columns = segment.fast_fields();
         let mut keys = Vec::new();
-        for Order { key, descending } in self.keys() {
+        for (key, descending) in self.keys() {
             let source = match key {
-                Key::Signed => KeySource::Number(columns.u64("signed")?),
-                Key::Package => KeySource::Text(columns.str("package")?),
-                Key::Title => KeySource::Text(columns.str("title_key")?),
-                Key::Score | Key::Id => KeySource::Score,
+                SortKey::Created => KeySource::Number(columns.u64(CREATED)?),
+                SortKey::Basic(Key::Signed) => KeySource::Number(columns.u64("signed")?),
+                SortKey::Basic(Key::Package) => KeySource::Text(columns.str("package")?),
+                SortKey::Basic(Key::Title) => KeySource::Text(columns.str("title_key")?),
+                SortKey::Basic(Key::Score | Key::Id) => KeySource::Score,
             };
             keys.push((source, descending));
         }
@@ -117,7 +120,7 @@ impl Collector for Ranking<'_> {
     }
 
     fn requires_scoring(&self) -> bool {
-        self.keys().any(|order| order.key == Key::Score)
+        self.keys().any(|(key, _)| key == SortKey::Basic(Key::Score))
     }
 
     fn merge_fruits(&self, segments: Vec<tantivy::Result<Rows>>) -> tantivy::Result<Rows> {

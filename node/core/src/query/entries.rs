@@ -13,7 +13,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId, RecordId};
 use dela_protocol::record::Record;
 use dela_protocol::time::Timestamp;
-use dela_search::{Condition, Selected, Selection, Term};
+use dela_search::{Condition, Refinement, Selected, Selection, Term};
 
 use super::agencies::description;
 use super::datasets::{of_catalogues, refused};
@@ -92,11 +92,21 @@ impl Index {
     pub fn visit_entries<E: From<IndexError>>(
         &self,
         selection: &Selection,
+        visit: impl FnMut(Entry) -> Result<(), E>,
+    ) -> Result<Visited, E> {
+        self.visit_refined(selection, &Refinement::default(), visit)
+    }
+
+    /// Does the same as [`Self::visit_entries`] for the entries that also satisfy a refinement.
+    pub fn visit_refined<E: From<IndexError>>(
+        &self,
+        selection: &Selection,
+        refinement: &Refinement,
         mut visit: impl FnMut(Entry) -> Result<(), E>,
     ) -> Result<Visited, E> {
         self.demand_ready()?;
         let Selected { total, ids, counts } =
-            self.parts.search.select(selection).map_err(refused)?;
+            self.parts.search.select_refined(selection, refinement).map_err(refused)?;
         let mut agencies = BTreeMap::new();
         for id in &ids {
             // What was withdrawn a moment ago may still be in the search.

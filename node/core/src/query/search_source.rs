@@ -89,16 +89,22 @@ impl SearchSource {
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
         }
+        // Only its signature tells when a note came.
+        let modified = match note {
+            Some(_) => record.issued_at().to_string(),
+            None => modified(&resource),
+        };
+        if signed_at != record.issued_at() {
+            // A new edition must not move the time of creation.
+            let created = dela_search::created_at(&resource, record.issued_at());
+            resource.issued = Some(created.to_string());
+        }
         Ok(Some(Document {
             id: record.entity(),
             agency: record.agency(),
             kind,
             agency_name: self.agency_name(&record.agency())?,
-            // Only its signature tells when a note came.
-            modified: match note {
-                Some(_) => record.issued_at().to_string(),
-                None => modified(&resource),
-            },
+            modified,
             signed_at,
             resource,
             marks: scored.unwrap_or_default(),
