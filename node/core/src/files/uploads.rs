@@ -3,7 +3,7 @@
 //!
 //! An interrupted upload resumes where it stopped, even after a restart. It is stored among the
 //! agency's files under a name that includes its expected length, and its current size is the
-//! offset. There is no other state.
+//! offset. The only other state is the client's optional metadata, in a file next to it.
 //!
 //! Invariants:
 //! - Uploads are limited in number, total size and age, with lower limits for API clients than for
@@ -45,6 +45,9 @@ const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
 
 /// The end of the name of an upload.
 const UPLOAD: &str = ".upload";
+
+/// The end of the name of the file with an upload's metadata.
+const METADATA: &str = ".upload-metadata";
 
 /// How many bytes a name has that is no hash: nobody guesses it.
 const NAME_BYTES: usize = 16;
@@ -190,6 +193,20 @@ impl Uploads {
         }
     }
 
+    /// Stores the client's metadata with an upload. The caller limits its size.
+    pub fn set_metadata(&self, id: &UploadId, metadata: &[u8]) -> Result<(), UploadError> {
+        self.arrived(id)?;
+        Ok(fs::write(self.metadata_path(id), metadata)?)
+    }
+
+    /// Returns the client's metadata of an upload, which is empty if it sent none.
+    pub fn metadata(&self, id: &UploadId) -> Result<Vec<u8>, UploadError> {
+        match fs::read(self.metadata_path(id)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            other => Ok(other?),
+        }
+    }
+
     /// Opens an upload to write on after `offset`, where it must have come to.
     pub fn go_on(&self, id: &UploadId, offset: u64) -> Result<File, UploadError> {
         let arrived = self.arrived(id)?;
@@ -219,6 +236,11 @@ impl Uploads {
     pub fn forget(&self, id: &UploadId) {
         // Where that fails, it is removed when it has waited long enough.
         fs::remove_file(self.place(id)).ok();
+        fs::remove_file(self.metadata_path(id)).ok();
+    }
+
+    fn metadata_path(&self, id: &UploadId) -> PathBuf {
+        self.files.folder().join(format!("{id}{METADATA}"))
     }
 
     fn place(&self, id: &UploadId) -> PathBuf {
@@ -231,12 +253,20 @@ impl Uploads {
         for entry in fs::read_dir(self.files.folder())? {
             let entry = entry?;
             let name = entry.file_name();
+            let owner = name.to_string_lossy().strip_suffix(METADATA).map(UploadId::from_str);
+            if let Some(Ok(owner)) = owner
+                && !self.place(&owner).exists()
+            {
+                // The upload has been shared. If this fails, the next pass tries again.
+                fs::remove_file(entry.path()).ok();
+            }
             let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
             let Some(id): Option<UploadId> = id else { continue };
             let is = entry.metadata()?;
             // A clock that was set back removes nothing.
             if is.modified()?.elapsed().unwrap_or_default() > idle_max {
                 fs::remove_file(entry.path())?;
+                fs::remove_file(self.metadata_path(&id)).ok();
             } else {
                 kept.push((id.clone(), is.len().min(id.bytes)));
             }
@@ -297,6 +327,21 @@ mod tests {
         assert_eq!(again.whole(&id).unwrap().bytes, 6, "it waits until it is forgotten");
         again.forget(&id);
         assert!(matches!(again.whole(&id), Err(UploadError::NotFound)));
+    }
+
+    #[test]
+    fn metadata_survives_a_restart_and_ends_with_its_upload() {
+        let (folder, uploads) = uploads();
+        let id = uploads.begin(Some(hash("abc")), 3).unwrap();
+        assert_eq!(uploads.metadata(&id).unwrap(), b"", "as for an upload of an older release");
+        uploads.set_metadata(&id, b"filename YS5jc3Y=").unwrap();
+        let again = Uploads::among(Files::own(folder.path()).unwrap());
+        again.retain(KEPT_FOR).unwrap();
+        assert_eq!(again.metadata(&id).unwrap(), b"filename YS5jc3Y=");
+        // Sharing moves the file away.
+        fs::remove_file(again.place(&id)).unwrap();
+        again.retain(KEPT_FOR).unwrap();
+        assert_eq!(fs::read_dir(folder.path().join("files")).unwrap().count(), 0);
     }
 
     #[test]
