@@ -16,7 +16,7 @@ use dela_protocol::record::RecordKind;
 use crate::export::Profile;
 use crate::import::{self, Imported};
 use crate::language::Language;
-use crate::rdf::{FINDINGS_MAX, Remark, lines, shown};
+use crate::rdf::{FINDINGS_MAX, Remark, decode, lines, shown};
 
 mod forms;
 mod nodes;
@@ -60,7 +60,7 @@ pub fn check(imported: &Imported, source: &[u8], options: CheckOptions) -> Vec<F
     findings.extend(empty_catalogues(imported, options.language));
     let mut findings: Vec<Finding> = findings.into_iter().take(FINDINGS_MAX).collect();
     lines::locate(
-        source,
+        decode::text(source, None).unwrap_or_default().as_bytes(),
         findings.iter_mut().map(|finding| (&*finding.subject, &mut finding.line)),
     );
     findings

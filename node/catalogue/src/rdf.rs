@@ -11,6 +11,7 @@
 use core::fmt;
 
 mod builder;
+pub(crate) mod decode;
 mod graph;
 mod guard;
 pub(crate) mod iri;

@@ -407,9 +407,6 @@ fn broken_and_hostile_files_are_explained() {
         ("truncated.rdf", "line 7: the file ends before its elements are closed"),
         ("truncated.ttl", "line 3: "),
         ("cut.jsonld", "line "),
-        ("utf-16.rdf", "the file is UTF-16, but UTF-8 text is expected"),
-        ("utf-16-without-mark.rdf", "the file is UTF-16, but UTF-8 text is expected"),
-        ("latin-1.rdf", "line 4: the file is not UTF-8"),
         ("unescaped.rdf", "line 4: "),
         ("nul.ttl", "line 2: "),
         ("unknown-prefix.ttl", "line 1: The prefix dcat: has not been declared"),
@@ -421,6 +418,14 @@ fn broken_and_hostile_files_are_explained() {
         let error = import(&fixture(name), Format::from_file_name(name)).unwrap_err();
         assert!(error.to_string().starts_with(start), "{name}: {error}");
         assert!(!error.hint().is_empty(), "{name}");
+    }
+}
+
+#[test]
+fn files_in_other_encodings_are_read() {
+    for name in ["utf-16.rdf", "utf-16-without-mark.rdf", "latin-1.rdf"] {
+        let imported = import(&fixture(name), Format::from_file_name(name)).unwrap();
+        assert_eq!(imported.entries.len(), 1, "{name}");
     }
 }
 

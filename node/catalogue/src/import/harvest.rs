@@ -100,7 +100,8 @@ pub(crate) fn harvest_annotated(
     let mut session = Session::new(fetch);
     let Some(whole) = whole(&mut session, address, options, known)? else { return Ok(None) };
     let import = |error| HarvestError::Import { address: address.to_owned(), error };
-    let (imported, annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
+    let (imported, mut annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
+    annotations.extend(session.guessed.take());
     let harvest = Harvest {
         imported,
         validators: whole.validators,
@@ -238,11 +239,13 @@ struct Session<'a> {
     bytes: u64,
     /// What had to be replaced in answers that are no catalogue by themselves.
     remarks: Vec<Remark>,
+    /// The warning about the first response whose encoding was guessed.
+    guessed: Option<rdf::Notice>,
 }
 
 impl<'a> Session<'a> {
     fn new(fetch: &'a dyn Fetch) -> Self {
-        Self { fetch, documents: 0, bytes: 0, remarks: Vec::new() }
+        Self { fetch, documents: 0, bytes: 0, remarks: Vec::new(), guessed: None }
     }
 
     /// Asks for a document; `None` if what is known of it is still so.
@@ -259,8 +262,11 @@ impl<'a> Session<'a> {
         let request = Request { address, accept, bytes_max: FILE_BYTES_MAX, known };
         let (answer, links) = self.fetch.get_with_links(&request)?;
         match answer {
-            Answer::Found(document) => {
+            Answer::Found(mut document) => {
                 self.bytes = self.bytes.saturating_add(super::count(document.body.len()));
+                let guessed =
+                    rdf::decode::to_utf_8(&mut document.body, document.media_type.as_deref());
+                self.guessed = self.guessed.take().or(guessed);
                 Ok(Some(Response { document, links }))
             }
             Answer::NotModified if known.is_some() => Ok(None),

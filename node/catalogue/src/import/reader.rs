@@ -10,6 +10,7 @@ use dela_protocol::api::NotCarried;
 use super::form::Form;
 use super::split::Entities;
 use super::{ImportError, ImportOptions};
+use crate::rdf::decode::{Decoded, decode};
 use crate::rdf::{self, FALLBACK_BASE, Format, Graph, NamedGraphs, Noticed, ParseError, Remark};
 
 pub(super) mod ckan;
@@ -40,11 +41,20 @@ impl Page {
     }
 }
 
-/// Reads a document.
+/// Reads a document in any encoding.
+pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
+    let Decoded { text, notice } = decode(bytes, None)?;
+    let mut page = text_page(&text, options)?;
+    page.graph.annotations.extend(notice);
+    Ok(page)
+}
+
+/// Reads a decoded document.
 ///
 /// A format of RDF is only a guess, by a name or by what a server says: what cannot be
 /// read so is read as what it looks like.
-pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
+fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
+    let bytes = text.as_bytes();
     let base = options.base.as_deref();
     let looks = Format::sniff(bytes);
     let format = match options.format {

@@ -31,6 +31,12 @@ impl Annotations {
     }
 }
 
+impl Extend<Notice> for Annotations {
+    fn extend<T: IntoIterator<Item = Notice>>(&mut self, notices: T) {
+        self.notices.extend(notices.into_iter().take(super::FINDINGS_MAX - self.notices.len()));
+    }
+}
+
 /// An RDF graph. Blank nodes are numbered in the order they came.
 #[derive(Debug, Clone, Default)]
 pub struct Graph {

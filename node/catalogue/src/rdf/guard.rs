@@ -8,9 +8,7 @@
 use core::ops::Range;
 use std::borrow::Cow;
 
-use super::{
-    FILE_BYTES_MAX, FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Noticed, ParseError, Remark,
-};
+use super::{FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Noticed, ParseError, Remark, decode};
 
 mod escapes;
 mod geodata;
@@ -20,18 +18,6 @@ mod xml;
 /// The deepest nesting of JSON: real catalogues have ten levels, and a parser
 /// that recurses must not run out of stack.
 const JSON_DEPTH_MAX: usize = 128;
-
-/// The encodings and containers that are recognised by how they begin.
-const NOT_TEXT: [(&[u8], &str); 8] = [
-    (b"\xFF\xFE", "UTF-16"),
-    (b"\xFE\xFF", "UTF-16"),
-    (b"<\0", "UTF-16"),
-    (b"\0<", "UTF-16"),
-    (b"{\0", "UTF-16"),
-    (b"\x1F\x8B", "gzip"),
-    (b"PK\x03\x04", "zip"),
-    (b"%PDF", "PDF"),
-];
 
 /// A text that a parser may see.
 #[derive(Debug)]
@@ -56,7 +42,7 @@ pub(super) fn check<'a>(
     let text = readable(bytes)?;
     let as_it_is = Checked { text: Cow::Borrowed(text), remarks: Vec::new(), open_elements: 0 };
     match (format, looks_like(text)) {
-        (Format::RdfXml, Some(Format::RdfXml)) => rdf_xml(xml_lines(text), base),
+        (Format::RdfXml, Some(Format::RdfXml)) => rdf_xml(declaring_utf_8(xml_lines(text)), base),
         (Format::JsonLd, Some(Format::JsonLd)) => {
             let checked = json_text(bytes)?;
             json_ld(&checked.text)?;
@@ -126,6 +112,16 @@ fn xml_lines(text: &str) -> Cow<'_, str> {
     Cow::Owned(ended)
 }
 
+/// Makes the XML declaration name UTF-8, which the text is by now. The parser accepts no other.
+fn declaring_utf_8(mut text: Cow<'_, str>) -> Cow<'_, str> {
+    if let Some(place) = decode::declared_encoding(text.as_bytes())
+        && text.get(place.clone()).is_some_and(|name| !name.eq_ignore_ascii_case("utf-8"))
+    {
+        text.to_mut().replace_range(place, "UTF-8");
+    }
+    text
+}
+
 impl Checked<'_> {
     /// Refuses XML that ends before its elements do, once a parser has found nothing
     /// else wrong: the RDF/XML parser takes the end of the file for the end of the
@@ -144,13 +140,6 @@ impl Checked<'_> {
 
 /// Checks that a file is a text of some kind, and no web page.
 fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
-    if bytes.len() > FILE_BYTES_MAX {
-        return Err(ParseError::new(
-            None,
-            format!("the file has {} bytes, more than the limit of {FILE_BYTES_MAX}", bytes.len()),
-            "split the catalogue into several files, or remove content that is not needed",
-        ));
-    }
     let text = text(bytes)?;
     if is_html(text) {
         return Err(ParseError::new(
@@ -177,7 +166,7 @@ pub(crate) fn is_web_page(bytes: &[u8]) -> bool {
 
 /// Guesses the format from how the file begins.
 pub(super) fn sniff(bytes: &[u8]) -> Format {
-    let text = text(bytes).unwrap_or_default();
+    let text = &*decode::text(bytes, None).unwrap_or_default();
     if let Some(format) = looks_like(text) {
         return format;
     }
@@ -212,23 +201,11 @@ fn opens_graph(text: &str) -> bool {
     })
 }
 
+/// Returns the text of a file that [`decode`] has converted to UTF-8.
 fn text(bytes: &[u8]) -> Result<&str, ParseError> {
-    if let Some((_, kind)) = NOT_TEXT.iter().find(|(magic, _)| bytes.starts_with(magic)) {
-        return Err(ParseError::new(
-            None,
-            format!("the file is {kind}, but UTF-8 text is expected"),
-            match *kind {
-                "UTF-16" => "save it as UTF-8",
-                "PDF" => "use the RDF file instead",
-                _ => "unpack it first",
-            },
-        ));
-    }
-    let bytes = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
-    let text = core::str::from_utf8(bytes).map_err(|error| {
-        let line = line_at(bytes, error.valid_up_to());
-        ParseError::new(Some(line), "the file is not UTF-8", "save it as UTF-8 (without BOM)")
-    })?;
+    let Cow::Borrowed(text) = decode::text(bytes, None)? else {
+        return Err(ParseError::new(None, "the file is not UTF-8", "save it as UTF-8"));
+    };
     if text.trim().is_empty() {
         return Err(ParseError::new(
             None,

@@ -5,6 +5,7 @@ use oxrdfxml::RdfXmlParser;
 use oxttl::{NQuadsParser, NTriplesParser, TriGParser, TurtleParser, TurtleSyntaxError};
 
 use super::builder::{Builder, NamedGraphs, bad_base};
+use super::decode::{Decoded, decode};
 use super::graph::Graph;
 use super::{Format, ParseError, guard, iri};
 
@@ -24,8 +25,10 @@ pub(crate) fn parse_named(
     format: Format,
     base: Option<&str>,
 ) -> Result<NamedGraphs, ParseError> {
-    let mut checked = guard::check(bytes, format, base)?;
+    let Decoded { text, notice } = decode(bytes, None)?;
+    let mut checked = guard::check(text.as_bytes(), format, base)?;
     let mut builder = Builder::of_file(base)?;
+    builder.annotations.extend(notice);
     checked.remarks.drain(..).for_each(|remark| builder.report(remark));
     fill(&mut builder, &checked.text, format)?;
     checked.demand_whole()?;

@@ -1,0 +1,328 @@
+//! Decodes a file or a response to text.
+//!
+//! The first of these decides the encoding: a byte order mark, the zero bytes of UTF-16, valid
+//! UTF-8, the response's charset, and the XML declaration. Valid UTF-8 comes before the labels
+//! because editors and servers often leave a false one, while text in another encoding is almost
+//! never valid UTF-8. Other text is read as Windows-1252 with a warning, if it looks like it.
+//!
+//! Invariants: the text has the lines of the file, no byte is dropped or replaced, and decoding
+//! the result again does not change it.
+
+use core::ops::Range;
+use std::borrow::Cow;
+
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+
+use super::guard::line_at;
+use super::{FILE_BYTES_MAX, Notice, NoticeKind, ParseError};
+use crate::language::words;
+
+const GUESSED: NoticeKind = NoticeKind {
+    rule: "encoding-guessed",
+    message: words(
+        "texten är inte UTF-8 och anger ingen annan teckenkodning, så den lästes som Windows-1252",
+        "the text is not UTF-8 and declares no other encoding, so it was read as Windows-1252",
+    ),
+    why: words(
+        "Om teckenkodningen är en annan blir bokstäver som å, ä och ö fel.",
+        "If the encoding is another one, letters such as å, ä and ö are wrong.",
+    ),
+    remedy: words(
+        "Kontrollera det citerade ordet. Spara filen som UTF-8, eller låt servern ange charset.",
+        "Check the quoted word. Save the file as UTF-8, or have the server send its charset.",
+    ),
+};
+
+const HINT_UTF_8: &str = "save the file as UTF-8; for a URL, ask the server's operator to send \
+                          UTF-8 or the right charset in Content-Type";
+const HINT_UNPACK: &str = "unpack it first, or use the URL of the unpacked file";
+
+/// Binary formats, by their first bytes.
+const NOT_TEXT: [(&[u8], &str, &str); 4] = [
+    (b"\x1F\x8B", "gzip", HINT_UNPACK),
+    (b"PK\x03\x04", "zip", HINT_UNPACK),
+    (b"7z\xBC\xAF", "7z", HINT_UNPACK),
+    (b"%PDF", "PDF", "use the catalogue file instead"),
+];
+
+/// How far the end of an XML declaration is looked for. The longest has some 70 bytes.
+const DECLARATION_BYTES_MAX: usize = 256;
+
+/// A decoded document.
+#[derive(Debug)]
+pub(crate) struct Decoded<'a> {
+    /// The text, without a byte order mark. Its XML declaration may name another encoding.
+    pub(crate) text: Cow<'a, str>,
+    /// The warning that the encoding was guessed.
+    pub(crate) notice: Option<Notice>,
+}
+
+/// Decodes a document. `media_type` is the response's `Content-Type`, with its parameters.
+pub(crate) fn text<'a>(
+    bytes: &'a [u8],
+    media_type: Option<&str>,
+) -> Result<Cow<'a, str>, ParseError> {
+    Ok(decode(bytes, media_type)?.text)
+}
+
+/// Does the same as [`text`], and also returns the warning about a guessed encoding.
+pub(crate) fn decode<'a>(
+    bytes: &'a [u8],
+    media_type: Option<&str>,
+) -> Result<Decoded<'a>, ParseError> {
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err(ParseError::new(
+            None,
+            format!("the file has {} bytes, more than the limit of {FILE_BYTES_MAX}", bytes.len()),
+            "split the catalogue into several files, or remove content that is not needed",
+        ));
+    }
+    if let Some((_, kind, hint)) = NOT_TEXT.iter().find(|(magic, ..)| bytes.starts_with(magic)) {
+        let message = format!("the file is {kind}, but text is expected");
+        return Err(ParseError::new(None, message, *hint));
+    }
+    let certain = |text| Decoded { text, notice: None };
+    if let Some(text) = wide(bytes) {
+        return Ok(certain(Cow::Owned(text?)));
+    }
+    let mut bytes = bytes;
+    while let Some(rest) = bytes.strip_prefix(b"\xEF\xBB\xBF") {
+        bytes = rest;
+    }
+    let error = match core::str::from_utf8(bytes) {
+        Ok(text) => return Ok(certain(Cow::Borrowed(text))),
+        Err(error) => error,
+    };
+    let line = line_at(bytes, error.valid_up_to());
+    if bytes.contains(&0) {
+        let hint = "use a catalogue file, such as RDF/XML, Turtle or data.json";
+        return Err(ParseError::new(None, "the file is binary data, but text is expected", hint));
+    }
+    if let Some(encoding) = labelled(bytes, media_type, line)? {
+        let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
+        return text.map(certain).ok_or_else(|| {
+            let message = format!("the text is not valid {}, which it declares", encoding.name());
+            ParseError::new(None, message, HINT_UTF_8)
+        });
+    }
+    if error.error_len().is_none() {
+        return Err(truncated(line));
+    }
+    guess(bytes, error.valid_up_to(), line)
+}
+
+/// Converts the body of a response to UTF-8, and returns the warning about a guessed encoding. A
+/// body that is not text is left for its reader to accept or refuse.
+pub(crate) fn to_utf_8(body: &mut Vec<u8>, media_type: Option<&str>) -> Option<Notice> {
+    let Ok(Decoded { text: Cow::Owned(text), notice }) = decode(body, media_type) else {
+        return None;
+    };
+    *body = text.into_bytes();
+    notice
+}
+
+fn truncated(line: u64) -> ParseError {
+    let hint = "the file is truncated: fetch it again";
+    ParseError::new(Some(line), "the file ends in the middle of a character", hint)
+}
+
+/// Decodes UTF-16 and UTF-32. Every catalogue format begins with an ASCII character, so its zero
+/// bytes show the encoding if there is no byte order mark.
+fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
+    let (width, is_little_endian) = match bytes {
+        [0xFF, 0xFE, 0, 0, ..] | [1..=0x7F, 0, 0, 0, ..] => (4, true),
+        [0, 0, 0xFE, 0xFF, ..] | [0, 0, 0, 1..=0x7F, ..] => (4, false),
+        [0xFF, 0xFE, ..] | [1..=0x7F, 0, ..] => (2, true),
+        [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] => (2, false),
+        _ => return None,
+    };
+    let push = |unit: u32, byte: &u8| (unit << 8) | u32::from(*byte);
+    let units = bytes.chunks_exact(width).map(|unit| {
+        if is_little_endian { unit.iter().rfold(0, push) } else { unit.iter().fold(0, push) }
+    });
+    let mut text = String::with_capacity(bytes.len() / width);
+    let mut add = |character: Option<char>| {
+        let character = character.filter(|character| *character != '\0');
+        text.extend(character.filter(|character| *character != '\u{FEFF}' || !text.is_empty()));
+        character.is_some()
+    };
+    let is_valid = if width == 2 {
+        let units = units.filter_map(|unit| u16::try_from(unit).ok());
+        char::decode_utf16(units).map(Result::ok).all(&mut add)
+    } else {
+        units.map(char::from_u32).all(&mut add)
+    };
+    let line = line_at(text.as_bytes(), text.len());
+    Some(if !is_valid {
+        let message = format!("the file begins as UTF-{}, but this line is not", width * 8);
+        Err(ParseError::new(Some(line), message, "export the file again, as UTF-8"))
+    } else if bytes.len().is_multiple_of(width) {
+        Ok(text)
+    } else {
+        Err(truncated(line))
+    })
+}
+
+/// Returns the encoding that the response or the XML declaration names, for bytes that are not
+/// Unicode. A label that names Unicode is false, and counts as none.
+fn labelled(
+    bytes: &[u8],
+    media_type: Option<&str>,
+    line: u64,
+) -> Result<Option<&'static Encoding>, ParseError> {
+    let declared = declared_encoding(bytes).and_then(|place| bytes.get(place));
+    let mut labels = [media_type.and_then(charset).map(str::as_bytes), declared];
+    // Servers add ISO-8859-1 by default, so a declaration in the file is more reliable.
+    if matches!(labels, [Some(sent), _] if Encoding::for_label(sent) == Some(WINDOWS_1252)) {
+        labels.reverse();
+    }
+    let known = labels.iter().flatten().filter_map(|label| Encoding::for_label(label));
+    let legacy = known.into_iter().find(|encoding| encoding.output_encoding() != UTF_8);
+    match declared {
+        Some(label) if legacy.is_none() && Encoding::for_label(label).is_none() => {
+            let label = String::from_utf8_lossy(label);
+            let message = format!("the file declares the encoding {label}, which is not supported");
+            Err(ParseError::new(Some(line), message, HINT_UTF_8))
+        }
+        _ => Ok(legacy),
+    }
+}
+
+/// Returns the `charset` parameter of a media type.
+fn charset(media_type: &str) -> Option<&str> {
+    let mut parameters = media_type.split(';').filter_map(|part| part.split_once('='));
+    let (_, value) = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))?;
+    Some(value.trim().trim_matches(['"', '\'']))
+}
+
+/// Finds the name of the encoding in an XML declaration.
+pub(super) fn declared_encoding(bytes: &[u8]) -> Option<Range<usize>> {
+    let head = bytes.trim_ascii_start();
+    let offset = bytes.len() - head.len();
+    head.strip_prefix(b"<?xml")?;
+    let head = head.get(..head.iter().take(DECLARATION_BYTES_MAX).position(|b| *b == b'>')?)?;
+    let quote_after = |from: usize| {
+        Some(from + head.get(from..)?.iter().position(|byte| matches!(byte, b'"' | b'\''))?)
+    };
+    let start = quote_after(head.windows(8).position(|window| window == b"encoding")?)? + 1;
+    Some(offset + start..offset + quote_after(start)?)
+}
+
+/// Reads text without a true label as Windows-1252, the default of Windows in western Europe.
+/// `first` is the offset of the first byte that is not UTF-8.
+fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseError> {
+    /// Enough of a word to recognise it.
+    const AROUND_BYTES_MAX: usize = 24;
+    let is_word = |byte: &&u8| byte.is_ascii_alphabetic() || !byte.is_ascii();
+    let (before, after) = bytes.split_at_checked(first).unwrap_or_default();
+    let start = first - before.iter().rev().take(AROUND_BYTES_MAX).take_while(is_word).count();
+    let end = first + after.iter().take(AROUND_BYTES_MAX).take_while(is_word).count();
+    let word = bytes.get(start..end).unwrap_or_default();
+    let refuse = |problem: &str, hint: &str| {
+        let message = format!("{problem}: {}", String::from_utf8_lossy(word));
+        Err(ParseError::new(Some(line), message, hint))
+    };
+    let (mut valid, mut invalid) = (0, 0);
+    for chunk in bytes.utf8_chunks() {
+        valid += chunk.valid().chars().filter(|character| !character.is_ascii()).count();
+        invalid += chunk.invalid().len();
+    }
+    // A few pairs in Windows-1252, such as `Å”`, are valid UTF-8 by accident.
+    if valid > invalid / 20 {
+        let hint = "retype the characters on this line, and save the file as UTF-8";
+        return refuse("the file mixes UTF-8 with another encoding", hint);
+    }
+    // DOS and old Mac encodings have their letters where Windows-1252 has symbols. Its
+    // apostrophe, ellipsis and dashes do occur between letters.
+    let is_misplaced = |window: &&[u8]| {
+        matches!(window, [left, 0x80..=0x84 | 0x86..=0x91 | 0x93..=0x95 | 0x98..=0x9F, right]
+            if left.is_ascii_alphabetic() && right.is_ascii_alphabetic())
+    };
+    let letters = bytes.iter().filter(|byte| **byte >= 0xC0).count();
+    if bytes.windows(3).filter(is_misplaced).count() > letters {
+        return refuse("the file is neither UTF-8 nor Windows-1252", HINT_UTF_8);
+    }
+    let word = WINDOWS_1252.decode_without_bom_handling(word).0;
+    Ok(Decoded {
+        text: WINDOWS_1252.decode_without_bom_handling(bytes).0,
+        notice: Some(Notice::new(&GUESSED, "").with(word).at_line(line)),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TEXT: &str = "<a>\nSjöar i Åby – på is</a>";
+
+    fn windows(text: &str) -> Vec<u8> {
+        WINDOWS_1252.encode(text).0.into_owned()
+    }
+
+    fn declaring(label: &str) -> String {
+        format!("<?xml version='1.0' encoding='{label}'?>{TEXT}")
+    }
+
+    #[test]
+    fn unicode_is_recognised_with_and_without_a_mark() {
+        let plain = format!("{}😀", declaring("ISO-8859-1"));
+        for marked in [plain.clone(), format!("\u{FEFF}{plain}")] {
+            let encoded: [Vec<u8>; 5] = [
+                marked.clone().into_bytes(),
+                marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+                marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+                marked.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
+                marked.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
+            ];
+            for bytes in encoded {
+                let decoded = decode(&bytes, Some("text/xml; charset=iso-8859-1")).unwrap();
+                assert_eq!((&*decoded.text, decoded.notice), (&*plain, None));
+            }
+        }
+    }
+
+    #[test]
+    fn a_true_label_is_followed_without_a_warning() {
+        let cases = [
+            (declaring("ISO-8859-1"), None),
+            (declaring("windows-1252"), Some("text/xml; charset=utf-8")),
+            (declaring("UTF-8"), Some("text/xml;CHARSET=\"Latin1\"")),
+            (TEXT.to_owned(), Some("application/json; v=1; charset=ISO-8859-1")),
+        ];
+        for (expected, media_type) in cases {
+            let bytes = windows(&expected);
+            let decoded = decode(&bytes, media_type).unwrap();
+            assert_eq!((&*decoded.text, decoded.notice), (&*expected, None));
+        }
+        let euro = b"<?xml version=\"1.0\" encoding=\"ISO-8859-15\"?><a>5 \xA4</a>";
+        assert!(text(euro, Some("text/xml; charset=ISO-8859-1")).unwrap().contains("5 €"));
+    }
+
+    #[test]
+    fn unlabelled_windows_text_is_read_with_a_warning() {
+        for expected in [TEXT.to_owned(), declaring("UTF-8"), declaring("utf-16")] {
+            let bytes = windows(&expected);
+            let Decoded { text, notice } = decode(&bytes, None).unwrap();
+            let notice = notice.unwrap();
+            assert_eq!((&*text, &*notice.detail, notice.line), (&*expected, "Sjöar", Some(2)));
+        }
+    }
+
+    #[test]
+    fn other_bytes_are_refused_with_the_cause() {
+        let cases: [(&[u8], &str); 8] = [
+            (b"<a>\nSj\x94ar p\x86 is</a>", "line 2: the file is neither UTF-8 nor Windows-1252"),
+            (b"<a>\xC3\xA5\n\xE5r</a>", "line 2: the file mixes UTF-8 with another encoding"),
+            (b"<a>\n\xC3", "line 2: the file ends in the middle of a character"),
+            (b"\xFF\xFE<\0a", "line 1: the file ends in the middle of a character"),
+            (b"\xFF\xFE<\0\n\0\0\xD8a\0", "line 2: the file begins as UTF-16"),
+            (b"<?xml encoding='cp850'?>\x86", "line 1: the file declares the encoding cp850"),
+            (b"\x89PNG\r\n\x1A\n\0\0", "the file is binary data"),
+            (b"\x1F\x8B\x08", "the file is gzip"),
+        ];
+        for (bytes, expected) in cases {
+            let error = text(bytes, None).unwrap_err().to_string();
+            assert!(error.starts_with(expected), "{error}");
+        }
+    }
+}
