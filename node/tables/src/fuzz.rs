@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use flate2::Crc;
 
+use crate::pxweb::{self, Identity, Plan, ServerLimits};
 use crate::schema::TableSchema;
 use crate::{
     Csv, Hint, Query, Table, Unreadable, check_privacy, exchange, read, read_with, write_csv,
@@ -24,6 +25,7 @@ pub const TARGETS: &[Target] = &[
     ("table_packed", table_packed),
     ("table_parquet", table_parquet),
     ("table_px", table_px),
+    ("table_pxweb", table_pxweb),
     ("table_schema", table_schema),
     ("table_shape", table_shape),
     ("table_text", table_text),
@@ -49,6 +51,36 @@ pub fn table_json(data: &[u8]) {
 /// A PC-Axis file, without its first keyword.
 pub fn table_px(data: &[u8]) {
     check_file(&[b"CHARSET=\"ANSI\";\n", data].concat(), "a.px");
+}
+
+/// The responses of a PxWeb server: some JSON, and the PC-Axis response to a query.
+pub fn table_pxweb(data: &[u8]) {
+    let mut parts = parts(data);
+    let (json, answer) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let limits = ServerLimits::parse(json);
+    assert!(limits.cells_max() != Some(0), "a limit of zero is not unknown");
+    std::hint::black_box((limits.interval(), Identity::new(answer, "", &[]).compare("A", json)));
+    let leads = Identity::new(answer, "", &pxweb::search_hits(json)).leads();
+    let is_safe = |text: &String| !text.contains(['/', '?', '#', '&', '%', '"']);
+    assert!(leads.ids.iter().chain(&leads.queries).all(is_safe), "a lead can change a URL");
+
+    let queries = pxweb::counting_queries(json);
+    let counts: Vec<_> =
+        (0..queries.len()).map(|at| pxweb::count_values(json, at, answer)).collect();
+    for cells_max in [1, 4, u64::MAX] {
+        let Some(plan) = Plan::with_counts(json, cells_max, &counts) else {
+            return assert!(!pxweb::is_description(json), "a description gives no query");
+        };
+        for query in queries.iter().chain([&plan.question()]) {
+            assert!(
+                serde_json::from_str::<serde_json::Value>(query).is_ok(),
+                "a query is not JSON"
+            );
+        }
+        if let Some(file) = plan.file(answer, "https://a.example/en/a.px") {
+            check_tables(&file, "a.px", &read(&file, Hint::default()));
+        }
+    }
 }
 
 /// A Parquet file.

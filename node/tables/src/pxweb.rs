@@ -6,16 +6,24 @@
 //! is recorded as a note in the file, so that users can see that the table is partial and which
 //! codes to query for the rest.
 //!
+//! Version 1 omits the values of a large variable from its description. [`counting_queries`] counts
+//! them first. [`Identity`] recognises a table in version 2 after version 1 has closed.
+//!
 //! Invariants: the same table gives the same query, and the same data gives the same bytes,
 //! whenever it is fetched. A partial table is always marked as such.
 
-use std::collections::BTreeMap;
+mod config;
+mod description;
+mod identity;
+mod response;
 
-use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::limits::COLUMNS_MAX;
-use crate::read::{px, text};
+pub use self::config::ServerLimits;
+pub use self::description::is_description;
+use self::description::{Description, Variable, Version};
+pub use self::identity::{Identity, Leads, Likeness, search_hits};
+use self::response::{Response, ReturnedVariable, noted, without};
 
 /// The longest description of a table: one with a hundred thousand products has 3 MB. Reading
 /// it takes at most nine times as much memory, for a list of empty texts.
@@ -25,92 +33,9 @@ pub const METADATA_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// many values some millions.
 pub const ANSWER_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// What a server says of a table, in version 1 of the API.
-#[derive(Deserialize)]
-struct Metadata {
-    variables: Vec<Variable>,
-}
-
-/// What it says in version 2: a JSON-stat dataset without numbers.
-#[derive(Deserialize)]
-struct Dataset {
-    /// The codes of its variables, in their order.
-    id: Vec<String>,
-    dimension: BTreeMap<String, Dimension>,
-    #[serde(default)]
-    role: Roles,
-}
-
-#[derive(Default, Deserialize)]
-struct Roles {
-    #[serde(default)]
-    time: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Dimension {
-    label: Option<String>,
-    category: Category,
-}
-
-#[derive(Deserialize)]
-struct Category {
-    index: Option<Places>,
-    #[serde(default)]
-    label: BTreeMap<String, String>,
-}
-
-/// Codes in their order, or with their places in it.
-#[derive(Deserialize)]
-#[serde(untagged)]
-enum Places {
-    Listed(Vec<String>),
-    Numbered(BTreeMap<String, u64>),
-}
-
-impl Dataset {
-    fn variables(self) -> Option<Vec<Variable>> {
-        let Self { id, mut dimension, role } = self;
-        let variable = |code: String| {
-            let Dimension { label, category } = dimension.remove(&code)?;
-            let Category { index, label: mut names } = category;
-            let values = match index {
-                Some(Places::Listed(codes)) => codes,
-                Some(Places::Numbered(places)) => {
-                    let mut codes: Vec<_> = places.into_iter().collect();
-                    codes.sort_by_key(|(_, place)| *place);
-                    codes.into_iter().map(|(code, _)| code).collect()
-                }
-                // With one value there need not be an order.
-                None => names.keys().cloned().collect(),
-            };
-            let name = |value: &String| names.remove(value).unwrap_or_else(|| value.clone());
-            let names = values.iter().map(name).collect();
-            Some(Variable {
-                text: label.unwrap_or_else(|| code.clone()),
-                names,
-                values: Some(values),
-                time: role.time.contains(&code),
-                code,
-            })
-        };
-        id.into_iter().map(variable).collect()
-    }
-}
-
-/// What it says of a variable, as far as it is needed.
-#[derive(Deserialize)]
-struct Variable {
-    code: String,
-    text: String,
-    /// Nothing, where there are more than the server lists.
-    values: Option<Vec<String>>,
-    /// What these are called.
-    #[serde(default, rename = "valueTexts")]
-    names: Vec<String>,
-    #[serde(default)]
-    time: bool,
-}
+/// The maximum number of variables whose values are counted, at one request each. Two such
+/// variables already make a million cells.
+const COUNTED_MAX: usize = 4;
 
 /// Which numbers of a table to ask for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -119,18 +44,13 @@ pub struct Plan {
     version: Version,
 }
 
-/// Which API a server has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Version {
-    One,
-    Two,
-}
-
 /// What is asked for of a variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Chosen {
     name: String,
+    /// Empty if the server does not list them.
     values: Vec<String>,
+    is_time: bool,
     extent: Extent,
 }
 
@@ -141,36 +61,75 @@ pub struct Extent {
     pub code: String,
     /// How many of its values the table has.
     pub taken: usize,
-    /// How many there are.
+    /// How many there are, or [`UNCOUNTED`](Self::UNCOUNTED).
     pub of: usize,
     /// The first and the last period, where it is the time.
     pub periods: Option<(String, String)>,
 }
 
+/// Returns a query for each variable whose values a description omits. It selects all values of
+/// that variable and one of each other. [`count_values`] reads the response.
+pub fn counting_queries(metadata: &[u8]) -> Vec<String> {
+    let Some(description) = Description::parse(metadata) else { return Vec::new() };
+    let query = |counted: &Variable| {
+        query_1(description.variables.iter().map(|one| {
+            let selection = match one.values.as_deref().and_then(<[String]>::first) {
+                _ if core::ptr::eq(one, counted) => json!({ "filter": "all", "values": ["*"] }),
+                Some(first) => json!({ "filter": "item", "values": [first] }),
+                None => json!({ "filter": "top", "values": ["1"] }),
+            };
+            (one.code.as_str(), selection)
+        }))
+    };
+    description.unlisted().take(COUNTED_MAX).map(query).collect()
+}
+
+/// Returns the number of values in the response to one of the [`counting_queries`].
+pub fn count_values(metadata: &[u8], query: usize, answer: &[u8]) -> Option<usize> {
+    let Description { variables, .. } = Description::parse(metadata)?;
+    let wanted: Vec<_> = variables.iter().map(|one| (&*one.code, &*one.text)).collect();
+    let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
+    let returned = Response::parse(answer, &names, "")?.variables(&wanted);
+    let (_, counted) =
+        variables.iter().zip(returned).filter(|(one, _)| one.values.is_none()).nth(query)?;
+    Some(counted?.values.len()).filter(|count| *count > 0)
+}
+
+fn query_1<'a>(selections: impl Iterator<Item = (&'a str, Value)>) -> String {
+    let part = |(code, selection)| json!({ "code": code, "selection": selection });
+    let query: Vec<_> = selections.map(part).collect();
+    json!({ "query": query, "response": { "format": "px" } }).to_string()
+}
+
 impl Plan {
-    /// Reads what a server says of a table, and chooses at most so many numbers of it.
-    /// Returns nothing where that is no table of which all values are listed.
+    /// Parses a table's description and selects at most `cells_max` cells. Returns `None` if it
+    /// describes no table, or omits the values of a variable.
     pub fn new(metadata: &[u8], cells_max: u64) -> Option<Self> {
-        let (mut variables, version) = match serde_json::from_slice(metadata) {
-            Ok(Metadata { variables }) => (variables, Version::One),
-            Err(_) => {
-                (serde_json::from_slice::<Dataset>(metadata).ok()?.variables()?, Version::Two)
-            }
+        let description = Description::parse(metadata)?;
+        let is_listed = description.unlisted().next().is_none();
+        is_listed.then(|| Self::select(description, cells_max, &[]))
+    }
+
+    /// Like [`new`](Self::new), but accepts omitted values. `counts` has the results of the
+    /// [`counting_queries`], with `None` for a variable that was too large to count.
+    pub fn with_counts(metadata: &[u8], cells_max: u64, counts: &[Option<usize>]) -> Option<Self> {
+        Some(Self::select(Description::parse(metadata)?, cells_max, counts))
+    }
+
+    fn select(description: Description, cells_max: u64, counts: &[Option<usize>]) -> Self {
+        let Description { version, variables } = description;
+        let mut counts = counts.iter().copied();
+        let size = |variable: &Variable| match &variable.values {
+            Some(values) => values.len(),
+            None => counts.next().flatten().map_or(Extent::UNCOUNTED, |count| count.max(1)),
         };
-        let said = variables.iter().position(|variable| variable.time);
-        // Servers that were fed with files by hand often do not say which it is.
-        let time = said.or_else(|| variables.iter().rposition(Variable::has_periods));
-        for (place, variable) in variables.iter_mut().enumerate() {
-            variable.time = time == Some(place);
-        }
-        let counts: Option<Vec<usize>> =
-            variables.iter().map(|variable| Some(variable.values.as_ref()?.len())).collect();
-        let counts = counts.filter(|counts| {
-            (1..COLUMNS_MAX).contains(&counts.len()) && counts.iter().all(|count| *count > 0)
-        })?;
-        let taken = fitting(&counts, time, cells_max);
-        let chosen = variables.into_iter().zip(taken).map(|(variable, taken)| variable.cut(taken));
-        Some(Self { chosen: chosen.collect(), version })
+        let sizes: Vec<usize> = variables.iter().map(size).collect();
+        let time = variables.iter().position(|variable| variable.time);
+        // The server reads the number of values to take as a 32-bit integer.
+        let taken = fitting(&sizes, time, cells_max.min(i32::MAX.unsigned_abs().into()));
+        let chosen = variables.into_iter().zip(taken.into_iter().zip(sizes));
+        let chosen = chosen.map(|(variable, (taken, of))| Chosen::new(variable, taken, of));
+        Self { chosen: chosen.collect(), version }
     }
 
     /// Returns whether a part is asked for, and not all.
@@ -189,38 +148,38 @@ impl Plan {
             let selection: Vec<_> = self.chosen.iter().map(selection).collect();
             return json!({ "selection": selection }).to_string();
         }
-        let query: Vec<_> = self
-            .chosen
-            .iter()
-            .map(|one| {
-                let selection = if one.extent.is_part() {
-                    json!({ "filter": "item", "values": one.values })
-                } else {
-                    json!({ "filter": "all", "values": ["*"] })
-                };
-                json!({ "code": one.extent.code, "selection": selection })
-            })
-            .collect();
-        json!({ "query": query, "response": { "format": "px" } }).to_string()
+        query_1(self.chosen.iter().map(|one| {
+            let selection = if !one.extent.is_part() {
+                json!({ "filter": "all", "values": ["*"] })
+            } else if one.values.is_empty() {
+                // This takes the newest values of a time variable, and the first of any other.
+                json!({ "filter": "top", "values": [one.extent.taken.to_string()] })
+            } else {
+                json!({ "filter": "item", "values": one.values })
+            };
+            (one.extent.code.as_str(), selection)
+        }))
     }
 
-    /// Makes a file of the answer: in UTF-8, with notes on what was taken, and without the
-    /// moment at which the server wrote it, or it would be another each time. Returns nothing
-    /// where the answer is no table.
+    /// Converts the response to a file: in UTF-8 and the requested language, with notes on the
+    /// selection, and without its creation time, which would make every download differ. Returns
+    /// `None` if the response is not a table.
     pub fn file(&self, answer: &[u8], address: &str) -> Option<Vec<u8>> {
-        let text = text::decode(answer)?.text;
-        if !px::is_px(&text) {
-            return None;
-        }
-        let (head, data) = text.split_at(text.find("\nDATA=")? + 1);
-        let is_swedish = head.contains("LANGUAGE=\"sv\"");
-        let mut head = without(head, "CREATION-DATE=");
+        let wanted: Vec<_> =
+            self.chosen.iter().map(|one| (&*one.extent.code, &*one.name)).collect();
+        let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
+        let response = Response::parse(answer, &names, address)?;
+        let is_swedish = response.head.contains("LANGUAGE=\"sv\"");
+        let mut head = without(&response.head, "CREATION-DATE=");
         head = without(&head, "CODEPAGE=").replacen(';', ";\nCODEPAGE=\"utf-8\";", 1);
-        for one in &self.chosen {
-            let about = format!("NOTEX(\"{}\")=\"", one.name.replace('"', "'"));
-            head = noted(&head, &about, &one.extent.describe(is_swedish));
+        let mut is_part = false;
+        for (one, returned) in self.chosen.iter().zip(response.variables(&wanted)) {
+            let extent = one.extent_in(returned.as_ref());
+            let name = returned.map_or_else(|| one.name.replace('"', "'"), |found| found.name);
+            head = noted(&head, &format!("NOTEX(\"{name}\")=\""), &extent.describe(is_swedish));
+            is_part |= extent.is_part();
         }
-        if self.is_part() {
+        if is_part {
             let (part, whole) = if is_swedish {
                 ("Det här är en del av tabellen.", "Hela finns på")
             } else {
@@ -228,42 +187,39 @@ impl Plan {
             };
             head = noted(&head, "NOTEX=\"", &format!("{part} {whole} {address}"));
         }
-        Some([head.as_bytes(), data.as_bytes()].concat())
+        Some([head, response.data].concat().into_bytes())
     }
 }
 
-impl Variable {
-    /// Returns what people call its values: some servers merely number them.
-    fn names(&self) -> &[String] {
-        let values = self.values.as_deref().unwrap_or_default();
-        if self.names.len() == values.len() { &self.names } else { values }
-    }
-
-    /// Returns whether all its values begin with a year.
-    fn has_periods(&self) -> bool {
-        let begins_with_year = |name: &String| {
-            let (year, rest) = name.split_at_checked(4).unwrap_or_default();
-            let is_year = year.parse().is_ok_and(|year: u16| (1700..2200).contains(&year));
-            is_year && !rest.starts_with(|c: char| c.is_ascii_digit())
-        };
-        !self.names().is_empty() && self.names().iter().all(begins_with_year)
-    }
-
-    /// Chooses so many of its values: the newest periods, or the first of others.
-    fn cut(self, taken: usize) -> Chosen {
-        let newest_last = self.time && self.names().first() <= self.names().last();
-        let mut values = self.values.unwrap_or_default();
-        let of = values.len();
+impl Chosen {
+    /// Selects `taken` of a variable's `of` values: the newest periods, or the first of others.
+    fn new(variable: Variable, taken: usize, of: usize) -> Self {
+        let newest_last = variable.time && variable.names().first() <= variable.names().last();
+        let mut values = variable.values.unwrap_or_default();
         if newest_last {
-            values.drain(..of - taken);
+            values.drain(..values.len().saturating_sub(taken));
         }
         values.truncate(taken);
         let ends = values.first().cloned().zip(values.last().cloned());
         let ends =
             ends.map(|(first, last)| if newest_last { (first, last) } else { (last, first) });
-        let periods = ends.filter(|_| self.time);
-        let extent = Extent { code: self.code, taken, of, periods };
-        Chosen { name: self.text, values, extent }
+        let periods = ends.filter(|_| variable.time);
+        let extent = Extent { code: variable.code, taken, of, periods };
+        Self { name: variable.text, values, is_time: variable.time, extent }
+    }
+
+    /// Returns the extent that the response really has, which may differ from the query's.
+    fn extent_in(&self, returned: Option<&ReturnedVariable>) -> Extent {
+        let mut extent = self.extent.clone();
+        let values = returned.map_or(&[][..], |returned| &returned.values);
+        let (Some(first), Some(last)) = (values.first(), values.last()) else { return extent };
+        let is_exhausted = extent.of == Extent::UNCOUNTED && values.len() < extent.taken;
+        if self.is_time && (self.values.is_empty() || values.len() != extent.taken) {
+            extent.periods = Some((first.min(last).clone(), first.max(last).clone()));
+        }
+        extent.taken = values.len();
+        extent.of = if is_exhausted { values.len() } else { extent.of.max(values.len()) };
+        extent
     }
 }
 
@@ -287,7 +243,7 @@ fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> 
     // The most values that every variable may have, found by halves.
     let capped =
         |most: usize| -> Vec<usize> { taken.iter().map(|count| (*count).min(most)).collect() };
-    let (mut fits, mut too_many) = (1, taken.iter().max().map_or(1, |most| most + 1));
+    let (mut fits, mut too_many) = (1, taken.iter().max().map_or(1, |most| most.saturating_add(1)));
     while fits + 1 < too_many {
         let middle = fits + (too_many - fits) / 2;
         if cells(&capped(middle)) <= cells_max {
@@ -300,6 +256,9 @@ fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> 
 }
 
 impl Extent {
+    /// The value of `of` for a variable with more values than the server returns at once.
+    pub const UNCOUNTED: usize = usize::MAX;
+
     /// Returns whether the table lacks some of its values.
     pub const fn is_part(&self) -> bool {
         self.taken < self.of
@@ -307,7 +266,12 @@ impl Extent {
 
     /// Says how much it is: `the newest 5 of 55`.
     pub fn words(&self, is_swedish: bool) -> String {
-        let Self { taken, of, .. } = self;
+        let taken = self.taken;
+        let of = match (self.of, is_swedish) {
+            (Self::UNCOUNTED, true) => format!("fler än {taken}"),
+            (Self::UNCOUNTED, false) => format!("more than {taken}"),
+            (of, _) => of.to_string(),
+        };
         match (self.is_part(), self.periods.is_some(), is_swedish) {
             (false, _, true) => format!("alla {of}"),
             (false, _, false) => format!("all {of}"),
@@ -346,14 +310,22 @@ impl Extent {
         };
         let words: Vec<&str> = words.split(' ').collect();
         let (taken, of) = match words.as_slice() {
-            ["alla" | "all", of] => (*of, *of),
-            ["de" | "the", "senaste" | "newest" | "första" | "first", taken, "av" | "of", of] => {
-                (*taken, *of)
-            }
+            ["alla" | "all", of] => (*of, of.parse().ok()?),
+            [
+                "de" | "the",
+                "senaste" | "newest" | "första" | "first",
+                taken,
+                "av" | "of",
+                of @ ..,
+            ] => match of {
+                [of] => (*taken, of.parse().ok()?),
+                ["fler" | "more", "än" | "than", _] => (*taken, Self::UNCOUNTED),
+                _ => return None,
+            },
             _ => return None,
         };
         let periods = periods.map(|(first, last)| (first.to_owned(), last.to_owned()));
-        let (taken, of) = (taken.parse().ok()?, of.parse().ok()?);
+        let taken = taken.parse().ok()?;
         Some(Self { code: code.to_owned(), taken, of, periods })
     }
 }
@@ -361,22 +333,6 @@ impl Extent {
 fn selection(code: &str, filter: &str, value: &str) -> String {
     let selection = format!(r#"{{"filter": "{filter}", "values": ["{value}"]}}"#);
     format!(r#"{{"code": "{code}", "selection": {selection}}}"#)
-}
-
-/// Removes a keyword with its value, which has no semicolon in it.
-fn without(head: &str, keyword: &str) -> String {
-    let Some((before, rest)) = head.split_once(keyword) else { return head.to_owned() };
-    let after = rest.split_once(';').map_or("", |(_, after)| after);
-    format!("{before}{}", after.trim_start_matches(['\r', '\n']))
-}
-
-/// Puts a note before what is said there already.
-fn noted(head: &str, keyword: &str, note: &str) -> String {
-    let note = note.replace('"', "'");
-    match head.split_once(&format!("\n{keyword}")) {
-        Some((before, after)) => format!("{before}\n{keyword}{note}#{after}"),
-        None => format!("{head}{keyword}{note}\";\n"),
-    }
 }
 
 #[cfg(test)]
@@ -509,6 +465,83 @@ mod tests {
         let notes = format!("{:?}", table.notes());
         assert!(notes.contains("en del av tabellen. Hela finns på https://a.example/T"), "{notes}");
         assert_eq!(plan.file(b"{\"error\": \"Parameter error\"}", ""), None);
+    }
+
+    fn descriptions(file: &[u8]) -> Vec<String> {
+        let tables = read(file, Hint::default()).unwrap();
+        let described =
+            |column: &crate::Column| Some(format!("{} = {}", column.name(), column.description()?));
+        tables[0].columns().iter().filter_map(described).collect()
+    }
+
+    #[test]
+    fn a_second_language_becomes_the_default_and_its_part_is_declared() {
+        let metadata = metadata(&[("Kon", 2), ("Tid", 5)]);
+        let metadata = metadata.replace("\"kon\"", "\"sex\"").replace("\"tid\"", "\"year\"");
+        let plan = Plan::new(metadata.as_bytes(), 4).unwrap();
+        let english = "TITLE[en]=\"Population\";\r\nSTUB[en]=\"sex\";\r\nHEADING[en]=\"year\";\r\n\
+            VALUES[en](\"sex\")=\"men\",\r\n\"women\";\r\nVALUES[en](\"year\")=\"1003\",\"1004\";\r\nDATA=";
+        let answer = ANSWER.replace("DATA=", english);
+        let file = plan.file(answer.as_bytes(), "https://a.example/en/T").unwrap();
+        let expected =
+            ["sex = Kon: all 2\nJuridiskt kön.", "year = Tid: 1003–1004, the newest 2 of 5"];
+        assert_eq!(descriptions(&file), expected);
+        let table = read(&file, Hint::default()).unwrap().remove(0);
+        assert_eq!(table.title(), Some("Population"));
+        assert_eq!(table.row(3).collect::<Vec<_>>(), ["women", "1004", "4"]);
+        assert!(String::from_utf8(file).unwrap().contains("VALUES[sv](\"kon\")=\"män\""));
+
+        // Without a translation, the variables are found by position.
+        let file = plan.file(ANSWER.as_bytes(), "https://a.example/en/T").unwrap();
+        assert_eq!(descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
+    }
+
+    #[test]
+    fn variables_are_found_by_code_in_any_order() {
+        let metadata = metadata(&[("Tid", 5), ("Kon", 2)]).replace("\"text\":\"", "\"text\":\"x");
+        let codes = "VARIABLECODE(\"kon\")=\"Kon\";\r\nVARIABLECODE(\"tid\")=\"Tid\";\r\nDATA=";
+        let plan = Plan::new(metadata.as_bytes(), 4).unwrap();
+        let file = plan.file(ANSWER.replace("DATA=", codes).as_bytes(), "").unwrap();
+        assert_eq!(descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
+    }
+
+    #[test]
+    fn a_response_with_fewer_values_than_requested_is_a_part() {
+        let plan = Plan::new(metadata(&[("Kon", 3), ("Tid", 2)]).as_bytes(), 100).unwrap();
+        let file = plan.file(ANSWER.as_bytes(), "").unwrap();
+        assert!(descriptions(&file)[0].starts_with("kon = Kon: de första 2 av 3"));
+        assert!(String::from_utf8(file).unwrap().contains("en del av tabellen"));
+    }
+
+    #[test]
+    fn omitted_values_are_counted_or_declared_as_uncounted() {
+        let metadata = br#"{"title": "x", "variables": [
+            {"code": "Kon", "text": "kon", "values": ["1", "2"]},
+            {"code": "Tid", "text": "tid", "time": true}]}"#;
+        let selections = |query: &str| {
+            let query: Value = serde_json::from_str(query).unwrap();
+            [0, 1].map(|at| query["query"][at]["selection"].clone())
+        };
+        let all = json!({ "filter": "all", "values": ["*"] });
+        let [query] = &counting_queries(metadata)[..] else { panic!("one query is expected") };
+        assert_eq!(selections(query), [json!({ "filter": "item", "values": ["1"] }), all.clone()]);
+        assert_eq!(count_values(metadata, 0, ANSWER.as_bytes()), Some(2));
+        assert_eq!(count_values(metadata, 1, ANSWER.as_bytes()), None);
+
+        let top = |count: &str| json!({ "filter": "top", "values": [count] });
+        for (count, cells_max, selection, extent) in [
+            (Some(2), 4, all.clone(), "alla 2"),
+            (Some(1500), 4, top("2"), "de senaste 2 av 1500"),
+            (None, 4, top("2"), "de senaste 2 av fler än 2"),
+            (None, 10, top("5"), "alla 2"),
+        ] {
+            let plan = Plan::with_counts(metadata, cells_max, &[count]).unwrap();
+            assert_eq!(selections(&plan.question()), [all.clone(), selection]);
+            let described = descriptions(&plan.file(ANSWER.as_bytes(), "").unwrap()).remove(1);
+            assert_eq!(described, format!("tid = Tid: 1003–1004, {extent}"));
+            let read = Extent::read(&described["tid = ".len()..]).unwrap();
+            assert_eq!(read.words(true), extent);
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //!
 //! Invariant: a sum is allowed only where the keywords allow it.
 
-mod syntax;
+pub(crate) mod syntax;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,8 +32,7 @@ pub(crate) fn is_px(text: &str) -> bool {
 /// Reads a table.
 pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
     let (keywords, data) = Keywords::parse(text).ok_or_else(no_data)?;
-    let names = keywords.values("STUB", "").iter().chain(keywords.values("HEADING", ""));
-    let names: Vec<&str> = names.map(|name| &**name).filter(|name| !name.is_empty()).collect();
+    let names: Vec<&str> = keywords.variable_names().collect();
     let are_distinct = names.iter().collect::<BTreeSet<_>>().len() == names.len();
     if !(1..COLUMNS_MAX).contains(&names.len()) || !are_distinct {
         return Err(incomplete());

@@ -4,24 +4,24 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// One statement, such as `VALUES("region")="Provby","Exempelby";`.
-pub(super) struct Entry<'a> {
-    pub(super) keyword: &'a str,
+pub(crate) struct Entry<'a> {
+    pub(crate) keyword: &'a str,
     /// The names in parentheses.
-    pub(super) about: Vec<Cow<'a, str>>,
-    pub(super) values: Vec<Cow<'a, str>>,
+    pub(crate) about: Vec<Cow<'a, str>>,
+    pub(crate) values: Vec<Cow<'a, str>>,
 }
 
 /// The statements in the file's default language.
 #[derive(Default)]
-pub(super) struct Keywords<'a> {
-    pub(super) entries: Vec<Entry<'a>>,
+pub(crate) struct Keywords<'a> {
+    pub(crate) entries: Vec<Entry<'a>>,
     /// The entries for each keyword and the names in its parentheses.
     indices: BTreeMap<(&'a str, String), Vec<usize>>,
 }
 
 impl<'a> Keywords<'a> {
     /// Parses the statements, and returns them with the data. Returns `None` without `DATA=`.
-    pub(super) fn parse(text: &'a str) -> Option<(Self, &'a str)> {
+    pub(crate) fn parse(text: &'a str) -> Option<(Self, &'a str)> {
         let (mut keywords, mut rest, mut is_translation) = (Self::default(), text, false);
         loop {
             rest = rest.trim_start_matches(|mark: char| mark == ';' || mark.is_whitespace());
@@ -58,17 +58,23 @@ impl<'a> Keywords<'a> {
     }
 
     /// Returns every statement with a keyword about a name, or with `""` about the table.
-    pub(super) fn all(&self, keyword: &'a str, about: &str) -> impl Iterator<Item = &Entry<'a>> {
+    pub(crate) fn all(&self, keyword: &'a str, about: &str) -> impl Iterator<Item = &Entry<'a>> {
         let indices = self.indices.get(&(keyword, about.to_owned()));
         indices.into_iter().flatten().filter_map(|index| self.entries.get(*index))
     }
 
     /// Returns the values of the first such statement.
-    pub(super) fn values(&self, keyword: &'a str, about: &str) -> &[Cow<'a, str>] {
+    pub(crate) fn values(&self, keyword: &'a str, about: &str) -> &[Cow<'a, str>] {
         self.all(keyword, about).next().map_or(&[], |entry| &entry.values)
     }
 
-    pub(super) fn first(&self, keyword: &'a str, about: &str) -> Option<&str> {
+    /// Returns the names of the variables, in the order of the data.
+    pub(crate) fn variable_names(&self) -> impl Iterator<Item = &str> {
+        let names = self.values("STUB", "").iter().chain(self.values("HEADING", ""));
+        names.map(|name| &**name).filter(|name| !name.is_empty())
+    }
+
+    pub(crate) fn first(&self, keyword: &'a str, about: &str) -> Option<&str> {
         self.values(keyword, about).first().map(|value| &**value)
     }
 }
@@ -107,7 +113,7 @@ fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
 }
 
 /// Returns whether a text begins with a keyword that is followed by a language, names or values.
-pub(super) fn begins_statement(text: &str) -> bool {
+pub(crate) fn begins_statement(text: &str) -> bool {
     let is_of_keyword =
         |mark: char| mark.is_ascii_uppercase() || mark.is_ascii_digit() || mark == '-';
     let after = text.trim_start_matches(is_of_keyword);

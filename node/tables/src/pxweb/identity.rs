@@ -1,0 +1,262 @@
+//! Decides whether a table in version 2 of the API is one that was published through version 1.
+//!
+//! The two versions have unrelated URLs. The evidence is the last file read from version 1, and the
+//! dataset's description.
+//!
+//! Invariant: a match is verified only if the file and the table have the same variables and the
+//! same identifier. `MATRIX` is often reused, so it counts only together with the same contents.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::description::{Description, Version, bounded};
+use super::{ANSWER_BYTES_MAX, Extent};
+use crate::read::px::syntax::Keywords;
+use crate::read::text;
+
+/// The longest table identifier. Real ones have about ten characters.
+const ID_BYTES_MAX: usize = 64;
+
+/// How much of a title is used as a search query, so that its URL stays short.
+const QUERY_WORDS_MAX: usize = 12;
+
+/// How many search results are considered. Each costs a request.
+const HITS_MAX: usize = 3;
+
+/// The known facts about a table whose version 1 URL has stopped working.
+#[derive(Debug, Clone, Default)]
+pub struct Identity {
+    table_id: Option<String>,
+    matrix: Option<String>,
+    contents: Option<String>,
+    codes: BTreeSet<String>,
+    names: BTreeSet<String>,
+    /// Possible identifiers from the URL and the dataset's description.
+    guesses: Vec<String>,
+    title: String,
+}
+
+/// How to look for a table on a version 2 server.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Leads {
+    /// Identifiers to try, the most likely first. They are safe in a URL's path.
+    pub ids: Vec<String>,
+    /// Search queries, which contain only letters, digits, underscores and spaces.
+    pub queries: Vec<String>,
+}
+
+/// How well a table matches, the weakest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Likeness {
+    /// It is another table, or no table.
+    Different,
+    /// Its identifier or title matches, but that does not prove that it is the same table.
+    Similar,
+    /// It has the identifier and the variables of the file.
+    Same,
+}
+
+/// The identifying fields of a description in version 2.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Labels {
+    label: Option<String>,
+    extension: Extension,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Extension {
+    px: PxKeywords,
+}
+
+#[derive(Default, Deserialize)]
+struct PxKeywords {
+    tableid: Option<String>,
+    matrix: Option<String>,
+    contents: Option<String>,
+}
+
+impl Identity {
+    /// Collects the facts from the last `file` that was read, which may be empty, from the
+    /// dataset's `title`, and from texts that may be the table's identifier.
+    pub fn new(file: &[u8], title: &str, guesses: &[String]) -> Self {
+        let guesses = guesses.iter().filter(|id| is_id(id)).cloned().collect();
+        let unread = Self { guesses, title: title.to_owned(), ..Self::default() };
+        let file = Some(file).filter(|file| file.len() <= 2 * ANSWER_BYTES_MAX);
+        let Some(decoded) = file.and_then(text::decode) else { return unread };
+        let Some((keywords, _)) = Keywords::parse(&decoded.text) else { return unread };
+        let first = |keyword| keywords.first(keyword, "").map(str::trim).filter(|s| !s.is_empty());
+        let notes = keywords.entries.iter().filter(|entry| entry.keyword == "NOTEX");
+        let extents =
+            notes.filter_map(|note| Extent::read(note.values.first()?.split('#').next()?));
+        Self {
+            table_id: first("TABLEID").map(str::to_owned),
+            matrix: first("MATRIX").map(str::to_owned),
+            contents: first("CONTENTS").map(str::to_owned),
+            codes: extents.map(|extent| extent.code.to_lowercase()).collect(),
+            names: keywords.variable_names().map(str::to_lowercase).collect(),
+            ..unread
+        }
+    }
+
+    /// Returns the identifiers and queries that may find the table.
+    pub fn leads(&self) -> Leads {
+        let mut seen = BTreeSet::new();
+        let ids = self.table_id.iter().chain(&self.matrix).chain(&self.guesses);
+        let ids = ids.filter(|id| is_id(id) && seen.insert(id.to_lowercase())).cloned().collect();
+        let code = self.matrix.as_ref().or(self.guesses.last());
+        let texts = code.into_iter().chain(&self.contents).map(String::as_str);
+        let query =
+            |text| words(text).into_iter().take(QUERY_WORDS_MAX).collect::<Vec<_>>().join(" ");
+        let mut seen = BTreeSet::from([String::new()]);
+        let queries = texts.chain([subject(&self.title)]).map(query);
+        Leads { ids, queries: queries.filter(|query| seen.insert(query.clone())).collect() }
+    }
+
+    /// Compares the table with the version 2 table `id`, whose description is `metadata`.
+    pub fn compare(&self, id: &str, metadata: &[u8]) -> Likeness {
+        let description = Description::parse(metadata).filter(|one| one.version == Version::Two);
+        let Some(Description { variables, .. }) = description else { return Likeness::Different };
+        let labels = bounded(metadata).and_then(|json| serde_json::from_slice(json).ok());
+        let Labels { label, extension: Extension { px } } = labels.unwrap_or_default();
+        let label = words(label.as_deref().unwrap_or_default());
+        let begins_label = |text: &str| {
+            let words = words(text);
+            !words.is_empty() && label.starts_with(&words)
+        };
+        let ids = [Some(id), px.tableid.as_deref(), px.matrix.as_deref()];
+        let has_id = |own: &String| ids.iter().flatten().any(|id| id.eq_ignore_ascii_case(own));
+        let has_title = begins_label(subject(&self.title));
+        if self.names.is_empty() {
+            let is_similar = has_title || self.guesses.iter().any(has_id);
+            return if is_similar { Likeness::Similar } else { Likeness::Different };
+        }
+        let codes: BTreeSet<_> = variables.iter().map(|one| one.code.to_lowercase()).collect();
+        let names: BTreeSet<_> = variables.iter().map(|one| one.text.to_lowercase()).collect();
+        let has_variables = codes == self.codes || names == self.names;
+        let has_contents = self.contents.as_deref().is_some_and(|own| {
+            px.contents.as_deref().map_or_else(|| begins_label(own), |it| words(it) == words(own))
+        });
+        let has_table_id = self.table_id.as_ref().is_some_and(has_id);
+        let has_other_id = self.table_id.is_some() && px.tableid.is_some() && !has_table_id;
+        let has_matrix = self.matrix.as_ref().is_some_and(has_id) && !has_other_id;
+        match (has_variables, has_table_id || (has_matrix && has_contents)) {
+            (true, true) => Likeness::Same,
+            (false, true) => Likeness::Similar,
+            (true, false) if !has_other_id && (has_contents || has_title) => Likeness::Similar,
+            _ => Likeness::Different,
+        }
+    }
+}
+
+/// Returns the identifiers of the first tables in a version 2 search result. They are safe in a
+/// URL's path.
+pub fn search_hits(json: &[u8]) -> Vec<String> {
+    #[derive(Deserialize)]
+    struct Page {
+        tables: Vec<Hit>,
+    }
+    #[derive(Deserialize)]
+    struct Hit {
+        id: String,
+    }
+    let page = bounded(json).and_then(|json| serde_json::from_slice::<Page>(json).ok());
+    let ids = page.into_iter().flat_map(|page| page.tables).map(|hit| hit.id);
+    ids.filter(|id| is_id(id)).take(HITS_MAX).collect()
+}
+
+fn is_id(text: &str) -> bool {
+    text.len() <= ID_BYTES_MAX
+        && text.starts_with(char::is_alphanumeric)
+        && text.chars().all(|c| c.is_alphanumeric() || "_-.".contains(c))
+}
+
+/// Returns a title without the periods that follow it, as in "Population by region. Year 2024".
+fn subject(title: &str) -> &str {
+    let is_period =
+        |word: &&str| word.starts_with(|c: char| c.is_ascii_digit() || "-–".contains(c));
+    let mut rest = title.trim_end();
+    while let Some((before, _)) = rest.rsplit_once(' ').filter(|(_, last)| is_period(last)) {
+        rest = before;
+    }
+    rest.rsplit_once(". ")
+        .filter(|(_, unit)| !unit.contains(' '))
+        .map_or(rest, |(before, _)| before)
+}
+
+/// Returns words in lower case, in which the search syntax has no operators.
+fn words(text: &str) -> Vec<String> {
+    let lower = text.to_lowercase();
+    let words = lower.split(|c: char| !c.is_alphanumeric() && c != '_');
+    words.filter(|word| (1..=ID_BYTES_MAX).contains(&word.len())).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn file(ids: &str) -> String {
+        format!(
+            "CHARSET=\"ANSI\";\n{ids}\nCONTENTS=\"Population\";\nSTUB=\"area\";\nHEADING=\"year\";\n\
+             NOTEX(\"area\")=\"Region: all 2#A note.\";\nNOTEX(\"year\")=\"Tid: 2024–2024, all 1\";\n\
+             DATA=\n1 2;"
+        )
+    }
+
+    fn table(px: &serde_json::Value, first: &str) -> Vec<u8> {
+        let one = json!({ "category": { "index": ["1"] } });
+        let dimension = json!({ first: one, "Tid": one });
+        let table = json!({ "label": "Something by area 2024", "id": [first, "Tid"],
+            "dimension": dimension, "extension": { "px": px } });
+        table.to_string().into_bytes()
+    }
+
+    #[test]
+    fn only_the_same_identifier_and_variables_verify_a_table() {
+        use Likeness::{Different, Same, Similar};
+        let (both, matrix) = ("MATRIX=\"M1\";\nTABLEID=\"TAB1\";", "MATRIX=\"M1\";");
+        let px =
+            |id, matrix, contents| json!({ "tableid": id, "matrix": matrix, "contents": contents });
+        for (ids, px, first, expected) in [
+            (both, px("TAB1", "M9", "Other"), "Region", Same),
+            (both, px("TAB1", "M1", "Population"), "Sex", Similar),
+            (both, px("TAB2", "M1", "Population"), "Region", Different),
+            (matrix, px("TAB2", "M1", "Population"), "Region", Same),
+            (matrix, px("TAB2", "M1", "Deaths"), "Region", Different),
+            (matrix, px("TAB2", "M2", "Population"), "Region", Similar),
+            (matrix, px("TAB2", "M2", "Population"), "Sex", Different),
+        ] {
+            let identity = Identity::new(file(ids).as_bytes(), "", &[]);
+            assert_eq!(identity.compare("X", &table(&px, first)), expected, "{ids} {px} {first}");
+        }
+    }
+
+    #[test]
+    fn a_table_that_was_never_read_is_never_verified() {
+        let table = table(&json!({}), "Region");
+        let by_id = Identity::new(b"", "", &["07459".to_owned()]);
+        assert_eq!(by_id.compare("07459", &table), Likeness::Similar);
+        assert_eq!(by_id.compare("07460", &table), Likeness::Different);
+        assert_eq!(by_id.compare("07459", b"{}"), Likeness::Different);
+        let by_title = Identity::new(b"", "Something by area. Year 1968 - 2023", &[]);
+        assert_eq!(by_title.compare("TAB1", &table), Likeness::Similar);
+        assert_eq!(subject("Taxes etc. by area and year 1997-2021"), "Taxes etc. by area and year");
+    }
+
+    #[test]
+    fn leads_cannot_change_a_url_or_a_query() {
+        let guesses = ["../x", "tab1", "People"].map(str::to_owned);
+        let file = file("MATRIX=\"M/1?\";\nTABLEID=\"TAB1\";");
+        let leads = Identity::new(file.as_bytes(), "A: \"b\" OR c*. Year 2024", &guesses).leads();
+        assert_eq!(leads.ids, ["TAB1", "People"]);
+        assert_eq!(leads.queries, ["m 1", "population", "a b or c"]);
+        let page = br#"{"tables": [{"id": ".."}, {"id": "a/b"}, {"id": "TAB2"}]}"#;
+        assert_eq!(search_hits(page), ["TAB2"]);
+    }
+}
