@@ -1,0 +1,182 @@
+//! A credential for a source: a request header that is sent only to URLs below one prefix.
+//!
+//! Invariant: a credential never applies to another scheme, host or port than its own.
+
+use data_encoding::BASE64;
+use ureq::http::{HeaderName, HeaderValue, header};
+use url::Url;
+
+use crate::to_uri;
+
+/// Headers that the client sets itself, or that are meant for the proxy.
+const RESERVED_HEADERS: [HeaderName; 5] = [
+    header::CONNECTION,
+    header::CONTENT_LENGTH,
+    header::HOST,
+    header::PROXY_AUTHORIZATION,
+    header::TRANSFER_ENCODING,
+];
+
+/// A secret header, and the URLs that receive it.
+#[derive(Debug, Clone)]
+pub struct Credential {
+    prefix: Url,
+    name: HeaderName,
+    /// Marked as sensitive, so `Debug` does not show it.
+    value: HeaderValue,
+}
+
+/// The reason why a credential cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum CredentialError {
+    /// The URL prefix is invalid.
+    #[error(
+        "`url` must be an HTTP or HTTPS URL without a password or query, such as \
+         https://ckan.example/"
+    )]
+    Url,
+    /// The header name is invalid or reserved.
+    #[error("`header` must be the name of a header for credentials, such as X-API-Key")]
+    Header,
+    /// The authentication scheme is not one word.
+    #[error("`scheme` must be one word, such as Bearer or Basic")]
+    Scheme,
+    /// The secret is empty or has several lines.
+    #[error("the file must contain the secret alone, on one line")]
+    Secret,
+    /// The secret for Basic authentication has no colon.
+    #[error("for the scheme Basic, the file must contain user:password")]
+    Basic,
+}
+
+fn parse(url: &str) -> Option<Url> {
+    Url::parse(&to_uri(url)?).ok()
+}
+
+impl Credential {
+    /// Creates a credential for the URLs below `prefix`. The default header is `Authorization`. Its
+    /// value is the scheme, if there is one, and the secret, which is encoded for `Basic`.
+    pub fn new(
+        prefix: &str,
+        header: Option<&str>,
+        scheme: Option<&str>,
+        secret: &str,
+    ) -> Result<Self, CredentialError> {
+        let is_plain = |url: &Url| {
+            matches!(url.scheme(), "http" | "https")
+                && url.username().is_empty()
+                && url.password().or(url.query()).is_none()
+        };
+        let prefix = parse(prefix).filter(is_plain).ok_or(CredentialError::Url)?;
+        let name = header.unwrap_or("authorization").parse::<HeaderName>().ok();
+        let name = name.filter(|name| !RESERVED_HEADERS.contains(name));
+        let name = name.ok_or(CredentialError::Header)?;
+        if secret.is_empty() || secret.contains(char::is_control) {
+            return Err(CredentialError::Secret);
+        }
+        let value = match scheme {
+            None => secret.to_owned(),
+            Some(scheme) if scheme.eq_ignore_ascii_case("basic") => {
+                if !secret.contains(':') {
+                    return Err(CredentialError::Basic);
+                }
+                format!("Basic {}", BASE64.encode(secret.as_bytes()))
+            }
+            Some(scheme) if scheme.eq_ignore_ascii_case("bearer") => format!("Bearer {secret}"),
+            // A scheme has the syntax of a header name.
+            Some(scheme) if scheme.parse::<HeaderName>().is_ok() => format!("{scheme} {secret}"),
+            Some(_) => return Err(CredentialError::Scheme),
+        };
+        let mut value = HeaderValue::from_str(&value).map_err(|_| CredentialError::Secret)?;
+        value.set_sensitive(true);
+        Ok(Self { prefix, name, value })
+    }
+
+    /// Returns the header to send to `url` while reading `source`: that of the credential with the
+    /// longest matching prefix.
+    ///
+    /// There is none unless both URLs have the same origin. Otherwise, one source could link to
+    /// another's protected documents and have them published.
+    pub fn header_for<'a>(
+        credentials: &'a [Self],
+        source: &str,
+        url: &str,
+    ) -> Option<(&'a HeaderName, &'a HeaderValue)> {
+        let (source, url) = (parse(source)?, parse(url)?);
+        let matching = credentials.iter().filter(|credential| credential.covers(&url));
+        let best = matching.max_by_key(|credential| credential.prefix.path().len())?;
+        (source.origin() == url.origin()).then_some((&best.name, &best.value))
+    }
+
+    fn covers(&self, url: &Url) -> bool {
+        let prefix = self.prefix.path().trim_end_matches('/');
+        let Some(rest) = url.path().strip_prefix(prefix) else { return false };
+        // Some servers decode `..%2F` or drop `;x`, and would leave the prefix.
+        let rest = rest.to_ascii_lowercase().replace("%2e", ".");
+        let may_escape = !prefix.is_empty() && (rest.contains("..%") || rest.contains("..;"));
+        url.origin() == self.prefix.origin()
+            && (rest.is_empty() || rest.starts_with('/'))
+            && !may_escape
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_credential_stays_below_its_prefix() {
+        let all = [Credential::new("https://A.example/dcat/", None, None, "secret").unwrap()];
+        let is_sent = |url| Credential::header_for(&all, url, url).is_some();
+        assert!(
+            is_sent("https://a.example/dcat?page=2") && is_sent("https://a.example:443/dcat/2")
+        );
+        for url in [
+            "http://a.example/dcat",
+            "https://a.example:8443/dcat",
+            "https://b.a.example/dcat",
+            "https://a.example.test/dcat",
+            "https://a.example/dcat2",
+            "https://a.example/dcat/../admin",
+            "https://a.example/dcat/%2E%2E%2Fadmin",
+        ] {
+            assert!(!is_sent(url), "{url}");
+        }
+        let linked = Credential::header_for(&all, "https://b.example/", "https://a.example/dcat");
+        assert!(linked.is_none());
+        assert!(!format!("{all:?}").contains("secret"));
+    }
+
+    #[test]
+    fn the_longest_prefix_gives_the_header() {
+        let all = [
+            Credential::new("https://a.example/b", Some("X-API-Key"), None, "key").unwrap(),
+            Credential::new("https://a.example", None, Some("basic"), "a:b").unwrap(),
+            Credential::new("https://a.example/c", None, Some("bearer"), "token").unwrap(),
+        ];
+        let sent = |path: &str| {
+            let url = format!("https://a.example{path}");
+            let (name, value) = Credential::header_for(&all, &url, &url).unwrap();
+            format!("{name}: {}", value.to_str().unwrap())
+        };
+        assert_eq!(sent("/"), "authorization: Basic YTpi");
+        assert_eq!(sent("/b/1"), "x-api-key: key");
+        assert_eq!(sent("/c"), "authorization: Bearer token");
+    }
+
+    #[test]
+    fn invalid_parts_are_named() {
+        let url = "https://a.example";
+        for (url, header, scheme, secret, error) in [
+            ("a.example", None, None, "x", CredentialError::Url),
+            ("https://a.example/?q", None, None, "x", CredentialError::Url),
+            (url, Some("Host"), None, "x", CredentialError::Header),
+            (url, None, Some("Bearer x"), "x", CredentialError::Scheme),
+            (url, None, None, "x\r\nHost: b", CredentialError::Secret),
+            (url, None, Some("Basic"), "x", CredentialError::Basic),
+        ] {
+            assert_eq!(Credential::new(url, header, scheme, secret).unwrap_err(), error);
+        }
+    }
+}

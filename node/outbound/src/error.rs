@@ -1,0 +1,66 @@
+//! The failures of a connection that concern the policy: the guard, the proxy and TLS.
+
+use ureq::http::{HeaderMap, StatusCode};
+
+/// The reason why the policy gave no connection.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ConnectError {
+    /// The guard refused an address of the host, for this reason.
+    #[error("{0}")]
+    Forbidden(String),
+    /// The host would be reached through the proxy, but the guard cannot see its addresses.
+    #[error("the host name could not be resolved, so it may have a private address")]
+    Unresolved,
+    /// The connection to the proxy itself failed.
+    #[error("the proxy cannot be reached: {0}")]
+    ProxyUnreachable(String),
+    /// The proxy wants credentials, or other ones.
+    #[error("the proxy requires a valid user name and password (HTTP 407)")]
+    ProxyAuthentication,
+    /// The proxy's rules forbid the request.
+    #[error("the proxy denies access to this host or port (HTTP {0})")]
+    ProxyDenied(u16),
+    /// The proxy tried to connect to the host and failed.
+    #[error("the proxy cannot connect to the host (HTTP {0})")]
+    ProxyGateway(u16),
+    /// No trusted certificate authority has issued the server's certificate.
+    #[error("the TLS certificate is not from a trusted certificate authority")]
+    UnknownIssuer,
+    /// The TLS handshake failed for another reason, such as an expired certificate.
+    #[error("the TLS handshake failed: {0}")]
+    Tls(String),
+}
+
+impl ConnectError {
+    /// Returns the policy's failure that caused an error of an agent, if one did.
+    pub fn of(error: &ureq::Error) -> Option<&Self> {
+        match error {
+            ureq::Error::Other(other) => other.downcast_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns the failure that a response reports, if the proxy wrote it instead of the server.
+    /// Only a 407 and Squid's error pages can be told from the server's own errors.
+    pub fn of_response(status: StatusCode, headers: &HeaderMap) -> Option<Self> {
+        let is_error = status.is_client_error() || status.is_server_error();
+        let is_from_proxy = status == StatusCode::PROXY_AUTHENTICATION_REQUIRED
+            || (is_error && headers.contains_key("x-squid-error"));
+        is_from_proxy.then(|| Self::of_status(status.as_u16()))
+    }
+
+    pub(crate) fn of_status(status: u16) -> Self {
+        match status {
+            407 => Self::ProxyAuthentication,
+            500.. => Self::ProxyGateway(status),
+            _ => Self::ProxyDenied(status),
+        }
+    }
+}
+
+impl From<ConnectError> for ureq::Error {
+    fn from(error: ConnectError) -> Self {
+        Self::Other(Box::new(error))
+    }
+}
