@@ -29,6 +29,7 @@ pub const TARGETS: &[Target] = &[
     ("n_quads", n_quads),
     ("n_triples", n_triples),
     ("rdf_xml", rdf_xml),
+    ("robots", robots),
     ("trig", trig),
     ("turtle", turtle),
 ];
@@ -54,6 +55,18 @@ pub fn json_ld(data: &[u8]) {
 /// A catalogue in N-Triples.
 pub fn n_triples(data: &[u8]) {
     rdf(data, Format::NTriples);
+}
+
+/// A path on the first line, and a `robots.txt` file. An empty rule at the end changes nothing.
+pub fn robots(data: &[u8]) {
+    let mut parts = data.splitn(2, |byte| *byte == b'\n');
+    let path = String::from_utf8_lossy(parts.next().unwrap_or_default());
+    let file = parts.next().unwrap_or_default();
+    let is_allowed = crate::robots::allows(file, &path);
+    let extended = [file, b"\nUser-agent: other\nAllow:"].concat();
+    if extended.len() <= crate::robots::EVALUATED_BYTES_MAX {
+        assert_eq!(crate::robots::allows(&extended, &path), is_allowed);
+    }
 }
 
 /// A catalogue in N-Quads.

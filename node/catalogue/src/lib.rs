@@ -49,5 +49,6 @@ pub mod prose;
 pub mod quality;
 pub mod rdf;
 pub mod reading;
+pub mod robots;
 pub mod shared_files;
 pub mod vocabulary;

@@ -1,0 +1,185 @@
+//! Evaluates a `robots.txt` file (RFC 9309) for one path.
+//!
+//! Invariant: there is no backtracking. The file is read once, and each rule takes time linear in
+//! its own length and the path's.
+
+/// The number of bytes that are evaluated. RFC 9309, section 2.5, requires at least 500 KiB.
+pub const EVALUATED_BYTES_MAX: usize = 512 * 1024;
+
+/// The product token of the node's `User-Agent` header.
+const AGENT: &[u8] = b"dela";
+
+/// The length of a matching rule and whether it allows. The greatest decides, so `Allow` wins ties.
+type Verdict = Option<(usize, bool)>;
+
+/// Returns the part of a file that is evaluated: the whole lines within the limit.
+pub fn evaluated_part(file: &[u8]) -> &[u8] {
+    match file.split_at_checked(EVALUATED_BYTES_MAX) {
+        Some((start, [_, ..])) => &start[..start.iter().rposition(is_line_end).unwrap_or(0)],
+        _ => file,
+    }
+}
+
+/// Returns whether the file allows Dela to fetch a path, which includes the query.
+pub fn allows(file: &[u8], path: &str) -> bool {
+    let path = normalise(path.as_bytes());
+    let file = evaluated_part(file);
+    let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+    // The outer option is set once a group names Dela. The groups for `*` then do not apply.
+    let mut own: Option<Verdict> = None;
+    let mut common: Verdict = None;
+    let (mut is_own, mut is_common, mut has_rules) = (false, false, false);
+    for (key, value) in file.split(is_line_end).filter_map(record) {
+        let is_allow = key.eq_ignore_ascii_case(b"allow");
+        if key.eq_ignore_ascii_case(b"user-agent") {
+            if has_rules {
+                (is_own, is_common, has_rules) = (false, false, false);
+            }
+            let is_token = |byte: &u8| byte.is_ascii_alphabetic() || b"-_".contains(byte);
+            let token = value.split(|byte| !is_token(byte)).next().unwrap_or_default();
+            is_own |= token.eq_ignore_ascii_case(AGENT);
+            is_common |= value == b"*";
+            own = own.or(is_own.then_some(None));
+        } else if is_allow || key.eq_ignore_ascii_case(b"disallow") {
+            has_rules = true;
+            let verdict = match_length(value, &path).map(|length| (length, is_allow));
+            if is_own {
+                own = own.max(Some(verdict));
+            }
+            if is_common {
+                common = common.max(verdict);
+            }
+        }
+    }
+    path == "/robots.txt" || own.unwrap_or(common).is_none_or(|(_, is_allowed)| is_allowed)
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "slice methods pass references")]
+fn is_line_end(byte: &u8) -> bool {
+    matches!(byte, b'\r' | b'\n')
+}
+
+/// Splits a line into its key and value, without the comment.
+fn record(line: &[u8]) -> Option<(&[u8], &[u8])> {
+    let line = line.split(|byte| *byte == b'#').next()?;
+    let mut parts = line.splitn(2, |byte| *byte == b':');
+    Some((parts.next()?.trim_ascii(), parts.next()?.trim_ascii()))
+}
+
+/// Returns the length of a pattern if it matches a normalised path. An empty one matches nothing.
+fn match_length(pattern: &[u8], path: &str) -> Option<usize> {
+    if pattern.is_empty() {
+        return None;
+    }
+    let anchored = pattern.strip_suffix(b"$");
+    let mut parts = anchored.unwrap_or(pattern).split(|byte| *byte == b'*').map(normalise);
+    let first = parts.next()?;
+    let mut rest = path.strip_prefix(first.as_str())?;
+    let mut length = first.len();
+    if anchored.is_some() {
+        length += 1;
+        if let Some(last) = parts.next_back() {
+            rest = rest.strip_suffix(last.as_str())?;
+            length += 1 + last.len();
+        } else if !rest.is_empty() {
+            return None;
+        }
+    }
+    // The first occurrence of each part leaves the most room for those after it.
+    for part in parts {
+        rest = rest.split_once(part.as_str())?.1;
+        length += 1 + part.len();
+    }
+    Some(length)
+}
+
+/// Gives equivalent spellings one form (section 2.2.2): unreserved characters are decoded, and all
+/// that are neither unreserved nor delimiters are encoded. That includes a literal `*` or `$`.
+fn normalise(mut bytes: &[u8]) -> String {
+    let digit = |byte: u8| char::from(byte).to_digit(16);
+    let mut text = String::with_capacity(bytes.len());
+    while let [first, rest @ ..] = bytes {
+        let escaped = match (first, rest) {
+            (b'%', [high, low, after @ ..]) => digit(*high)
+                .zip(digit(*low))
+                .and_then(|(high, low)| Some((u8::try_from(high * 16 + low).ok()?, after))),
+            _ => None,
+        };
+        let (byte, after) = escaped.unwrap_or((*first, rest));
+        let is_delimiter = escaped.is_none() && b":/?@!&()+,;=[]".contains(&byte);
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) || is_delimiter {
+            text.push(char::from(byte));
+        } else {
+            text.push('%');
+            text.extend(
+                [byte >> 4, byte & 15]
+                    .iter()
+                    .filter_map(|half| char::from_digit(u32::from(*half), 16)),
+            );
+        }
+        bytes = after;
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_match_as_the_standard_specifies() {
+        for (pattern, path, is_match) in [
+            ("/data", "/data.csv", true),
+            ("/data", "/Data", false),
+            ("", "/data", false),
+            ("/*.csv$", "/a.csv/b.csv", true),
+            ("/*.csv$", "/a.csv?b", false),
+            ("/a$", "/a", true),
+            ("/a$", "/ab", false),
+            ("/a*a$", "/a", false),
+            ("/*b*b", "/ab", false),
+            ("*?format=", "/a?format=csv", true),
+            ("/år", "/%c3%A5r", true),
+            ("/%62az", "/baz", true),
+            ("/a%2Fb", "/a/b", false),
+            ("/a%2A%24", "/a*$", true),
+            ("/a b # comment", "/a%20b", true),
+        ] {
+            let file = format!("User-agent: *\nDisallow: {pattern}");
+            assert_eq!(allows(file.as_bytes(), path), !is_match, "{pattern} {path}");
+        }
+    }
+
+    #[test]
+    fn the_longest_rule_decides_and_allow_wins_a_tie() {
+        let file = "\u{feff}USER-AGENT : *\rdisallow:/\r\n\nAllow: /open\nDisallow: /open/x\n\
+                    Disallow: /tie\nAllow: /tie";
+        let allowed = ["/a", "/open/a", "/open/x", "/tie", "/robots.txt"]
+            .map(|path| allows(file.as_bytes(), path));
+        assert_eq!(allowed, [false, true, false, true, true]);
+    }
+
+    #[test]
+    fn the_groups_for_dela_are_combined_and_replace_the_common_one() {
+        let file = b"Disallow: /c\nUser-agent: *\nDisallow: /\nUser-agent: Dela/0.1\nSitemap: x\n\
+                     User-agent: other\nDisallow: /a\nUser-agent: delabot\nDisallow: /c\n\
+                     User-agent: dela\nDisallow: /b";
+        assert_eq!(["/a", "/b", "/c"].map(|path| allows(file, path)), [false, false, true]);
+        assert!(allows(b"User-agent: *\nDisallow: /\nUser-agent: dela\nDisallow:", "/a"));
+        assert!(allows(b"<html>Not found</html>", "/a"));
+    }
+
+    #[test]
+    fn a_line_that_crosses_the_limit_is_ignored() {
+        let start = "User-agent: *\nDisallow: /a\n";
+        let padding = "#".repeat(EVALUATED_BYTES_MAX - start.len() - "\nDisallow: /".len());
+        let file = format!("{start}{padding}\nDisallow: /b");
+        assert_eq!(["/a", "/b"].map(|path| allows(file.as_bytes(), path)), [false, true]);
+    }
+
+    #[test]
+    fn many_wildcards_do_not_backtrack() {
+        let file = format!("User-agent: *\nDisallow: /{}b", "*a".repeat(2_000));
+        assert!(allows(file.as_bytes(), &format!("/{}", "a".repeat(8_000))));
+    }
+}
