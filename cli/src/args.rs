@@ -4,11 +4,12 @@
 //! here and in [`commands`](crate::commands).
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Parser, ValueEnum};
+use dela_outbound::{CaFileError, Roots};
 
 use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog};
 use crate::commands::Command;
@@ -49,6 +50,16 @@ pub(crate) struct Global {
         default_value = "http://127.0.0.1:4800"
     )]
     pub(crate) node: NodeAddress,
+    #[arg(
+        help = "Also trust the certificate authorities in this file [env: DELA_CA_FILE]",
+        long,
+        global = true,
+        value_name = "FILE",
+        env = "DELA_CA_FILE",
+        hide_env = true,
+        value_parser = read_ca_file
+    )]
+    ca_file: Option<Roots>,
     /// Print the node's JSON response instead of formatted text
     #[arg(long, global = true)]
     pub(crate) json: bool,
@@ -61,6 +72,11 @@ pub(crate) struct Global {
     /// Shared by the clients that decode responses and the output that shows them.
     #[arg(skip)]
     pub(crate) unknown: UnknownValueLog,
+}
+
+/// Reads a CA file. An empty variable means that there is none.
+fn read_ca_file(path: &str) -> Result<Roots, CaFileError> {
+    if path.is_empty() { Ok(Roots::default()) } else { Roots::with_file(Path::new(path)) }
 }
 
 /// When to colour.
@@ -119,7 +135,8 @@ impl TokenArgs {
 impl Global {
     /// Returns a client to read with.
     pub(crate) fn client(&self) -> Client {
-        Client::new(self.node.clone()).with_unknown_value_log(self.unknown.clone())
+        Client::with_roots(self.node.clone(), self.ca_file.clone().unwrap_or_default())
+            .with_unknown_value_log(self.unknown.clone())
     }
 
     /// Returns a client to write with.

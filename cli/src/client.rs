@@ -29,6 +29,7 @@ mod uploads;
 use std::io::{self, Read};
 use std::time::Duration;
 
+use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
 use dela_protocol::api::Problem;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -152,19 +153,26 @@ impl<R: Read> Read for ResponseReader<R> {
 }
 
 impl Client {
-    /// Creates a client for the node at `node`, without connecting to it.
+    /// Creates a client for the node at `node`, without connecting to it. It uses the proxy in the
+    /// usual environment variables, and trusts the system's and Mozilla's certificate authorities.
     pub fn new(node: NodeAddress) -> Self {
-        let mut config = Agent::config_builder()
+        Self::with_roots(node, Roots::default())
+    }
+
+    /// Like [`Self::new`], with these certificate authorities.
+    pub(crate) fn with_roots(node: NodeAddress, roots: Roots) -> Self {
+        let config = Agent::config_builder()
             .user_agent(concat!("dela/", env!("CARGO_PKG_VERSION")))
             .http_status_as_error(false)
             .max_redirects(0)
             .max_redirects_will_error(false)
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_recv_response(Some(ANSWER_TIMEOUT));
-        if node.is_loopback() {
-            config = config.proxy(None);
-        }
-        Self { node, agent: config.build().into(), token: TokenSource::default(), unknown: None }
+        let mut policy = Policy::default();
+        policy.proxy = proxy_for(&node).unwrap_or_default();
+        policy.roots = roots;
+        let agent = policy.agent(config, node.is_encrypted());
+        Self { node, agent, token: TokenSource::default(), unknown: None }
     }
 
     /// Records the unknown enum values of all responses in `log`.
@@ -251,7 +259,11 @@ impl Client {
         } else if !is_stream {
             configured = configured.timeout_per_read(Some(PAUSE_TIMEOUT));
         }
-        configured.run().map_err(|error| self.failure(&error))
+        let response = configured.run().map_err(|error| self.failure(&error))?;
+        match ConnectError::of_response(response.status(), response.headers()) {
+            Some(error) => Err(self.failure(&error.into())),
+            None => Ok(response),
+        }
     }
 
     /// Classifies a transport error: unreachable, not a node, or interrupted.
@@ -327,6 +339,14 @@ impl Client {
     }
 }
 
+/// Returns the proxy that the environment names for a node. Loopback never has one.
+pub(crate) fn proxy_for(node: &NodeAddress) -> Result<Option<Proxy>, ProxyError> {
+    if node.is_loopback() {
+        return Ok(None);
+    }
+    Proxy::from_environment(node.is_encrypted(), |name| std::env::var(name).ok())
+}
+
 /// Returns the media type of a response, without parameters.
 fn media_type(response: &Response<Body>) -> String {
     response.body().mime_type().unwrap_or_default().to_ascii_lowercase()
@@ -354,6 +374,7 @@ pub(crate) fn plain(error: &ureq::Error) -> String {
         ureq::Error::BodyExceedsLimit(limit) => {
             format!("the response is larger than {limit} bytes")
         }
+        ureq::Error::Other(other) => other.to_string(),
         other => other.to_string(),
     }
 }

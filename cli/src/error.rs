@@ -133,6 +133,18 @@ impl From<ClientError> for Error {
         let message = error.to_string();
         match error {
             ClientError::Address(_) => Self::usage(message).hint(NAME_NODE),
+            ClientError::Unreachable { reason, .. } if reason.starts_with("the TLS ") => {
+                Self::new(ErrorKind::Unreachable, message).hint(
+                    "check the URL and the server's certificate; to trust your organisation's \
+                     certificate authority, use `--ca-file FILE` or DELA_CA_FILE",
+                )
+            }
+            ClientError::Unreachable { reason, .. } if reason.starts_with("the proxy ") => {
+                Self::new(ErrorKind::Unreachable, message).hint(
+                    "check the proxy in https_proxy or http_proxy, which has the form \
+                     http://user:password@host:port, or list the node's host in no_proxy",
+                )
+            }
             ClientError::Unreachable { .. } => Self::new(ErrorKind::Unreachable, message)
                 .hint("start a node with `delad`, or several with `dela-testnet up`")
                 .hint("select another node with `--node URL` or DELA_NODE"),

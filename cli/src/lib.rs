@@ -47,6 +47,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         }
         Invocation::Exit(answer) => return answer,
     };
+    if let Err(error) = client::proxy_for(&cli.global.node) {
+        output.warning(&format!("ignoring the proxy in the environment: {error}"));
+    }
     let done = commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
     output.warn_of_unknown_values();
     match done {

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use clap_complete::Shell;
-use dela_core::config::{Config, Flags, LogFormat};
+use dela_core::config::{Flags, FullConfig, LogFormat};
 use dela_core::driver::ExitReason;
 use dela_core::identity::Identity;
 use dela_core::ops::health::DataFolder;
@@ -195,10 +195,11 @@ pub fn main_until(
             return ExitCode::from(if error.use_stderr() { EXIT_USAGE } else { 0 });
         }
     };
-    let config = match Config::load(arguments.config.as_deref(), &arguments.flags) {
+    let full = match FullConfig::load(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
         Err(error) => return fail(EXIT_USAGE, &error, &["`delad config` prints the settings"]),
     };
+    let config = &full.base;
     let only_prints = matches!(
         arguments.command,
         Some(Command::Config { .. } | Command::Man { .. } | Command::Completions { .. })
@@ -220,24 +221,24 @@ pub fn main_until(
             clap_complete::generate(shell, &mut Arguments::command(), "delad", &mut io::stdout());
             ExitCode::SUCCESS
         }
-        Some(Command::Init) => print(offline_commands::init(&config)),
-        Some(Command::Config { check: true }) => match node::check(&config) {
+        Some(Command::Init) => print(offline_commands::init(config)),
+        Some(Command::Config { check: true }) => match node::check_full(&full) {
             Ok(()) => write_out("the settings are valid\n"),
             Err(error) => fail(EXIT_USAGE, &error, error.hint().as_deref().as_slice()),
         },
-        Some(Command::Config { check: false }) => print_config(&config),
-        Some(Command::Card) => print(offline_commands::card(&config)),
-        Some(Command::Found(found)) => print(offline_commands::found(&config, &found)),
-        Some(Command::Join(join)) => print(offline_commands::join(&config, &join.invitation)),
+        Some(Command::Config { check: false }) => print_config(&full),
+        Some(Command::Card) => print(offline_commands::card(config)),
+        Some(Command::Found(found)) => print(offline_commands::found(config, &found)),
+        Some(Command::Join(join)) => print(offline_commands::join(config, &join.invitation)),
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
-            print(backup::backup(Some(program), &config, settings.as_deref(), &args))
+            print(backup::backup(Some(program), config, settings.as_deref(), &args))
         }
-        Some(Command::Restore(args)) => print(backup::restore(&config, &args)),
-        Some(Command::Compact) => print(offline_commands::compact(&config)),
-        Some(Command::Keys { what }) => print(keys::run(&config, what.as_ref())),
-        Some(Command::Recovery { what }) => print(recovery::run(&config, &arguments.flags, &what)),
+        Some(Command::Restore(args)) => print(backup::restore(config, &args)),
+        Some(Command::Compact) => print(offline_commands::compact(config)),
+        Some(Command::Keys { what }) => print(keys::run(config, what.as_ref())),
+        Some(Command::Recovery { what }) => print(recovery::run(config, &arguments.flags, &what)),
         None if arguments.expect_agency && !Identity::exists(&config.data) => {
             let error = format!("there is no agency in {}", config.data.display());
             let hints = ["check that its disk is mounted, or create an agency with `delad init`"];
@@ -246,7 +247,7 @@ pub fn main_until(
         None => {
             let beginning = if arguments.begin_anew { Beginning::Anew } else { Beginning::Usual };
             let settings = Settings { file: arguments.config, flags: arguments.flags };
-            run(program, config, &settings, beginning, stop)
+            run(program, full, &settings, beginning, stop)
         }
     }
 }
@@ -259,11 +260,11 @@ struct Settings {
 
 impl Settings {
     /// Reads them anew. Nothing changes where they cannot be used.
-    fn reload(&self, present: &Config) -> Option<Config> {
-        let new = Config::load(self.file.as_deref(), &self.flags).map_err(StartError::from);
-        match new.and_then(|new| node::check(&new).map(|()| new)) {
+    fn reload(&self, present: &FullConfig) -> Option<FullConfig> {
+        let new = FullConfig::load(self.file.as_deref(), &self.flags).map_err(StartError::from);
+        match new.and_then(|new| node::check_full(&new).map(|()| new)) {
             // Two agencies are two nodes.
-            Ok(new) if new.data != present.data => {
+            Ok(new) if new.base.data != present.base.data => {
                 tracing::error!("the data folder cannot be changed by a reload; restart delad");
                 None
             }
@@ -292,7 +293,7 @@ fn is_of_another_user(data: &Path) -> bool {
     }
 }
 
-fn print_config(config: &Config) -> ExitCode {
+fn print_config(config: &FullConfig) -> ExitCode {
     match toml::to_string(config) {
         Ok(text) => write_out(&text),
         Err(error) => fail(1, &error, &[]),
@@ -316,16 +317,16 @@ fn write_out(text: &str) -> ExitCode {
 
 fn run(
     program: Program,
-    config: Config,
+    config: FullConfig,
     settings: &Settings,
     beginning: Beginning,
     stop: &CancellationToken,
 ) -> ExitCode {
-    let format = match config.log_format {
+    let format = match config.base.log_format {
         LogFormat::Text => telemetry::LogFormat::Text,
         LogFormat::Json => telemetry::LogFormat::Json,
     };
-    if let Err(error) = telemetry::start_logging(&config.log, format) {
+    if let Err(error) = telemetry::start_logging(&config.base.log, format) {
         return fail(EXIT_USAGE, &error, &["check the `log` setting and the --log flag"]);
     }
     if let Some(warning) = config::unknown_variables() {
@@ -369,7 +370,7 @@ fn allow_files() {
 /// its disk was full.
 async fn run_and_move(
     program: Program,
-    mut config: Config,
+    mut config: FullConfig,
     settings: &Settings,
     mut beginning: Beginning,
     stop: &CancellationToken,
@@ -378,13 +379,13 @@ async fn run_and_move(
     let supervisor = Supervisor::of_environment();
     let mut reloads = Reloads::new();
     supervisor.say("opening the store");
-    dela_store::compact_grown(program, &config.data.join(data_folder::STORE));
-    let mut node = Node::start(program, config.clone(), beginning)?;
-    let data = DataFolder::new(&config.data);
+    dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
+    let mut node = Node::start_with(program, config.clone(), beginning)?;
+    let data = DataFolder::new(&config.base.data);
     data.note_reload(true);
     let mut former = None;
     loop {
-        node.greet(config.log_format);
+        node.greet(config.base.log_format);
         supervisor.ready(&node);
         let (moving, following) = (node.moves(), supervisor.follow(&node));
         let (mut moving, mut following) = (core::pin::pin!(moving), core::pin::pin!(following));
@@ -408,9 +409,9 @@ async fn run_and_move(
                 }
             }
         };
-        if config.http.port() == 0 {
+        if config.base.http.port() == 0 {
             // Where the system chose a port, clients find the node there again.
-            config.http = node.http();
+            config.base.http = node.http();
         }
         tracing::info!(begins_anew, "stopping");
         match node.stop().await {
@@ -470,13 +471,13 @@ impl Reloads {
 /// that was being answered when it stopped) and there is room on the disk.
 async fn again(
     program: Program,
-    config: &Config,
+    config: &FullConfig,
     beginning: Beginning,
     supervisor: &Supervisor,
 ) -> Result<Node, StartError> {
     let begun = Instant::now();
     loop {
-        match Node::start(program, config.clone(), beginning) {
+        match Node::start_with(program, config.clone(), beginning) {
             Err(error) if error.is_held() && begun.elapsed() < LET_GO_WITHIN => {
                 tokio::time::sleep(LET_GO_POLL).await;
             }

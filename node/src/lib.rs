@@ -13,7 +13,7 @@ pub mod node;
 pub mod subprocess;
 mod systemd;
 
-pub use dela_core::config::Config;
+pub use dela_core::config::{Config, FullConfig};
 pub use dela_os::VERSION;
 #[doc(hidden)]
 pub use deprecated::root::*;

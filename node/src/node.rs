@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
-use dela_core::config::{Config, ConfigError, LogFormat};
+use dela_core::config::{Config, ConfigError, FullConfig, LogFormat};
 use dela_core::control::command::Command;
 use dela_core::control::status::DriverStatus;
 use dela_core::driver::startup_publish::StartupPublication;
@@ -14,6 +14,7 @@ use dela_core::driver::{Driver, DriverParts, ExitReason};
 use dela_core::federation::council;
 use dela_core::federation::council::{Council, SwitchSettings};
 use dela_core::federation::domain::Domains;
+use dela_core::fetch::Outbound;
 use dela_core::files::cache::FileCache;
 use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
 use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
@@ -211,6 +212,16 @@ impl Node {
         config: Config,
         beginning: Beginning,
     ) -> Result<Self, StartError> {
+        Self::start_with(program, config.into(), beginning)
+    }
+
+    /// Like [`Self::start`], with all settings.
+    pub fn start_with(
+        program: Program,
+        config: FullConfig,
+        beginning: Beginning,
+    ) -> Result<Self, StartError> {
+        let (outbound, config) = (config.outbound()?, config.base);
         // First, since it fails most often: a start that fails makes no agency.
         let (listener, address) = listen(config.http)?;
         let beginner = begin(&config)?;
@@ -227,7 +238,7 @@ impl Node {
         let mut replica =
             open_replica(&config, store, &identity, &home.federation, confirming, beginning)?;
         opening.publish(&mut replica, &reader, now())?;
-        let (network, caller) = Network::start_with_calls(settings)?;
+        let (network, caller) = Network::start_with_policy(settings, outbound.peers())?;
         replica.introduce_as(network.node_id());
         let keys = apply(&mut replica, council_keys(&config, &identity))?;
         let (teller, live) = watch::channel(first_look(&replica, &reader, &network, &opening)?);
@@ -237,11 +248,12 @@ impl Node {
         let stop = CancellationToken::new();
         let place = SwitchSettings::new(&config, &home);
         tokio::spawn(daily::follow(index.clone(), history, stop.clone()));
-        let council = council(&config, index.clone(), commands.clone(), keys, &place, &stop)?;
+        let domains = domains(&config, &outbound, &stop)?;
+        let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
         let (publisher, copies) = shelves.serve(program, &index, &commands, &stop);
-        read_links(&config, &links, &index, &publisher, &stop)?;
+        read_links(&config, &outbound, &links, &index, &publisher, &stop)?;
         let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
-        let keeper = keeper(&config, publisher.clone(), agency, stop.clone())?;
+        let keeper = keeper(&config, &outbound, publisher.clone(), agency, stop.clone())?;
         let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());
         let access = access(&config, &identity, address)?;
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
@@ -252,7 +264,7 @@ impl Node {
         tokio::spawn(letters.clone().tidy(stop.clone()));
         let app = app.with_inbox(letters).with_links(links).with_usage_counter(counting.clone());
         let app = app.with_site(config.site()?).with_data_folder(DataFolder::new(&config.data));
-        tell(&config, &app, &stop)?;
+        tell(&config, &outbound, &app, &stop)?;
         let server = tokio::spawn(dela_http::serve(listener, dela_http::router(app), stop.clone()));
         let parts = DriverParts {
             replica,
@@ -376,6 +388,12 @@ pub fn check(config: &Config) -> Result<(), StartError> {
     Ok(())
 }
 
+/// Like [`check`], with all settings.
+pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
+    config.outbound()?;
+    check(&config.base)
+}
+
 /// Binds the address of the HTTP side, and returns which it is.
 fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let bind = || {
@@ -400,19 +418,15 @@ fn note_address(data: &Path, address: SocketAddr) {
     }
 }
 
-/// Joins what the council is asked and told by.
-fn council(
+/// Opens the results of domain verification.
+fn domains(
     config: &Config,
-    index: Index,
-    commands: mpsc::Sender<Command>,
-    keys: council::Keys,
-    place: &SwitchSettings,
+    outbound: &Outbound,
     stop: &CancellationToken,
-) -> Result<Council, StartError> {
+) -> Result<Domains, StartError> {
     let networks = config.source_networks()?;
     let contact = config.public_url.clone();
-    let domains = Domains::open(&config.data, networks, contact, stop.clone());
-    Ok(Council::new(index, commands, keys, place.clone(), domains))
+    Ok(Domains::open(&config.data, networks, contact, stop.clone()).with_outbound(outbound.clone()))
 }
 
 /// Returns who may ask what over HTTP.
@@ -425,10 +439,16 @@ fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<A
 }
 
 /// Begins to tell the operator's webhook of what waits, where there is one.
-fn tell(config: &Config, app: &App, stop: &CancellationToken) -> Result<(), StartError> {
+fn tell(
+    config: &Config,
+    outbound: &Outbound,
+    app: &App,
+    stop: &CancellationToken,
+) -> Result<(), StartError> {
     let Some(webhook) = config.webhook()? else { return Ok(()) };
     let (app, language) = (app.clone(), webhook.language());
-    let teller = Dispatcher::open(webhook, &config.data, stop.clone());
+    let teller =
+        Dispatcher::open(webhook.with_outbound(outbound.clone()), &config.data, stop.clone());
     tokio::spawn(webhook::follow(teller, move || app.waiting(language).ok()));
     Ok(())
 }
@@ -525,6 +545,7 @@ fn withdrawals(config: &Config, publisher: Publisher, stop: CancellationToken) -
 /// Begins to read the links of the agency's datasets, if its publisher wants that.
 fn read_links(
     config: &Config,
+    outbound: &Outbound,
     links: &Links,
     index: &Index,
     publisher: &Publisher,
@@ -533,13 +554,16 @@ fn read_links(
     let (networks, contact) = (config.link_networks()?, config.public_url.clone());
     let reach = LinkAccess { networks, contact, ..LinkAccess::default() };
     let (links, index) = (links.clone(), index.clone());
-    LinkChecker::new(links, index, publisher.clone(), reach, stop.clone()).start();
+    LinkChecker::new(links, index, publisher.clone(), reach, stop.clone())
+        .with_outbound(outbound.clone())
+        .start();
     Ok(())
 }
 
 /// Opens the sources, and begins to ask them.
 fn keeper(
     config: &Config,
+    outbound: &Outbound,
     publisher: Publisher,
     agency: AgencyId,
     stop: CancellationToken,
@@ -550,7 +574,8 @@ fn keeper(
     let networks = config.source_networks()?;
     let reach =
         SourceAccess { networks, contact: config.public_url.clone(), ..SourceAccess::default() };
-    let keeper = Scheduler::new(sources, publisher, agency, reach, stop);
+    let keeper =
+        Scheduler::new(sources, publisher, agency, reach, stop).with_outbound(outbound.clone());
     keeper.start();
     Ok(keeper)
 }

@@ -407,7 +407,7 @@ fn masked(text: &str) -> String {
 #[test]
 fn the_page_about_settings_has_every_key_with_its_default() {
     let page = page("docs/reference/configuration.md");
-    let config = serde_json::to_value(dela_node::Config::default()).unwrap();
+    let config = serde_json::to_value(dela_node::FullConfig::default()).unwrap();
     let mut described: BTreeMap<&str, &str> = BTreeMap::new();
     let table = page.split("## ").next().unwrap();
     for row in table.lines().filter(|line| line.starts_with("| `")) {
@@ -416,7 +416,7 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     }
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
-    for name in ["site", "webhook"] {
+    for name in ["site", "webhook", "outbound"] {
         if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
         }

@@ -120,18 +120,34 @@ impl FetchError {
     /// Returns what to do about it.
     pub fn hint(&self) -> &'static str {
         match self {
+            Self::Refused { reason, .. } | Self::Unreachable { reason, .. }
+                if reason.contains("`outbound.") =>
+            {
+                "the `outbound` settings are in the node's delad.toml; check them with `delad \
+                 config --check`, then reload the node"
+            }
             Self::Refused { .. } => {
                 "use the catalogue's direct URL; a private address must be listed in \
                  `source_networks` in delad.toml"
             }
-            Self::Status { status: 401 | 403 | 407, .. } => {
-                "make the catalogue readable without logging in, as portal harvesters also require"
+            Self::Status { status: 401, .. } => {
+                "the server requires a valid login; add a credential for this URL under \
+                 `[[outbound.credentials]]` in delad.toml, or make the catalogue public"
+            }
+            Self::Status { status: 403, .. } => {
+                "the server, or a proxy on the way, denies access; allow the node there, or add a \
+                 credential for this URL under `[[outbound.credentials]]` in delad.toml"
+            }
+            Self::Status { status: 407, .. } => {
+                "a proxy requires a login; set `outbound.proxy` and \
+                 `outbound.proxy_credentials_file` in delad.toml"
             }
             Self::Status { status: 404 | 410, .. } => {
                 "find the catalogue's current URL in a browser and use that"
             }
             Self::Status { status: 429 | 503, .. } => {
-                "no action is needed; the node will retry when the server allows it"
+                "the server is busy or limits requests; a source is retried automatically, but a \
+                 single import or check must be repeated later"
             }
             Self::Status { .. } => {
                 "the server failed and the node will retry; contact the server's operator if this \

@@ -8,14 +8,16 @@
 use std::env;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use clap::Args;
-use figment::Figment;
+use figment::error::Kind;
 use figment::providers::{Env, Format as _, Serialized, Toml};
+use figment::value::{Dict, Map};
+use figment::{Figment, Metadata, Profile, Provider};
 use serde::{Deserialize, Serialize};
 
-use crate::fetch::{Networks, ParseNetworkError};
+use crate::fetch::{Networks, Outbound, OutboundSettings, ParseNetworkError};
 use crate::membership::CardTexts;
 use crate::ops::webhook::{Webhook, WebhookError, WebhookSettings};
 use crate::site::{Site, SiteError, SiteSettings};
@@ -53,8 +55,8 @@ pub struct Config {
     /// Peers to connect to and to stay connected with: multiaddresses, best
     /// with `/p2p/` and the peer id at the end.
     pub peers: Vec<String>,
-    /// The proxy of HTTP through which this node reaches others at port 443, where it may not
-    /// call them itself: `http://proxy.example:3128`.
+    /// An HTTP proxy for peers only, such as `http://proxy.example:3128`. For them, it replaces
+    /// `outbound.proxy`.
     pub proxy: Option<String>,
     /// Where others reach this node, if that is not where it listens:
     /// multiaddresses.
@@ -93,6 +95,77 @@ pub struct Config {
     pub site: SiteSettings,
     /// Where votes, applications and what cannot wait are told.
     pub webhook: WebhookSettings,
+}
+
+/// The key of the table that [`Config`] does not have.
+const OUTBOUND: &str = "outbound";
+
+/// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct FullConfig {
+    /// The settings of the first release.
+    #[serde(flatten)]
+    pub base: Config,
+    /// The proxy, certificate authorities and credentials for requests to other machines.
+    pub outbound: OutboundSettings,
+}
+
+impl From<Config> for FullConfig {
+    fn from(base: Config) -> Self {
+        Self { base, outbound: OutboundSettings::default() }
+    }
+}
+
+impl FullConfig {
+    /// Loads all settings, from the same places as [`Config::load`].
+    pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
+        let base = Config::load(file, flags)?;
+        let outbound = Figment::from(Serialized::default(OUTBOUND, OutboundSettings::default()))
+            .merge(Toml::file(places(file, flags)?.1))
+            .merge(variables())
+            .extract_inner(OUTBOUND)
+            .map_err(Box::new)?;
+        Ok(Self { base, outbound })
+    }
+
+    /// Validates the `outbound` settings, and reads the files that they name.
+    pub fn outbound(&self) -> Result<Outbound, ConfigError> {
+        Outbound::read(&self.outbound, self.base.proxy()?.as_deref(), &self.base.data)
+            .map_err(|message| ConfigError::Invalid(Box::new(message.into())))
+    }
+}
+
+/// A source of settings, without those that [`Config`] does not have.
+struct BaseOnly<P>(P);
+
+impl<P: Provider> Provider for BaseOnly<P> {
+    fn metadata(&self) -> Metadata {
+        self.0.metadata()
+    }
+
+    fn data(&self) -> Result<Map<Profile, Dict>, figment::Error> {
+        let mut profiles = self.0.data()?;
+        for settings in profiles.values_mut() {
+            settings.remove(OUTBOUND);
+        }
+        Ok(profiles)
+    }
+}
+
+fn variables() -> Env {
+    Env::prefixed("DELA_").filter(|key| is_setting(key.as_str()))
+}
+
+/// Completes the valid keys that the error for an unknown key lists.
+fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
+    static KEYS: OnceLock<Vec<&str>> = OnceLock::new();
+    if let Kind::UnknownField(_, keys) = &mut error.kind
+        && keys.contains(&"webhook")
+    {
+        *keys = KEYS.get_or_init(|| keys.iter().copied().chain([OUTBOUND]).collect()).as_slice();
+    }
+    Box::new(error)
 }
 
 /// The format of log lines.
@@ -214,7 +287,8 @@ pub enum ConfigError {
     /// A proxy that cannot be asked.
     #[error(
         "`proxy` must be the URL of an HTTP proxy with a port and no password, such as \
-         http://proxy.example:3128, but is {0}"
+         http://proxy.example:3128, but is {0}; put a password in \
+         `outbound.proxy_credentials_file`"
     )]
     BadProxy(String),
     /// A network that is none.
@@ -258,11 +332,11 @@ impl Config {
             _ => {}
         }
         let config: Self = Figment::from(Serialized::defaults(Self { data, ..Self::default() }))
-            .merge(Toml::file(path))
-            .merge(Env::prefixed("DELA_").filter(|key| is_setting(key.as_str())))
+            .merge(BaseOnly(Toml::file(path)))
+            .merge(BaseOnly(variables()))
             .merge(Serialized::defaults(flags))
             .extract()
-            .map_err(Box::new)?;
+            .map_err(with_all_keys)?;
         if config.data.as_os_str().is_empty() {
             return Err(ConfigError::NoHome);
         }
@@ -312,7 +386,9 @@ impl Config {
             let is_plain = |c: char| c.is_ascii_graphic() && !"/?#@".contains(c);
             !host.is_empty() && host.chars().all(is_plain) && port.parse::<u16>().is_ok()
         };
-        let place = place.filter(is_place).ok_or_else(|| ConfigError::BadProxy(url.clone()))?;
+        let place = place
+            .filter(is_place)
+            .ok_or_else(|| ConfigError::BadProxy(dela_outbound::without_password(url)))?;
         Ok(Some(place.to_owned()))
     }
 
@@ -377,7 +453,7 @@ fn is_web_address(url: &str) -> bool {
 fn is_setting(key: &str) -> bool {
     static SETTINGS: LazyLock<serde_json::Value> = LazyLock::new(|| {
         // Without the data folder, whose name need not be valid UTF-8.
-        let defaults = Config { data: PathBuf::new(), ..Config::default() };
+        let defaults = FullConfig::from(Config { data: PathBuf::new(), ..Config::default() });
         serde_json::to_value(defaults).expect("the defaults are plain values")
     });
     let setting = key.split('.').next().unwrap_or_default();
@@ -398,7 +474,8 @@ pub fn unknown_variables() -> Option<String> {
 }
 
 /// Variables that are the client's or the tests', not the node's.
-const OTHER_VARIABLES: [&str; 5] = ["node", "token", "token_file", "corpus", "update_docs"];
+const OTHER_VARIABLES: [&str; 6] =
+    ["node", "ca_file", "token", "token_file", "corpus", "update_docs"];
 
 /// Returns the folder where the platform keeps a program's data; an empty path where the user has
 /// no home.
@@ -491,6 +568,23 @@ mod tests {
         {
             assert_eq!(place(bad), None, "{bad}");
         }
+    }
+
+    #[test]
+    fn the_outbound_table_is_loaded_and_its_password_is_never_printed() {
+        let folder = tempfile::tempdir().unwrap();
+        let flags = Flags { data: Some(folder.path().to_owned()), ..Flags::default() };
+        let load = |text: &str| {
+            std::fs::write(folder.path().join(FILE_NAME), text).unwrap();
+            FullConfig::load(None, &flags).map_err(|error| error.to_string())
+        };
+        let config = load("[outbound]\nproxy = \"http://anna:hemlig@proxy.example:1\"").unwrap();
+        let printed = format!("{} {config:?}", serde_json::to_string(&config).unwrap());
+        assert!(printed.contains("http://***@proxy.example:1") && !printed.contains("hemlig"));
+        assert!(config.outbound().unwrap().peers().proxy.as_ref().unwrap().has_credentials());
+        assert!(load("[outbound]\nprox = 1").unwrap_err().contains("`no_proxy`"));
+        assert!(load("[outgoing]\nproxy = 1").unwrap_err().contains("`outbound`"));
+        assert!(!load("proxy = \"http://anna:hemlig@b:1\"").unwrap_err().contains("hemlig"));
     }
 
     #[test]

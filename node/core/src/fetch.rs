@@ -5,11 +5,17 @@ use dela_catalogue::fetch::FetchError;
 pub(crate) mod backoff;
 mod local_node;
 mod networks;
+mod outbound;
+mod rate_limit;
+mod robots;
 mod url_check;
 mod web;
 
 pub use local_node::ask_own;
 pub use networks::{Network, Networks, ParseNetworkError, is_public};
+pub(crate) use outbound::is_proxy_down;
+pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
+pub(crate) use robots::{Robots, RobotsCache};
 pub use web::{Limits, Web};
 
 /// Refuses an address that is none of the web's, or has a secret in it; whether

@@ -59,6 +59,8 @@ pub enum LogError {
 pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
     let parsed = EnvFilter::try_new(log_filter::with_current_paths(filter))
         .map_err(|source| LogError::Filter { filter: filter.to_owned(), source })?;
+    // At `trace`, this module prints the bytes of requests, with the credentials for sources.
+    let parsed = parsed.add_directive("ureq_proto::util=off".parse().expect("a valid directive"));
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let log = tracing_subscriber::fmt()
         .with_env_filter(parsed)

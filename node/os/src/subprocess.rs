@@ -27,6 +27,8 @@ pub enum Role {
     TableReader,
     /// To read what a server of statistics says.
     StatisticsReader,
+    /// To evaluate a `robots.txt` file.
+    RobotsReader,
     /// To look whether a store can be opened.
     Examiner,
     /// To write a store anew.
@@ -34,8 +36,14 @@ pub enum Role {
 }
 
 impl Role {
-    const ALL: [Self; 5] =
-        [Self::Reader, Self::TableReader, Self::StatisticsReader, Self::Examiner, Self::Compactor];
+    const ALL: [Self; 6] = [
+        Self::Reader,
+        Self::TableReader,
+        Self::StatisticsReader,
+        Self::RobotsReader,
+        Self::Examiner,
+        Self::Compactor,
+    ];
 
     /// Returns the argument that says so.
     const fn argument(self) -> &'static str {
@@ -43,6 +51,7 @@ impl Role {
             Self::Reader => "read-document",
             Self::TableReader => "read-tables",
             Self::StatisticsReader => "read-statistics",
+            Self::RobotsReader => "read-robots",
             Self::Examiner => "examine-store",
             Self::Compactor => "compact-store",
         }

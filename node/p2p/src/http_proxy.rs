@@ -8,6 +8,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use dela_outbound::Proxy;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Pending};
 use libp2p::core::transport::{DialOpts, ListenerId, TransportError, TransportEvent};
@@ -23,14 +24,13 @@ const ANSWER_BYTES_MAX: usize = 16 * 1024;
 /// The transport.
 #[derive(Debug, Clone)]
 pub(crate) struct Tunnel {
-    /// Host and port of the proxy.
-    proxy: String,
+    proxy: Proxy,
 }
 
 impl Tunnel {
     /// Goes through the proxy there.
-    pub(crate) fn through(proxy: &str) -> Self {
-        Self { proxy: proxy.to_owned() }
+    pub(crate) fn through(proxy: &Proxy) -> Self {
+        Self { proxy: proxy.clone() }
     }
 }
 
@@ -47,14 +47,20 @@ fn place(address: &Multiaddr) -> Option<String> {
     Some(format!("{host}:{port}"))
 }
 
-async fn connect(proxy: String, place: String) -> io::Result<Compat<TcpStream>> {
+async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
+    let (host, port) = place.rsplit_once(':').unwrap_or_default();
+    if proxy.is_bypassed(host, port.parse().unwrap_or_default()) {
+        let stream = TcpStream::connect(&place).await?;
+        stream.set_nodelay(true)?;
+        return Ok(stream.compat());
+    }
+    let authority = proxy.authority();
     let failed = |error: &dyn core::fmt::Display| {
-        io::Error::other(format!("the proxy {proxy} cannot connect to {place}: {error}"))
+        io::Error::other(format!("the proxy {authority} cannot connect to {place}: {error}"))
     };
-    let mut stream = TcpStream::connect(&proxy).await.map_err(|error| failed(&error))?;
+    let mut stream = TcpStream::connect(authority).await.map_err(|error| failed(&error))?;
     stream.set_nodelay(true)?;
-    let asked = format!("CONNECT {place} HTTP/1.1\r\nHost: {place}\r\n\r\n");
-    stream.write_all(asked.as_bytes()).await?;
+    stream.write_all(proxy.connect_request(&place).as_bytes()).await?;
     // One by one: what follows is the other node's.
     let mut answer = Vec::new();
     while !answer.ends_with(b"\r\n\r\n") {
@@ -66,6 +72,7 @@ async fn connect(proxy: String, place: String) -> io::Result<Compat<TcpStream>> 
     let answer = String::from_utf8_lossy(&answer);
     match answer.split(' ').nth(1).unwrap_or_default() {
         status if status.len() == 3 && status.starts_with('2') => Ok(stream.compat()),
+        "407" => Err(failed(&"HTTP 407; check `outbound.proxy_credentials_file`")),
         _ => Err(failed(&answer.lines().next().unwrap_or_default().escape_debug())),
     }
 }
@@ -116,7 +123,7 @@ mod tests {
     /// Asks a proxy that gives this answer; returns what it was asked, and what comes of it.
     async fn asked(answer: &'static str) -> (String, io::Result<String>) {
         let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let place = proxy.local_addr().unwrap().to_string();
+        let place = Proxy::parse(&format!("a:b@{}", proxy.local_addr().unwrap())).unwrap();
         let answering = async {
             let (mut stream, _) = proxy.accept().await.unwrap();
             let mut asked = vec![0; 1_000];
@@ -138,7 +145,7 @@ mod tests {
         let answer = "HTTP/1.1 200 Connection established\r\nVia: x\r\n\r\nfrom the node";
         let (asked, came) = asked(answer).await;
         let wanted = "CONNECT data.havsvik.example:443 HTTP/1.1\r\n\
-                      Host: data.havsvik.example:443\r\n\r\n";
+                      Host: data.havsvik.example:443\r\nProxy-Authorization: Basic YTpi\r\n\r\n";
         assert_eq!((&*asked, &*came.unwrap()), (wanted, "from the node"));
     }
 

@@ -50,6 +50,7 @@ use address_book::AddressBook;
 use behaviour::Behaviour;
 pub use config::{Limits, NetworkConfig, NetworkError, Pace, TransportKind};
 use connection_manager::{BookDial, BookFile, ClockJumpDetector};
+use dela_outbound::{Policy, Proxy};
 use dela_protocol::id::{AgencyId, FederationId, NodeId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::replica::Verdict;
@@ -336,9 +337,21 @@ impl Network {
 
     /// Starts as [`Network::start`] does, and returns where peers are passed on that come
     /// by HTTP.
-    #[expect(clippy::needless_pass_by_value, reason = "a network owns its settings")]
     pub fn start_with_calls(
         config: NetworkConfig,
+    ) -> Result<(Self, mpsc::Sender<Call>), NetworkError> {
+        let proxy = config.proxy.as_deref().map(Proxy::parse).transpose();
+        let mut policy = Policy::default();
+        policy.proxy = proxy.map_err(|error| NetworkError::Setup(error.to_string()))?;
+        Self::start_with_policy(config, &policy)
+    }
+
+    /// Like [`Network::start_with_calls`], with the proxy and the certificate authorities of
+    /// `policy`. It ignores [`NetworkConfig::proxy`].
+    #[expect(clippy::needless_pass_by_value, reason = "a network owns its settings")]
+    pub fn start_with_policy(
+        config: NetworkConfig,
+        policy: &Policy,
     ) -> Result<(Self, mpsc::Sender<Call>), NetworkError> {
         let kind = config.transport;
         let places = Places::read(&config.listen, &config.peers, &config.external, kind)?;
@@ -351,7 +364,7 @@ impl Network {
             .ok_or_else(|| NetworkError::Setup("the node key has no node id".to_owned()))?;
         let behaviour = Behaviour::new(&config, &key)?;
         let traffic = Traffic::default();
-        let (mut swarm, caller) = transport::swarm(&config, &key, behaviour, &traffic)?;
+        let (mut swarm, caller) = transport::swarm(&config, policy, &key, behaviour, &traffic)?;
         let listeners = listen
             .into_iter()
             .map(|place| listen_on(&mut swarm, address::split(place).0))

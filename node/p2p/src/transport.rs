@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use dela_outbound::Policy;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{Boxed, MemoryTransport};
 use libp2p::core::upgrade::Version;
@@ -32,6 +33,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Builds the swarm of a node, and returns where peers are passed on that come by HTTP.
 pub(crate) fn swarm(
     config: &NetworkConfig,
+    policy: &Policy,
     key: &identity::Keypair,
     behaviour: Behaviour,
     traffic: &Traffic,
@@ -41,7 +43,7 @@ pub(crate) fn swarm(
         TransportKind::Tcp => {
             let called = secured(InboundWsTransport::by(calls), key, traffic)?;
             // Plain TCP would take the address of a WebSocket for one of its own.
-            either(either(over_websocket(config, key, traffic)?, over_tcp(key, traffic)?), called)
+            either(either(over_websocket(policy, key, traffic)?, over_tcp(key, traffic)?), called)
         }
         TransportKind::Memory => secured(MemoryTransport::new(), key, traffic)?,
     };
@@ -62,21 +64,22 @@ fn either(one: Connections, other: Connections) -> Connections {
 /// who the node is, which Noise finds out inside; it lets the bytes pass for HTTPS, also
 /// through the proxy of a firewall.
 fn over_websocket(
-    config: &NetworkConfig,
+    policy: &Policy,
     key: &identity::Keypair,
     traffic: &Traffic,
 ) -> Result<Connections, NetworkError> {
-    if let Some(proxy) = &config.proxy {
-        return in_websocket(Tunnel::through(proxy), key, traffic);
+    if let Some(proxy) = &policy.proxy {
+        return in_websocket(Tunnel::through(proxy), policy, key, traffic);
     }
     let tcp = || tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
     // Without a resolver `over_tcp` warns, and no name would lead anywhere.
     let Ok(named) = dns::tokio::Transport::system(tcp()) else { return over_tcp(key, traffic) };
-    in_websocket(named, key, traffic)
+    in_websocket(named, policy, key, traffic)
 }
 
 fn in_websocket<T>(
     way: T,
+    policy: &Policy,
     key: &identity::Keypair,
     traffic: &Traffic,
 ) -> Result<Connections, NetworkError>
@@ -88,7 +91,7 @@ where
     T::ListenerUpgrade: Send + 'static,
 {
     let mut websocket = websocket::Config::new(way);
-    websocket.set_max_data_size(MESSAGE_BYTES_MAX).set_tls_config(tls::of_system());
+    websocket.set_max_data_size(MESSAGE_BYTES_MAX).set_tls_config(tls::config(&policy.roots));
     secured(websocket, key, traffic)
 }
 

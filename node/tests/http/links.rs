@@ -107,6 +107,34 @@ async fn what_a_distribution_points_to_is_shared_once_it_is_turned_on() {
 }
 
 #[tokio::test]
+async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
+    let (node, site) = (empty_node(), Site::start());
+    site.serve("/robots.txt", "text/plain", "User-agent: *\nDisallow: /closed");
+    site.serve("/closed.csv", CSV, PROVER);
+    site.serve("/open.csv", CSV, PROVER);
+    let end = "Content-Length: 0\r\nConnection: close\r\n\r\n";
+    site.raw("/moved.csv", format!("HTTP/1.1 302 Found\r\nLocation: /closed.csv\r\n{end}"), false);
+    site.raw("/packed.csv", format!("HTTP/1.1 200 OK\r\nContent-Encoding: br\r\n{end}"), false);
+    site.raw("/silent.csv", "", false);
+    let expected = [
+        ("/closed.csv", LinkState::Refused),
+        ("/moved.csv", LinkState::Refused),
+        ("/open.csv", LinkState::Shared),
+        ("/packed.csv", LinkState::Failing),
+        ("/silent.csv", LinkState::Failing),
+    ];
+    publish(&node, &expected.map(|(path, _)| site.address(path))).await;
+    turn(&node, true).await;
+    read(&node.link_reader, begin()).await;
+    let found = links(&node).await;
+    for (path, state) in expected {
+        let link = found.iter().find(|link| link.address.ends_with(path)).unwrap();
+        assert_eq!(link.state, state, "{link:?}");
+    }
+    assert_eq!(site.asked("/closed.csv"), 0);
+}
+
+#[tokio::test]
 async fn turning_it_off_takes_back_what_was_read_and_nothing_else() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/a.csv", CSV, PROVER);

@@ -232,7 +232,7 @@ async fn a_failure_changes_nothing_and_is_gone_when_it_is_over() {
         ("ends early", [head("200 OK", half.len() + 1), b"\r\n".to_vec(), half].concat(), false),
         ("500", [head("500 Oops", 0), b"\r\n".to_vec()].concat(), false),
         ("404", [head("404 Gone", 0), b"\r\n".to_vec()].concat(), false),
-        ("503", [head("503 Later", 0), b"Retry-After: 60\r\n\r\n".to_vec()].concat(), false),
+        ("503", [head("503 Later", 0), b"Retry-After: 600\r\n\r\n".to_vec()].concat(), false),
         (
             "a page",
             [head("200 OK", page.len()), b"Content-Type: text/html\r\n\r\n".to_vec(), page.clone()]

@@ -21,7 +21,7 @@ use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 
-use crate::fetch::{Limits, Networks, Web};
+use crate::fetch::{Limits, Networks, Outbound, Web};
 
 mod dns;
 
@@ -62,6 +62,7 @@ pub enum DomainError {
 pub struct Domains {
     file: Option<PathBuf>,
     networks: Networks,
+    outbound: Outbound,
     contact: Option<String>,
     checks: Arc<Mutex<BTreeMap<AgencyId, DomainCheck>>>,
     stop: CancellationToken,
@@ -80,7 +81,13 @@ impl Domains {
         let read = fs::read(&file).ok();
         let checks = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         let checks = Arc::new(Mutex::new(checks));
-        Self { file: Some(file), networks, contact, checks, stop }
+        Self { file: Some(file), networks, outbound: Outbound::default(), contact, checks, stop }
+    }
+
+    /// Uses the operator's proxy and certificate authorities.
+    #[must_use]
+    pub fn with_outbound(self, outbound: Outbound) -> Self {
+        Self { outbound, ..self }
     }
 
     /// Returns what was last found out about the domain that an agency names now.
@@ -107,6 +114,7 @@ impl Domains {
         let (networks, stop) = (self.networks.clone(), self.stop.clone());
         let contact = self.contact.as_deref();
         let web = Web::new(&address, networks, LIMITS, deadline, stop, contact);
+        let web = web.with_outbound(&self.outbound);
         let check = DomainCheck {
             domain: domain.to_owned(),
             at: now,

@@ -4,6 +4,7 @@
 //! that is reserved for another service, and no fragment.
 
 use dela_catalogue::fetch::FetchError;
+use dela_outbound::{resolve_reference, to_uri};
 use oxiri::Iri;
 use ureq::http::Uri;
 
@@ -18,7 +19,10 @@ const FREE_PORT_MIN: u16 = 1024;
 /// An address that may be asked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct CheckedUrl {
+    /// The IRI as it was given. It is the base of relative IRIs in the document, which identify
+    /// datasets and so must not be normalised.
     text: String,
+    /// The form that is sent.
     uri: Uri,
 }
 
@@ -30,8 +34,10 @@ impl CheckedUrl {
         if text.len() > BYTES_MAX {
             return Err(refuse("the URL is longer than 8,192 bytes"));
         }
-        let text = with_escaped_query(text.split('#').next().unwrap_or_default());
-        let uri: Uri = text.parse().map_err(|_| refuse("it is not a valid URL"))?;
+        let text = escaped(text.trim().split('#').next().unwrap_or_default());
+        let uri = to_uri(&text).as_deref().unwrap_or(&text).parse::<Uri>().ok();
+        let uri = uri.filter(|_| !text.contains(char::is_control));
+        let uri = uri.ok_or_else(|| refuse("it is not a valid URL"))?;
         match uri.scheme_str() {
             Some("http" | "https") => {}
             Some(_) => return Err(refuse("the scheme is not http or https")),
@@ -58,15 +64,18 @@ impl CheckedUrl {
     }
 
     /// Reads where an answer at this address leads.
-    pub(super) fn onward(&self, location: &str) -> Result<Self, FetchError> {
+    pub(super) fn onward(&self, location: &[u8]) -> Result<Self, FetchError> {
         let refuse = |reason: String| FetchError::Refused { address: shown(&self.text), reason };
-        let next = Iri::parse(self.text.as_str())
-            .ok()
-            .and_then(|base| base.resolve(location).ok())
+        let as_iri = Iri::parse(self.text.as_str()).ok().zip(str::from_utf8(location).ok());
+        let next = as_iri
+            .and_then(|(base, location)| base.resolve(location).ok())
+            .map(Iri::into_inner)
+            .or_else(|| resolve_reference(&self.uri.to_string(), location))
             .ok_or_else(|| {
-                refuse(format!("it redirects to {}, which is not a valid URL", shown(location)))
+                let location = shown(&String::from_utf8_lossy(location));
+                refuse(format!("it redirects to {location}, which is not a valid URL"))
             })?;
-        let next = Self::read(next.as_str()).map_err(|error| match error {
+        let next = Self::read(&next).map_err(|error| match error {
             FetchError::Refused { address, reason } => {
                 refuse(format!("it redirects to {address}, and {reason}"))
             }
@@ -88,23 +97,36 @@ impl CheckedUrl {
         &self.text
     }
 
+    /// Returns the URI to request.
+    pub(super) fn uri(&self) -> &Uri {
+        &self.uri
+    }
+
+    /// Returns the host in lower case and Punycode, without a final dot.
+    pub(super) fn host(&self) -> String {
+        self.uri.host().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase()
+    }
+
+    pub(super) fn path_and_query(&self) -> &str {
+        self.uri.path_and_query().map_or("/", |path| path.as_str())
+    }
+
+    /// Returns the URL of the `robots.txt` file that governs this one.
+    pub(super) fn robots_url(&self) -> String {
+        let authority = self.uri.authority().map_or("", |authority| authority.as_str());
+        format!("{}://{authority}/robots.txt", self.uri.scheme_str().unwrap_or_default())
+    }
+
     /// Returns the address for people and logs.
     pub(super) fn shown(&self) -> String {
         shown(&self.text)
     }
 }
 
-/// Percent-encodes the characters that browsers encode in a query, so that a filter such as
-/// `fq=tags:"open data"` can be typed as it is.
-fn with_escaped_query(text: &str) -> String {
-    let Some((before, query)) = text.split_once('?') else { return text.to_owned() };
-    let query = query.replace(' ', "%20").replace('"', "%22");
-    format!("{before}?{}", query.replace('<', "%3C").replace('>', "%3E"))
-}
-
-/// Returns the host of an address, in the one form in which hosts are compared.
-pub(super) fn host(uri: &Uri) -> String {
-    uri.host().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase()
+/// Percent-encodes characters that people type but an IRI cannot contain, as in the filter
+/// `fq=tags:"open data"`.
+fn escaped(text: &str) -> String {
+    text.replace(' ', "%20").replace('"', "%22").replace('<', "%3C").replace('>', "%3E")
 }
 
 /// Returns an address as it may be shown: without its query, where keys are
@@ -139,6 +161,14 @@ mod tests {
     }
 
     #[test]
+    fn an_iri_is_sent_as_a_uri_and_stays_the_base() {
+        let url = CheckedUrl::read("https://å.example:443/år 1.csv").unwrap();
+        assert_eq!(url.uri().to_string(), "https://xn--5ca.example/%C3%A5r%201.csv");
+        assert_eq!(url.as_str(), "https://å.example:443/år%201.csv");
+        assert_eq!(url.host(), "xn--5ca.example");
+    }
+
+    #[test]
     fn others_are_refused_and_their_secrets_not_repeated() {
         for bad in [
             "ftp://data.example/a",
@@ -150,7 +180,8 @@ mod tests {
             "https://data.example:99999/",
             "https://anna:hemlig@data.example/a",
             "https://hemlig@data.example/a?key=hemlig",
-            "https://data.example/a b",
+            "https://data example/a",
+            "https://data.example/a\r\nb",
         ] {
             let error = CheckedUrl::read(bad).unwrap_err().to_string();
             assert!(!error.contains("hemlig"), "{error}");
@@ -160,10 +191,10 @@ mod tests {
     #[test]
     fn a_redirect_leads_on_but_not_from_https_to_http() {
         let address = CheckedUrl::read("https://data.example/a/b?c").unwrap();
-        assert_eq!(address.onward("../d").unwrap().as_str(), "https://data.example/d");
-        assert_eq!(address.onward("//other.example/").unwrap().as_str(), "https://other.example/");
+        assert_eq!(address.onward(b"../d").unwrap().as_str(), "https://data.example/d");
+        assert_eq!(address.onward(b"//other.example/").unwrap().as_str(), "https://other.example/");
         for bad in ["http://data.example/", "file:///etc/passwd", "https://data.example:22/"] {
-            assert!(address.onward(bad).is_err(), "{bad}");
+            assert!(address.onward(bad.as_bytes()).is_err(), "{bad}");
         }
     }
 }

@@ -1,8 +1,9 @@
 //! The HTTP client: implements [`Fetch`] with ureq, with SSRF protection and timeouts.
 //!
 //! IP addresses are checked in the resolver, so the address that was checked is the one that is
-//! connected to, even if DNS returns another one later (DNS rebinding). This module follows
-//! redirects itself, instead of ureq, and validates each one like the original request.
+//! connected to, even if DNS returns another one later (DNS rebinding). A proxy resolves the name
+//! again; the threat model describes that risk. This module follows redirects itself, instead of
+//! ureq, and validates each one like the original request.
 //!
 //! Invariants, in addition to those of the trait:
 //! - A private address is connected to only if the operator has listed it and its host is the one
@@ -16,18 +17,18 @@ use core::net::IpAddr;
 use core::time::Duration;
 use std::fs::File;
 use std::io::{self, Read as _, Write};
+use std::sync::OnceLock;
 use std::time::{Instant, SystemTime};
 
 use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
+use dela_outbound::{ConnectError, Credential, Guard};
 use tokio_util::sync::CancellationToken;
-use ureq::config::Config;
-use ureq::http::{HeaderMap, Response, StatusCode, Uri, header};
-use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
-use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
+use ureq::http::{HeaderMap, Response, StatusCode, header};
 use ureq::{Agent, Body};
 
+use super::robots::Robots;
 use super::url_check::CheckedUrl;
-use super::{Networks, is_public, url_check};
+use super::{Networks, Outbound, is_public, outbound, rate_limit, robots};
 
 /// How often an address may lead on; browsers follow 20, catalogues need 2: to
 /// https, and to where they have moved.
@@ -45,6 +46,14 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How many bytes are read between two looks at the clock.
 const CHUNK_BYTES: usize = 64 * 1024;
+
+/// How often a pause checks whether the run was cancelled.
+const CANCEL_POLL: Duration = Duration::from_millis(100);
+
+/// The content codings that cannot be decoded here. Any other name, such as `UTF-8`, is a server's
+/// mistake for an unencoded body, and is ignored as browsers do.
+const CODINGS: [&str; 9] =
+    ["aes128gcm", "br", "bzip2", "compress", "deflate", "gzip", "x-compress", "x-gzip", "zstd"];
 
 /// How long the parts of an answer may take.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,10 +80,27 @@ impl Default for Limits {
 /// The web, as one run of one source sees it.
 #[derive(Debug)]
 pub struct Web {
-    agent: Agent,
+    /// Built for the first request, on the thread that may block.
+    agent: OnceLock<Agent>,
+    outbound: Outbound,
+    purpose: Purpose,
+    /// The URL that the operator or publisher named, if it is valid.
+    named: Option<CheckedUrl>,
+    networks: Networks,
+    user_agent: String,
     limits: Limits,
     deadline: Instant,
     stop: CancellationToken,
+}
+
+/// The kind of the requests, which decides the rules that apply to them.
+#[derive(Debug)]
+enum Purpose {
+    /// A harvest, which sends the source's credential and waits out rate limits.
+    Source,
+    /// A link check, which obeys `robots.txt`.
+    Link(Robots),
+    Other,
 }
 
 impl Web {
@@ -90,26 +116,53 @@ impl Web {
         stop: CancellationToken,
         contact: Option<&str>,
     ) -> Self {
-        let named = address.parse().map(|uri| url_check::host(&uri)).unwrap_or_default();
         let version = env!("CARGO_PKG_VERSION");
-        let config = Config::builder()
-            .user_agent(match contact {
+        Self {
+            agent: OnceLock::new(),
+            outbound: Outbound::default(),
+            purpose: Purpose::Other,
+            named: CheckedUrl::read(address).ok(),
+            networks,
+            user_agent: match contact {
                 Some(contact) => format!("Dela/{version} (+{contact})"),
                 None => format!("Dela/{version} (open data catalogue)"),
-            })
-            .http_status_as_error(false)
-            .proxy(None)
-            .max_redirects(0)
-            .max_redirects_will_error(false)
-            .max_response_header_size(HEADER_BYTES_MAX)
-            .timeout_resolve(Some(limits.connect))
-            .timeout_connect(Some(limits.connect))
-            .timeout_recv_response(Some(limits.pause))
-            .timeout_per_read(Some(limits.pause))
-            .build();
-        let resolver = FilteringResolver { inner: DefaultResolver::default(), networks, named };
-        let agent = Agent::with_parts(config, DefaultConnector::default(), resolver);
-        Self { agent, limits, deadline, stop }
+            },
+            limits,
+            deadline,
+            stop,
+        }
+    }
+
+    /// Uses the operator's proxy and certificate authorities.
+    pub(crate) fn with_outbound(self, outbound: &Outbound) -> Self {
+        Self { outbound: outbound.clone(), ..self }
+    }
+
+    /// Sends the source's credential, and pauses when its server limits requests.
+    pub(crate) fn for_source(self) -> Self {
+        Self { purpose: Purpose::Source, ..self }
+    }
+
+    /// Obeys `robots.txt`, also after redirects.
+    pub(crate) fn for_link(self, robots: Robots) -> Self {
+        Self { purpose: Purpose::Link(robots), ..self }
+    }
+
+    fn agent(&self) -> &Agent {
+        self.agent.get_or_init(|| {
+            let config = Agent::config_builder()
+                .user_agent(self.user_agent.as_str())
+                .http_status_as_error(false)
+                .max_redirects(0)
+                .max_redirects_will_error(false)
+                .max_response_header_size(HEADER_BYTES_MAX)
+                .timeout_resolve(Some(self.limits.connect))
+                .timeout_connect(Some(self.limits.connect))
+                .timeout_recv_response(Some(self.limits.pause))
+                .timeout_per_read(Some(self.limits.pause));
+            let named = self.named.as_ref().map(CheckedUrl::host).unwrap_or_default();
+            self.outbound.web.guarded_agent(config, guard(self.networks.clone(), named))
+        })
     }
 
     /// Gets a document into a file, or puts a question to a service, in JSON, and gets its answer:
@@ -120,7 +173,7 @@ impl Web {
         question: Option<&str>,
         to: &mut File,
     ) -> Result<Answer, FetchError> {
-        Ok(self.follow(request, question, to)?.0)
+        Ok(self.follow(request, question, self.robots(), to)?.0)
     }
 
     /// Hands over a message in JSON, and follows nowhere: it is for this address alone.
@@ -132,14 +185,54 @@ impl Web {
     ) -> Result<(), FetchError> {
         let address = CheckedUrl::read(address)?;
         let left = self.left(&address, self.deadline)?;
-        let mut asked = self.agent.post(address.as_str()).content_type("application/json");
+        let mut asked = self.agent().post(address.uri().clone()).content_type("application/json");
         for (name, value) in headers {
             asked = asked.header(*name, value);
         }
         let answer = asked.config().timeout_global(Some(left)).build().send(message);
         let answer = answer.map_err(|error| failure(&address, 0, error))?;
         let status = answer.status();
-        if status.is_success() { Ok(()) } else { Err(refusal(&address, status, answer.headers())) }
+        if status.is_success() {
+            Ok(())
+        } else {
+            Err(self.refusal(&address, status, answer.headers()))
+        }
+    }
+
+    fn robots(&self) -> Option<&Robots> {
+        match &self.purpose {
+            Purpose::Link(robots) => Some(robots),
+            Purpose::Source | Purpose::Other => None,
+        }
+    }
+
+    /// Downloads a `robots.txt` file, and leaves its server a pause before the next request.
+    fn fetch_robots(&self, url: &str, pause: Duration) -> Result<Vec<u8>, FetchError> {
+        let bytes_max = robots::FILE_BYTES_MAX;
+        let request = Request { address: url, accept: "*/*", bytes_max, known: None };
+        let mut body = Vec::new();
+        let fetched = self.follow(&request, None, None, &mut body);
+        self.wait(pause);
+        fetched.map(|_| body)
+    }
+
+    /// Sleeps until the time has passed or the run is cancelled.
+    fn wait(&self, pause: Duration) {
+        let begun = Instant::now();
+        while !self.stop.is_cancelled() && begun.elapsed() < pause {
+            std::thread::sleep(pause.saturating_sub(begun.elapsed()).min(CANCEL_POLL));
+        }
+    }
+
+    /// Converts an error response, which may be the proxy's own.
+    fn refusal(&self, address: &CheckedUrl, status: StatusCode, headers: &HeaderMap) -> FetchError {
+        if self.outbound.web.proxy.is_some()
+            && let Some(error) = ConnectError::of_response(status, headers)
+        {
+            return outbound::fetch_error(address.shown(), &error);
+        }
+        let retry_after = text(headers, header::RETRY_AFTER).and_then(|text| seconds(&text));
+        FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
     }
 
     /// Asks, also where the first address leads, and writes the body to `to`. Returns the answer
@@ -148,12 +241,16 @@ impl Web {
         &self,
         request: &Request<'_>,
         question: Option<&str>,
+        robots: Option<&Robots>,
         to: &mut dyn Write,
     ) -> Result<(Answer, Vec<String>), FetchError> {
         let deadline = self.deadline.min(Instant::now() + self.limits.document);
         let first = CheckedUrl::read(request.address)?;
         let mut address = first.clone();
         for _ in 0..=REDIRECTS_MAX {
+            if let Some(robots) = robots {
+                robots.check(&address, |url| self.fetch_robots(url, robots.pause))?;
+            }
             match self.ask(&address, request, question, deadline, to)? {
                 RequestOutcome::Answered(answer, links) => return Ok((answer, links)),
                 RequestOutcome::Elsewhere(next) => address = next,
@@ -174,11 +271,21 @@ impl Web {
         left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
         if let Some(question) = question {
-            let asked = self.agent.post(address.as_str()).content_type("application/json");
+            let asked = self.agent().post(address.uri().clone()).content_type("application/json");
             let asked = asked.header(header::ACCEPT, request.accept);
             return asked.config().timeout_global(Some(left)).build().send(question);
         }
-        let mut asked = self.agent.get(address.as_str()).header(header::ACCEPT, request.accept);
+        let mut asked =
+            self.agent().get(address.uri().clone()).header(header::ACCEPT, request.accept);
+        if let (Purpose::Source, Some(source)) = (&self.purpose, &self.named)
+            && let Some((name, value)) = Credential::header_for(
+                &self.outbound.credentials,
+                source.as_str(),
+                address.as_str(),
+            )
+        {
+            asked = asked.header(name, value);
+        }
         if let Some(known) = request.known {
             if let Some(etag) = &known.etag {
                 asked = asked.header(header::IF_NONE_MATCH, etag);
@@ -210,10 +317,12 @@ impl Web {
                 return Ok(RequestOutcome::Answered(Answer::NotModified, Vec::new()));
             }
             _ if is_redirect(status) => {
-                let location = text(response.headers(), header::LOCATION).unwrap_or_default();
-                return Ok(RequestOutcome::Elsewhere(address.onward(&location)?));
+                let Some(location) = response.headers().get(header::LOCATION) else {
+                    return Err(self.refusal(address, status, response.headers()));
+                };
+                return Ok(RequestOutcome::Elsewhere(address.onward(location.as_bytes())?));
             }
-            _ => return Err(refusal(address, status, response.headers())),
+            _ => return Err(self.refusal(address, status, response.headers())),
         }
         let headers = response.headers();
         let document = Document {
@@ -230,7 +339,9 @@ impl Web {
             links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect();
         // What ureq has unpacked, it no longer mentions.
         if let Some(coding) = text(headers, header::CONTENT_ENCODING)
-            && !coding.eq_ignore_ascii_case("identity")
+            && coding
+                .split(',')
+                .any(|name| CODINGS.contains(&name.trim().to_ascii_lowercase().as_str()))
         {
             let coding: String = coding.chars().take(40).collect();
             let reason =
@@ -297,7 +408,23 @@ impl Fetch for Web {
 
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
-        Ok(match self.follow(request, None, &mut body)? {
+        let mut retries = 0;
+        // An error response writes nothing to `body`.
+        let fetched = loop {
+            let error = match self.follow(request, None, self.robots(), &mut body) {
+                Ok(fetched) => break fetched,
+                Err(error) => error,
+            };
+            let left = self.deadline.saturating_duration_since(Instant::now());
+            let pause = rate_limit::pause(&error, retries, left);
+            let Some(pause) = pause.filter(|_| matches!(self.purpose, Purpose::Source)) else {
+                return Err(error);
+            };
+            tracing::info!(%error, seconds = pause.as_secs(), "pausing a harvest");
+            self.wait(pause);
+            retries += 1;
+        };
+        Ok(match fetched {
             (Answer::Found(document), links) => {
                 (Answer::Found(Document { body, ..document }), links)
             }
@@ -327,11 +454,6 @@ fn text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
     headers.get(name)?.to_str().ok().map(str::to_owned)
 }
 
-fn refusal(address: &CheckedUrl, status: StatusCode, headers: &HeaderMap) -> FetchError {
-    let retry_after = text(headers, header::RETRY_AFTER).and_then(|text| seconds(&text));
-    FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
-}
-
 /// Reads how long to wait: a number of seconds, or a date.
 fn seconds(text: &str) -> Option<u64> {
     let text = text.trim();
@@ -351,13 +473,10 @@ fn unreachable(address: &CheckedUrl, reason: impl Into<String>) -> FetchError {
 /// Says in words of people why there is no answer.
 fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchError {
     let said = |text: &str| unreachable(address, text);
+    if let Some(error) = ConnectError::of(&error) {
+        return outbound::fetch_error(address.shown(), error);
+    }
     match error {
-        ureq::Error::Other(other) => match other.downcast::<ForbiddenAddress>() {
-            Ok(inside) => {
-                FetchError::Refused { address: address.shown(), reason: inside.to_string() }
-            }
-            Err(other) => unreachable(address, other.to_string()),
-        },
         ureq::Error::BodyExceedsLimit(_) => {
             FetchError::TooLong { address: address.shown(), bytes_max }
         }
@@ -381,62 +500,20 @@ fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchE
     }
 }
 
-/// The host is at an address that is not to be connected to.
-#[derive(Debug, thiserror::Error)]
-enum ForbiddenAddress {
-    #[error("the host resolves to {0}, which is not a public address and is not listed in `{1}`")]
-    NotListed(IpAddr, &'static str),
-    #[error(
-        "the host resolves to {0}, which is not a public address, and it is not the host in the \
-         source's own URL"
-    )]
-    NotNamed(IpAddr),
-}
-
-/// Looks names up, and lets only addresses through that may be connected to.
-#[derive(Debug)]
-struct FilteringResolver {
-    inner: DefaultResolver,
-    networks: Networks,
-    named: String,
-}
-
-impl FilteringResolver {
-    fn refuse_private(&self, host: &str, address: IpAddr) -> Result<(), ForbiddenAddress> {
-        if is_public(address) {
-            Ok(())
-        } else if !self.networks.contains(address) {
-            Err(ForbiddenAddress::NotListed(address, self.networks.setting()))
-        } else if host != self.named {
-            Err(ForbiddenAddress::NotNamed(address))
+/// Returns the SSRF guard: a private address must be listed, and belong to the host `named`.
+fn guard(networks: Networks, named: String) -> Guard {
+    Box::new(move |host: &str, address: IpAddr| {
+        let objection = if is_public(address) {
+            return Ok(());
+        } else if !networks.contains(address) {
+            format!(" and is not listed in `{}`", networks.setting())
+        } else if host != named {
+            ", and it is not the host in the source's own URL".to_owned()
         } else {
-            Ok(())
-        }
-    }
-}
-
-impl Resolver for FilteringResolver {
-    fn resolve(
-        &self,
-        uri: &Uri,
-        config: &Config,
-        timeout: NextTimeout,
-    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
-        let found = self.inner.resolve(uri, config, timeout)?;
-        let host = url_check::host(uri);
-        let mut passed = self.empty();
-        let mut refused = None;
-        for address in &found {
-            match self.refuse_private(&host, address.ip()) {
-                Ok(()) => passed.push(*address),
-                Err(inside) => refused = Some(inside),
-            }
-        }
-        match refused {
-            Some(inside) if passed.is_empty() => Err(ureq::Error::Other(Box::new(inside))),
-            _ => Ok(passed),
-        }
-    }
+            return Ok(());
+        };
+        Err(format!("the host resolves to {address}, which is not a public address{objection}"))
+    })
 }
 
 #[cfg(test)]

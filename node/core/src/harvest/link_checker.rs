@@ -24,7 +24,7 @@ use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use super::link_fetch::{LinkContent, LinkRequest};
-use crate::fetch::{Limits, Networks, Web};
+use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, DeclaredLink, Entry, SharedLinkFile};
 use crate::publish::{LinkedFile, PublishError, Publisher, blocking};
@@ -81,6 +81,8 @@ pub struct LinkChecker {
     index: Index,
     publisher: Publisher,
     reach: Arc<LinkAccess>,
+    outbound: Outbound,
+    robots: RobotsCache,
     followed: Arc<Mutex<Option<LastLookup>>>,
     stop: CancellationToken,
 }
@@ -104,7 +106,22 @@ impl LinkChecker {
         reach: LinkAccess,
         stop: CancellationToken,
     ) -> Self {
-        Self { links, index, publisher, reach: Arc::new(reach), followed: Arc::default(), stop }
+        Self {
+            links,
+            index,
+            publisher,
+            reach: Arc::new(reach),
+            outbound: Outbound::default(),
+            robots: RobotsCache::default(),
+            followed: Arc::default(),
+            stop,
+        }
+    }
+
+    /// Uses the operator's proxy and certificate authorities.
+    #[must_use]
+    pub fn with_outbound(self, outbound: Outbound) -> Self {
+        Self { outbound, ..self }
     }
 
     /// Returns what is known of the links.
@@ -189,7 +206,11 @@ impl LinkChecker {
             return;
         }
         let rest = match &seen {
-            CheckOutcome::Failed(FetchError::Unreachable { .. }) => UNREACHABLE_REST,
+            CheckOutcome::Failed(FetchError::Unreachable { .. })
+                if self.robots.note_failure(&entry.wanted.address) =>
+            {
+                UNREACHABLE_REST
+            }
             CheckOutcome::NotNow(wait) => *wait,
             // One that takes long leaves as much time to the others.
             _ if begun.elapsed() > SLOW => begun.elapsed(),
@@ -237,6 +258,10 @@ impl LinkChecker {
             Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
                 CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_REST, Duration::from_secs))
             }
+            Ok(Err(error)) if is_proxy_down(&error) => {
+                tracing::warn!(%error, "could not check a link; will retry");
+                CheckOutcome::NotNow(UNREACHABLE_REST)
+            }
             Ok(Err(error)) => CheckOutcome::Failed(error),
             Err(error) => {
                 tracing::warn!(
@@ -265,8 +290,15 @@ impl LinkChecker {
         let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
+        let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
         let visit = LinkRequest { web, address, known, bytes_max, pause: *pause, files };
         if is_table { visit.table(self.publisher.readers()).await } else { visit.file().await }
+    }
+
+    fn robots_at(&self, now: Timestamp) -> Robots {
+        let sandbox = self.publisher.readers().clone();
+        let evaluate = Box::new(move |file: &[u8], path: &str| sandbox.robots_allow(file, path));
+        Robots { cache: self.robots.clone(), evaluate, now, pause: self.reach.pause }
     }
 
     /// Shares a file, unless there is a reason not to.

@@ -30,7 +30,7 @@ use sha2::Sha256;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use crate::fetch::{Limits, Networks, ParseNetworkError, Web, check_address};
+use crate::fetch::{Limits, Networks, Outbound, ParseNetworkError, Web, check_address};
 use crate::identity::key_file;
 use crate::identity::key_file::KeyFileError;
 
@@ -105,6 +105,7 @@ pub struct Webhook {
     secret: Option<Zeroizing<Vec<u8>>>,
     networks: Networks,
     language: Language,
+    outbound: Outbound,
 }
 
 /// Something that waits for people.
@@ -147,7 +148,14 @@ impl Webhook {
             secret: file.map(|file| read_secret(&file)).transpose()?,
             networks: Networks::read_setting("webhook.networks", &settings.networks)?,
             language,
+            outbound: Outbound::default(),
         }))
+    }
+
+    /// Uses the operator's proxy and certificate authorities.
+    #[must_use]
+    pub fn with_outbound(self, outbound: Outbound) -> Self {
+        Self { outbound, ..self }
     }
 
     /// Returns the language to tell in.
@@ -174,7 +182,7 @@ impl Webhook {
         headers.extend(signed.map(|signed| ("webhook-signature", signed)));
         let (networks, deadline) = (self.networks.clone(), Instant::now() + LIMITS.document);
         let web = Web::new(&self.address, networks, LIMITS, deadline, stop.clone(), None);
-        web.hand_over(&self.address, &headers, &body)
+        web.with_outbound(&self.outbound).hand_over(&self.address, &headers, &body)
     }
 }
 

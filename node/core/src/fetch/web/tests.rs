@@ -259,6 +259,85 @@ fn a_cancelled_run_asks_nothing_more() {
     assert!(server.asked.lock().unwrap().is_empty());
 }
 
+#[test]
+fn iris_are_encoded_in_requests_and_redirects() {
+    let server = Server::start(|path| match path {
+        "/%C3%A5%20r" => redirect(302, "/ä r?ö"),
+        "/%C3%A4%20r?%C3%B6" => b"HTTP/1.1 302 Found\r\nLocation: /\xe5\r\nContent-Length: 0\r\n\
+              Connection: close\r\n\r\n"
+            .into(),
+        "/%E5" => answer("200 OK\r\nContent-Encoding: UTF-8", b"here"),
+        _ => answer("400 Bad Request", b""),
+    });
+    assert_eq!(found(server.get("/å r")).body, b"here");
+}
+
+#[test]
+fn a_credential_goes_only_to_its_source() {
+    let other = Server::start(|_| answer("200 OK", b"here"));
+    let elsewhere = other.url.clone();
+    let server = Server::start(move |path| match path {
+        "/a" => redirect(302, "/b"),
+        _ => redirect(302, &elsewhere),
+    });
+    let mut outbound = Outbound::default();
+    let credential = |url: &str| Credential::new(url, None, Some("Bearer"), "secret").unwrap();
+    outbound.credentials = Arc::new(vec![credential(&server.url), credential(&other.url)]);
+    let web = || server.web(Limits::default()).with_outbound(&outbound);
+    found(get(&web().for_source(), &format!("{}/a", server.url), None));
+    found(get(&web(), &format!("{}/a", server.url), None));
+    let sent = |server: &Server| -> Vec<bool> {
+        let asked = server.asked.lock().unwrap();
+        asked.iter().map(|(_, headers)| headers.contains_key("authorization")).collect()
+    };
+    assert_eq!(sent(&server), [true, true, false, false]);
+    assert_eq!(sent(&other), [false, false]);
+}
+
+#[test]
+fn a_rate_limited_source_is_asked_for_the_same_page_again() {
+    let is_first = Mutex::new(true);
+    let server = Server::start(move |_| {
+        if core::mem::take(&mut *is_first.lock().unwrap()) {
+            answer("429 Later\r\nRetry-After: 1", b"slow down")
+        } else {
+            answer("200 OK", b"here")
+        }
+    });
+    let web = server.web(Limits::default()).for_source();
+    assert_eq!(found(get(&web, &format!("{}/?page=31", server.url), None)).body, b"here");
+    let asked = server.asked.lock().unwrap();
+    assert_eq!(asked.iter().map(|(path, _)| path).collect::<Vec<_>>(), ["/?page=31"; 2]);
+}
+
+#[test]
+fn cancelling_ends_a_pause() {
+    let stop = CancellationToken::new();
+    let cancel = stop.clone();
+    let server = Server::start(move |_| {
+        cancel.cancel();
+        answer("429 Later\r\nRetry-After: 50", b"")
+    });
+    let web = Web { stop, ..server.web(Limits::default()).for_source() };
+    let begun = Instant::now();
+    assert!(get(&web, &server.url, None).unwrap_err().to_string().contains("cancelled"));
+    assert!(begun.elapsed() < Duration::from_secs(50));
+}
+
+#[test]
+fn a_proxy_that_wants_a_password_is_named_with_its_setting() {
+    let proxy = Server::start(|_| answer("407 Login", b""));
+    let server = Server::start(|_| answer("200 OK", b"here"));
+    let mut outbound = Outbound::default();
+    outbound.web.proxy = Some(dela_outbound::Proxy::parse(&proxy.url).unwrap());
+    let web = server.web(Limits::default()).with_outbound(&outbound);
+    let error = get(&web, &server.url, None).unwrap_err();
+    assert!(error.to_string().contains("`outbound.proxy_credentials_file`"), "{error}");
+    assert!(!error.may_pass() && error.hint().contains("delad config --check"));
+    assert_eq!(proxy.asked.lock().unwrap()[0].0, format!("{}/", server.url));
+    assert!(server.asked.lock().unwrap().is_empty());
+}
+
 /// Packs bytes without compressing them, but zeros, which it repeats: a
 /// deflate stream of stored blocks, or of one symbol.
 fn gzip(bytes: &[u8]) -> Vec<u8> {

@@ -24,6 +24,7 @@ use super::scheduler::SourceAccess;
 use super::shrink_guard::{GuardState, MissingEntry, Verdict};
 use super::{RunGuard, SourceFault, Sources, shrink_guard};
 use crate::control::command::PublishRefused;
+use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 use crate::publish::{
@@ -140,6 +141,7 @@ pub(super) struct Attempt<'a> {
     pub(super) publisher: &'a Publisher,
     pub(super) own: AgencyId,
     pub(super) reach: &'a SourceAccess,
+    pub(super) outbound: &'a Outbound,
     /// Whether only to tell what would change.
     pub(super) dry_run: bool,
     /// Whether to read all of it, changed or not.
@@ -205,7 +207,8 @@ impl Attempt<'_> {
         let CheckOptions { profile, language } = CheckOptions::default();
         let check = Some(profile).filter(|_| entry.strict);
         let task = self.publisher.task(place, language, check);
-        let read = self.reach.read(self.publisher.readers(), task, self.begun.stop.clone());
+        let read =
+            self.reach.read(self.outbound, self.publisher.readers(), task, self.begun.stop.clone());
         match read.await?? {
             None => Ok(AppliedRun {
                 outcome: Some(Outcome::NotModified),

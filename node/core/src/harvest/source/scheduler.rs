@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::run::{Attempt, RunOutcome, apart, moment};
 use super::{SourceFault, Sources};
-use crate::fetch::{Limits, Networks, Web};
+use crate::fetch::{Limits, Networks, Outbound, Web};
 use crate::publish::{Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
 
@@ -69,6 +69,7 @@ impl SourceAccess {
     /// Reads an address, until `stop` is cancelled or it has taken too long.
     pub(super) async fn read(
         &self,
+        outbound: &Outbound,
         readers: &Sandbox,
         task: Task,
         stop: CancellationToken,
@@ -79,6 +80,7 @@ impl SourceAccess {
         let (networks, limits) = (self.networks.clone(), self.limits);
         let contact = self.contact.as_deref();
         let web = Web::new(&address, networks, limits, deadline, stop.clone(), contact);
+        let web = web.with_outbound(outbound).for_source();
         tokio::select! {
             read = readers.address(task, Arc::new(web)) => match read {
                 Ok(read) => Ok(Ok(read)),
@@ -102,6 +104,7 @@ pub struct Scheduler {
     publisher: Publisher,
     own: AgencyId,
     reach: Arc<SourceAccess>,
+    outbound: Outbound,
     slots: Arc<Semaphore>,
     stop: CancellationToken,
 }
@@ -117,7 +120,21 @@ impl Scheduler {
         stop: CancellationToken,
     ) -> Self {
         let slots = Arc::new(Semaphore::new(RUNS_MAX));
-        Self { sources, publisher, own, reach: Arc::new(reach), slots, stop }
+        Self {
+            sources,
+            publisher,
+            own,
+            reach: Arc::new(reach),
+            outbound: Outbound::default(),
+            slots,
+            stop,
+        }
+    }
+
+    /// Uses the operator's proxy, certificate authorities and credentials.
+    #[must_use]
+    pub fn with_outbound(self, outbound: Outbound) -> Self {
+        Self { outbound, ..self }
     }
 
     /// Returns the sources.
@@ -239,6 +256,7 @@ impl Scheduler {
             publisher: &self.publisher,
             own: self.own,
             reach: &self.reach,
+            outbound: &self.outbound,
             dry_run,
             whole: whole || dry_run,
             withdraw_files: uploads == UploadPolicy::Withdraw,
@@ -261,7 +279,10 @@ impl Scheduler {
             Place::Address { address: address.to_owned(), kind: SourceKind::Auto, known: None };
         let language = check.unwrap_or_default().language;
         let task = self.publisher.task(place, language, check.map(|check| check.profile));
-        let read = self.reach.read(self.publisher.readers(), task, self.stop.child_token()).await?;
+        let read = self
+            .reach
+            .read(&self.outbound, self.publisher.readers(), task, self.stop.child_token())
+            .await?;
         drop(slot);
         // Nothing was known that could be as it was.
         read.transpose().ok_or(SourceFault::Stopped)

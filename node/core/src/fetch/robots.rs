@@ -1,0 +1,210 @@
+//! Fetches and caches `robots.txt` (RFC 9309) for the link checker. The sandbox evaluates it.
+//!
+//! Invariant: a URL that the rules disallow, or whose rules the server fails to give, is refused.
+//! It is not requested, and so does not count as broken.
+
+use core::fmt;
+use core::time::Duration;
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use dela_catalogue::fetch::FetchError;
+use dela_catalogue::robots::evaluated_part;
+use dela_protocol::time::Timestamp;
+
+use super::url_check::CheckedUrl;
+
+/// The largest file that is downloaded. Only its beginning is evaluated, but a response is never
+/// read in part.
+pub(super) const FILE_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// How long a file is used before it is fetched again (section 2.4).
+const FRESH_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The number of cached origins. An agency's links lead to a few dozen. Most files are under 2 KiB,
+/// and this many of the largest take 64 MiB.
+const ORIGINS_MAX: usize = 128;
+
+/// The cached files, by URL. Cloning shares them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RobotsCache(Arc<Mutex<BTreeMap<String, CachedFile>>>);
+
+#[derive(Debug, Clone)]
+struct CachedFile {
+    bytes: Arc<[u8]>,
+    /// `None` if the file must be fetched again before its next use.
+    fetched_at: Option<Timestamp>,
+}
+
+impl RobotsCache {
+    fn files(&self) -> MutexGuard<'_, BTreeMap<String, CachedFile>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
+        let mut files = self.files();
+        if files.len() >= ORIGINS_MAX && !files.contains_key(&url) {
+            let oldest = files.iter().min_by_key(|(_, file)| file.fetched_at);
+            let oldest = oldest.map(|(url, _)| url.clone()).unwrap_or_default();
+            files.remove(&oldest);
+        }
+        files.insert(url, CachedFile { bytes, fetched_at: Some(now) });
+    }
+
+    /// Records that a link could not be fetched, and returns whether its whole host is down.
+    ///
+    /// That is the case if the request for `robots.txt` failed. If only the link did, the host's
+    /// next link fetches `robots.txt` again, and so finds out.
+    pub(crate) fn note_failure(&self, link: &str) -> bool {
+        let Ok(link) = CheckedUrl::read(link) else { return false };
+        let mut files = self.files();
+        files.get_mut(&link.robots_url()).and_then(|file| file.fetched_at.take()).is_none()
+    }
+}
+
+/// Returns whether a file allows a path.
+type Evaluate = Box<dyn Fn(&[u8], &str) -> io::Result<bool> + Send + Sync>;
+
+/// The rules for the requests of one link check.
+pub(crate) struct Robots {
+    pub(crate) cache: RobotsCache,
+    pub(crate) evaluate: Evaluate,
+    pub(crate) now: Timestamp,
+    /// The pause between the request for `robots.txt` and the next one.
+    pub(crate) pause: Duration,
+}
+
+impl fmt::Debug for Robots {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Robots").field("now", &self.now).finish_non_exhaustive()
+    }
+}
+
+impl Robots {
+    /// Refuses a URL unless its host's rules allow it. `fetch` downloads a file.
+    pub(super) fn check(
+        &self,
+        url: &CheckedUrl,
+        fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
+    ) -> Result<(), FetchError> {
+        let file = self.file(url, fetch)?;
+        if file.is_empty() {
+            return Ok(());
+        }
+        let reason = match (self.evaluate)(&file, url.path_and_query()) {
+            Ok(true) => return Ok(()),
+            Ok(false) => {
+                "the site's robots.txt disallows it; the site can allow the user agent Dela"
+                    .to_owned()
+            }
+            Err(error) => format!("the site's robots.txt could not be evaluated: {error}"),
+        };
+        Err(FetchError::Refused { address: url.shown(), reason })
+    }
+
+    fn file(
+        &self,
+        url: &CheckedUrl,
+        fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
+    ) -> Result<Arc<[u8]>, FetchError> {
+        let robots_url = url.robots_url();
+        let cached = self.cache.files().get(&robots_url).cloned();
+        let is_fresh = |at: Timestamp| at <= self.now && self.now.since(at) < FRESH_FOR;
+        if let Some(file) = cached.as_ref().filter(|file| file.fetched_at.is_some_and(is_fresh)) {
+            return Ok(Arc::clone(&file.bytes));
+        }
+        if let Some(file) = self.cache.files().get_mut(&robots_url) {
+            file.fetched_at = None;
+        }
+        let refuse = |reason: String| FetchError::Refused { address: url.shown(), reason };
+        let bytes: Arc<[u8]> = match fetch(&robots_url) {
+            Ok(bytes) => evaluated_part(&bytes).into(),
+            Err(FetchError::Status { status: status @ 500.., .. }) => {
+                let reason = format!(
+                    "the site's robots.txt returned HTTP {status}, so its rules are unknown"
+                );
+                cached.ok_or_else(|| refuse(reason))?.bytes
+            }
+            Err(FetchError::TooLong { .. }) => {
+                return Err(refuse("the site's robots.txt is larger than 8 MiB".to_owned()));
+            }
+            Err(FetchError::Unreachable { address, reason }) if address != robots_url => {
+                return Err(refuse(format!("its robots.txt redirects to {address}: {reason}")));
+            }
+            Err(FetchError::Unreachable { reason, .. }) => {
+                return Err(FetchError::Unreachable { address: url.shown(), reason });
+            }
+            Err(error @ FetchError::Status { status: 429, .. }) => return Err(error),
+            // The proxy's refusal says nothing about the rules, so it is not cached.
+            Err(FetchError::Refused { reason, .. }) if reason.contains("`outbound.") => {
+                return Err(refuse(reason));
+            }
+            // A client error, or a redirect that cannot be followed, means that there are no rules.
+            Err(FetchError::Status { .. } | FetchError::Refused { .. }) => Arc::default(),
+        };
+        self.cache.insert(robots_url, Arc::clone(&bytes), self.now);
+        Ok(bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LINK: &str = "https://a.example/closed/a.csv";
+    const RULES: &[u8] = b"User-agent: *\nDisallow: /closed";
+
+    fn check(
+        cache: &RobotsCache,
+        hour: u64,
+        response: Result<Vec<u8>, FetchError>,
+    ) -> Result<(), FetchError> {
+        let robots = Robots {
+            cache: cache.clone(),
+            evaluate: Box::new(|file, path| Ok(dela_catalogue::robots::allows(file, path))),
+            now: Timestamp::default().after(Duration::from_secs(hour * 60 * 60)),
+            pause: Duration::ZERO,
+        };
+        robots.check(&CheckedUrl::read(LINK).unwrap(), |url| {
+            assert_eq!(url, "https://a.example/robots.txt");
+            response
+        })
+    }
+
+    fn status(status: u16) -> FetchError {
+        FetchError::Status { address: String::new(), status, retry_after: None }
+    }
+
+    #[test]
+    fn rules_are_cached_for_a_day_and_outlive_a_server_error() {
+        let cache = RobotsCache::default();
+        let reason = |hour, response| check(&cache, hour, response).unwrap_err().to_string();
+        assert!(reason(0, Err(status(500))).contains("rules are unknown"));
+        assert!(reason(0, Ok(RULES.to_vec())).contains("disallows"));
+        assert!(reason(23, Err(status(404))).contains("disallows"));
+        assert!(reason(24, Err(status(503))).contains("disallows"));
+        assert_eq!(check(&cache, 48, Err(status(429))), Err(status(429)));
+        assert_eq!(check(&cache, 48, Err(status(404))), Ok(()));
+    }
+
+    #[test]
+    fn a_host_is_down_only_if_its_robots_file_fails() {
+        let cache = RobotsCache::default();
+        check(&cache, 0, Err(status(404))).unwrap();
+        assert!(!cache.note_failure(LINK));
+        let address = "https://a.example/robots.txt".to_owned();
+        let down = FetchError::Unreachable { address, reason: String::new() };
+        assert!(check(&cache, 0, Err(down)).unwrap_err().may_pass());
+        assert!(cache.note_failure(LINK));
+    }
+
+    #[test]
+    fn the_cache_is_limited() {
+        let cache = RobotsCache::default();
+        for number in 0..=ORIGINS_MAX {
+            cache.insert(number.to_string(), Arc::default(), Timestamp::default());
+        }
+        assert_eq!(cache.files().len(), ORIGINS_MAX);
+    }
+}
