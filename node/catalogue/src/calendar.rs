@@ -30,6 +30,19 @@ impl Day {
         Date::from_calendar_date(year.parse().ok()?, month, day.parse().ok()?).ok().map(Self)
     }
 
+    /// Reads a day as people type it, with the year first: `2027-1-5`, `2027/01/05`, `20270105`.
+    pub fn from_typed(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let parts: Vec<&str> = text.split(['-', '/', '.']).collect();
+        let [year, month, day] = match parts[..] {
+            [year, month, day] => [year, month, day],
+            [_] if text.len() == 8 => [text.get(..4)?, text.get(4..6)?, text.get(6..)?],
+            _ => return None,
+        };
+        let padded = format!("{year}-{month:0>2}-{day:0>2}");
+        Self::parse(&padded).filter(|read| read.to_string() == padded)
+    }
+
     /// Returns its number, which grows by one each day.
     pub const fn number(self) -> i32 {
         self.0.to_julian_day()
@@ -135,6 +148,16 @@ mod tests {
         assert_eq!(day.week_begin().to_string(), "2026-11-23");
         assert_eq!(day.before(30).to_string(), "2026-10-27");
         assert_eq!(Day::of_number(day.number()), Some(day));
+    }
+
+    #[test]
+    fn a_typed_day_needs_no_leading_zeros() {
+        for text in ["2027-1-5", " 2027-01-05", "2027/1/05", "20270105"] {
+            assert_eq!(Day::from_typed(text), Day::parse("2027-01-05"), "{text}");
+        }
+        for text in ["2027", "5/1/2027", "27-1-5", "2027-2-30", "2027-01-051", "2027-+1-5"] {
+            assert_eq!(Day::from_typed(text), None, "{text}");
+        }
     }
 
     #[test]

@@ -9,7 +9,8 @@ use dela_protocol::description::{Description, DescriptionError, Node, Object, Tr
 use dela_protocol::id::AgencyId;
 use oxiri::Iri;
 
-use crate::vocabulary;
+use crate::rdf::iri::escape;
+use crate::vocabulary::{self, LicenceName};
 use draft::values;
 
 pub mod draft;
@@ -200,14 +201,16 @@ impl Composer {
         let access_url = given(Some(&new.access_url))
             .ok_or(ComposeError::Missing { field: "distribution.access_url" })?;
         let access_url = web("distribution.access_url", access_url)?;
-        let offered =
-            [Some(access_url.as_str()), new.download_url.as_deref(), new.format.as_deref()];
+        let download_url = given(new.download_url.as_deref())
+            .map(|url| web("distribution.download_url", url))
+            .transpose()?;
+        let offered = [Some(access_url.as_str()), download_url.as_deref(), new.format.as_deref()];
         let name = distribution_name(offered.map(Option::unwrap_or_default));
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.part(dataset, term::DCAT_DISTRIBUTION, class, &name);
         self.iri(&node, term::DCAT_ACCESS_URL, &access_url);
-        if let Some(url) = given(new.download_url.as_deref()) {
-            self.iri(&node, term::DCAT_DOWNLOAD_URL, &web("distribution.download_url", url)?);
+        if let Some(url) = &download_url {
+            self.iri(&node, term::DCAT_DOWNLOAD_URL, url);
         }
         if let Some(format) = given(new.format.as_deref()) {
             self.add(&node, term::DCTERMS_FORMAT, values::format(format));
@@ -270,15 +273,24 @@ pub fn address_meant(typed: &str) -> String {
     if is_host { format!("https://{typed}") } else { typed.to_owned() }
 }
 
+/// Returns an http or https URL as it is published. As in an import, spaces and other characters
+/// that an IRI cannot contain are percent-encoded, and letters such as å are kept.
+pub fn web_url(typed: &str) -> Option<String> {
+    let typed = typed.trim();
+    let iri = Iri::parse(typed.to_owned()).ok().or_else(|| {
+        let is_list = [" http://", " https://"].iter().any(|next| typed.contains(next));
+        let iri = Iri::parse(escape(typed)).ok()?;
+        let has_valid_host = iri.authority().is_some_and(|host| !host.contains('%'));
+        (has_valid_host && !is_list && !typed.contains(char::is_control)).then_some(iri)
+    })?;
+    let is_web = ["http", "https"].iter().any(|scheme| iri.scheme().eq_ignore_ascii_case(scheme));
+    let has_host = iri.authority().is_some_and(|authority| !authority.is_empty());
+    (is_web && has_host).then(|| iri.into_inner())
+}
+
 fn web(field: &'static str, address: &str) -> Result<String, ComposeError> {
-    let expected = "a URL that begins with https:// or http://";
-    let iri = Iri::parse(address.to_owned()).map_err(|_| invalid(field, address, expected))?;
-    let scheme = iri.scheme().to_ascii_lowercase();
-    let host = iri.authority().is_some_and(|authority| !authority.is_empty());
-    if !host || !["http", "https"].contains(&scheme.as_str()) {
-        return Err(invalid(field, address, expected));
-    }
-    Ok(iri.into_inner())
+    web_url(address)
+        .ok_or_else(|| invalid(field, address, "a URL that begins with https:// or http://"))
 }
 
 /// An address is plausible if there is something on both sides of the one `@`
@@ -298,21 +310,33 @@ fn mailto(address: &str) -> Result<String, ComposeError> {
     Ok(iri)
 }
 
-fn licence_iri(licence: &str) -> Result<String, ComposeError> {
-    match LICENCES.iter().find(|(name, _)| name.eq_ignore_ascii_case(licence)) {
-        Some((_, iri)) => Ok((*iri).to_owned()),
-        None => Iri::parse(licence.to_owned()).map(Iri::into_inner).map_err(|_| {
-            invalid("licence", licence, "CC0-1.0, CC-BY-4.0, CC-BY-SA-4.0 or the IRI of a licence")
-        }),
+/// Returns the IRI of a licence that is given by name, or by an IRI, which is kept as it is.
+pub fn licence_iri(typed: &str) -> Result<String, ComposeError> {
+    let typed = typed.trim();
+    if Iri::parse(typed).is_ok() {
+        return Ok(typed.to_owned());
     }
+    let iri = match vocabulary::licence_name(typed) {
+        LicenceName::Key(key) => vocabulary::licence_iri(&key),
+        LicenceName::Unversioned(_) => {
+            let expected = "one licence: add its version, as in CC BY 4.0";
+            return Err(invalid("licence", typed, expected));
+        }
+        LicenceName::Unknown if typed.starts_with("www.") => web_url(&address_meant(typed)),
+        LicenceName::Unknown => web_url(typed),
+    };
+    iri.ok_or_else(|| {
+        invalid("licence", typed, "CC0-1.0, CC-BY-4.0, CC-BY-SA-4.0 or the IRI of a licence")
+    })
 }
 
 fn theme_iri(theme: &str) -> Result<String, ComposeError> {
-    if let Some(iri) = vocabulary::theme_iri(&theme.trim().to_ascii_uppercase()) {
-        return Ok(iri);
+    let typed = theme.trim();
+    if Iri::parse(typed).is_ok() {
+        return Ok(typed.to_owned());
     }
-    Iri::parse(theme.trim().to_owned()).map(Iri::into_inner).map_err(|_| {
-        invalid("theme", theme, "a code from the EU vocabulary such as ENVI, or an IRI")
+    vocabulary::theme_iri(typed).ok_or_else(|| {
+        invalid("theme", theme, "an EU theme such as ENVI, Miljö or Environment, or an IRI")
     })
 }
 

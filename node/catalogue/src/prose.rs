@@ -15,7 +15,10 @@ use markup::{Markup, Tag};
 
 mod entities;
 mod markup;
+mod text;
 mod words;
+
+pub use text::{has_markup, without_markup};
 
 /// How much of a text is read: forty pages. The longest description seen has twenty.
 const BYTES_MAX: usize = 128 * 1024;

@@ -99,7 +99,7 @@ fn more(description: &Description, resource: &Resource) -> u64 {
         .subjects()
         .iter()
         .any(|subject| subject.name != entity && check::is_high_value(description, &subject.name));
-    let is_category = |iri: &String| vocabulary::high_value_category(iri).is_some();
+    let is_category = |iri: &String| vocabulary::published::high_value_category(iri).is_some();
     more |= bit(true, Marks::HIGH_VALUE);
     more |= bit(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);
     more |= bit(covered, Marks::HIGH_VALUE_DISTRIBUTION);

@@ -19,9 +19,13 @@ mod concepts;
 pub(crate) mod dcat_us;
 mod file_types;
 mod formats;
+mod labels;
+mod licence_names;
 mod licences;
+pub mod names;
 mod permission;
 mod places;
+pub mod published;
 mod publisher;
 mod services;
 mod spellings;
@@ -31,12 +35,15 @@ pub(crate) use address::unescaped;
 pub use address::{web_address, written};
 pub use concepts::{
     ACCESS_RIGHTS, AVAILABILITIES, Concept, Concepts, FREQUENCIES, HIGH_VALUE_CATEGORIES,
-    HIGH_VALUE_PARTS, LANGUAGES, PUBLISHER_TYPES, THEMES, access_right, access_right_iri,
-    availability, availability_iri, frequency, frequency_iri, high_value_category, high_value_iri,
-    language, language_tag, publisher_type_iri, theme, theme_iri,
+    HIGH_VALUE_PARTS, LANGUAGES, PUBLISHER_TYPES, THEMES, language_tag, publisher_type_iri,
 };
 pub use file_types::{file_type, media_type};
-pub use formats::{format, format_label};
+pub use formats::{format, format_key, format_label};
+pub use labels::{
+    access_right, access_right_iri, availability, availability_iri, frequency, frequency_iri,
+    high_value_category, high_value_iri, language, theme, theme_iri,
+};
+pub use licence_names::{LicenceName, is_version_of, licence_name};
 pub use licences::{licence, licence_iri, licence_label};
 pub use permission::Permission;
 pub use places::{PLACES, place, place_iri};
@@ -88,27 +95,27 @@ pub fn formats_of(resource: &Resource) -> BTreeSet<Format> {
 /// Returns the EU data themes of a dataset, each once; themes of other
 /// vocabularies are left out.
 pub fn themes_of(resource: &Resource) -> BTreeSet<&'static str> {
-    resource.theme.iter().filter_map(|raw| theme(raw)).map(|theme| theme.code).collect()
+    resource.theme.iter().filter_map(|raw| published::theme(raw)).map(|theme| theme.code).collect()
 }
 
 /// Returns who may have it, by the codes of the EU, each once.
 pub fn access_rights_of(resource: &Resource) -> BTreeSet<&'static str> {
-    codes(&resource.access_rights, access_right)
+    codes(&resource.access_rights, published::access_right)
 }
 
 /// Returns how often it is updated, by the codes of the EU, each once.
 pub fn frequencies_of(resource: &Resource) -> BTreeSet<&'static str> {
-    codes(&resource.accrual_periodicity, frequency)
+    codes(&resource.accrual_periodicity, published::frequency)
 }
 
 /// Returns its categories of high-value data, by their codes, each once.
 pub fn high_value_categories_of(resource: &Resource) -> BTreeSet<&'static str> {
-    codes(&resource.hvd_category, high_value_category)
+    codes(&resource.hvd_category, published::high_value_category)
 }
 
 /// Returns the languages of the data, by the codes of the EU, each once.
 pub fn languages_of(resource: &Resource) -> BTreeSet<&'static str> {
-    codes(&resource.language, language)
+    codes(&resource.language, published::language)
 }
 
 fn codes(values: &[String], find: fn(&str) -> Option<&'static Concept>) -> BTreeSet<&'static str> {

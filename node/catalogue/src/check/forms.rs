@@ -107,18 +107,18 @@ impl Form {
                     || authority(object, "licence/").is_some()
             }
             Self::Theme => authority(object, "data-theme/")
-                .is_some_and(|code| vocabulary::theme(code).is_some()),
+                .is_some_and(|code| vocabulary::published::theme(code).is_some()),
             Self::PublisherType => code_of(object, PUBLISHER_TYPES)
                 .is_some_and(|word| PUBLISHER_TYPE_WORDS.contains(&word)),
             Self::AccessRights => authority(object, "access-right/")
-                .is_some_and(|code| vocabulary::access_right(code).is_some()),
+                .is_some_and(|code| vocabulary::published::access_right(code).is_some()),
             Self::Frequency => authority(object, "frequency/")
-                .is_some_and(|code| vocabulary::frequency(code).is_some()),
+                .is_some_and(|code| vocabulary::published::frequency(code).is_some()),
             Self::LanguageCode => authority(object, "language/").is_some_and(|code| {
                 code.len() == 3 && code.bytes().all(|byte| byte.is_ascii_uppercase())
             }),
             Self::HighValueCategory => code_of(object, "http://data.europa.eu/bna/")
-                .is_some_and(|code| vocabulary::high_value_category(code).is_some()),
+                .is_some_and(|code| vocabulary::published::high_value_category(code).is_some()),
             Self::Organisation => is_organisation(object),
         }
     }

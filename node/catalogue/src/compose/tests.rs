@@ -110,3 +110,47 @@ fn who_leaves_out_how_an_address_is_reached_means_the_web() {
         assert_eq!(address_meant(typed), meant);
     }
 }
+
+#[test]
+fn other_spellings_give_the_same_description() {
+    let with = |licence: &str, theme: &str, url: &str| {
+        let distribution = NewDistribution {
+            access_url: url.to_owned(),
+            download_url: Some(url.to_owned()),
+            ..NewDistribution::default()
+        };
+        let new = NewDataset {
+            licence: Some(licence.to_owned()),
+            theme: vec![theme.to_owned()],
+            distribution: vec![distribution],
+            ..cycles()
+        };
+        description(&new, &agency(), None).unwrap()
+    };
+    let clean = with("CC-BY-4.0", "ENVI", "https://aby.example/bad%20å.csv?a=1,2");
+    for (licence, theme) in
+        [("CC BY 4.0", "Miljö"), ("creativecommons.org/licenses/by/4.0", "envi")]
+    {
+        assert_eq!(with(licence, theme, "https://aby.example/bad å.csv?a=1,2"), clean, "{licence}");
+    }
+}
+
+#[test]
+fn a_licence_keeps_its_iri_and_needs_its_version() {
+    let deed = "https://creativecommons.org/licenses/by/4.0/deed.sv";
+    assert_eq!(licence_iri(deed).unwrap(), deed);
+    assert!(licence_iri("CC BY").unwrap_err().to_string().contains("add its version"));
+    assert!(licence_iri("GPL-3.0").is_err());
+}
+
+#[test]
+fn text_that_is_not_one_url_is_not_repaired() {
+    for text in [
+        "https://aby example/a",
+        "https://aby.example/a https://aby.example/b",
+        "https://aby.example/a\nb",
+        "se aby.example",
+    ] {
+        assert_eq!(web_url(text), None, "{text}");
+    }
+}

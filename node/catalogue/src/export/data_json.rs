@@ -143,8 +143,9 @@ impl Entity<'_> {
         fields.list("language", resource.language.iter().map(|raw| language(raw)).collect());
         fields.one("landingPage", resource.landing_page.first().cloned());
         fields.list("references", self.said(REFERENCES));
-        let theme =
-            |raw: String| vocabulary::theme(&raw).map_or(raw, |theme| theme.english.to_owned());
+        let theme = |raw: String| {
+            vocabulary::published::theme(&raw).map_or(raw, |theme| theme.english.to_owned())
+        };
         fields.list("theme", self.said(term::DCAT_THEME).into_iter().map(theme).collect());
         let wholes = [term::DCTERMS_IS_PART_OF, term::DCAT_IN_SERIES];
         let whole = wholes.iter().flat_map(|property| self.said(property)).next();

@@ -110,8 +110,8 @@ impl<'a> Translation<'a, '_> {
                     vocabulary::media_type
                 }
                 term::DCTERMS_LICENSE => licence,
-                term::DCTERMS_ACCESS_RIGHTS => vocabulary::access_right_iri,
-                term::DCTERMS_ACCRUAL_PERIODICITY => vocabulary::frequency_iri,
+                term::DCTERMS_ACCESS_RIGHTS => vocabulary::published::access_right_iri,
+                term::DCTERMS_ACCRUAL_PERIODICITY => vocabulary::published::frequency_iri,
                 term::DCAT_THEME => theme,
                 _ => |_| None,
             };
@@ -181,7 +181,7 @@ impl<'a> Translation<'a, '_> {
 }
 
 fn theme(raw: &str) -> Option<String> {
-    vocabulary::theme(raw).and_then(|theme| vocabulary::theme_iri(theme.code))
+    vocabulary::published::theme(raw).and_then(|theme| vocabulary::theme_iri(theme.code))
 }
 
 /// Returns a licence by its one address; what is of the EU's vocabulary stays.

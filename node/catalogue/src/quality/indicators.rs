@@ -368,7 +368,8 @@ pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> 
         (
             "access_rights_vocabulary",
             resource.access_rights.iter().any(|raw| {
-                raw.contains("/authority/access-right/") && vocabulary::access_right(raw).is_some()
+                raw.contains("/authority/access-right/")
+                    && vocabulary::published::access_right(raw).is_some()
             }),
         ),
         ("contact_point", is_said(term::DCAT_CONTACT_POINT)),

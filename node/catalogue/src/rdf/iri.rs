@@ -87,7 +87,7 @@ pub(super) fn with_scheme(reference: &str) -> Option<String> {
 }
 
 /// Whether a relative IRI has the form of a media type.
-pub(super) fn is_media_type(reference: &str) -> bool {
+pub(crate) fn is_media_type(reference: &str) -> bool {
     const KINDS: [&str; 9] =
         ["application", "audio", "font", "image", "message", "model", "multipart", "text", "video"];
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".+-_".contains(&byte);

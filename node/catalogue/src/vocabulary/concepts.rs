@@ -15,7 +15,7 @@ pub struct Concept {
     /// Its English label.
     pub english: &'static str,
     /// What it is called elsewhere: `sv` for the language `SWE`.
-    elsewhere: Option<&'static str>,
+    pub(super) elsewhere: Option<&'static str>,
 }
 
 impl Concept {
@@ -93,7 +93,7 @@ pub fn availability(raw: &str) -> Option<&'static Concept> {
 }
 
 /// Returns the IRI of the planned availability with this IRI or code.
-pub fn availability_iri(raw: &str) -> Option<String> {
+pub(super) fn availability_iri(raw: &str) -> Option<String> {
     availability(raw).map(|found| format!("{AUTHORITY}planned-availability/{}", found.code))
 }
 
@@ -109,7 +109,7 @@ pub fn theme(raw: &str) -> Option<&'static Concept> {
 }
 
 /// Returns the IRI of the data theme with this code.
-pub fn theme_iri(code: &str) -> Option<String> {
+pub(super) fn theme_iri(code: &str) -> Option<String> {
     theme(code).map(|theme| format!("{AUTHORITY}data-theme/{}", theme.code))
 }
 
@@ -139,7 +139,7 @@ pub fn frequency(raw: &str) -> Option<&'static Concept> {
 }
 
 /// Returns the IRI of the category of high-value data, or part of one, with this code.
-pub fn high_value_iri(code: &str) -> Option<String> {
+pub(super) fn high_value_iri(code: &str) -> Option<String> {
     let iri = format!("{HIGH_VALUE}{code}");
     high_value_category(&iri).map(|_| iri)
 }

@@ -38,7 +38,7 @@ const INTERVALS: [(&str, &str); 22] = [
 
 /// Returns how often data are updated as an interval; what has none stays as it is.
 pub(crate) fn interval(raw: &str) -> String {
-    let code = super::frequency(raw).map(|frequency| frequency.code);
+    let code = super::published::frequency(raw).map(|frequency| frequency.code);
     let known = INTERVALS.iter().find(|(known, _)| Some(*known) == code);
     known.map_or(raw, |(_, interval)| interval).to_owned()
 }

@@ -7,8 +7,11 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use super::names::fold;
+use super::spellings::FORMAT_VOCABULARIES;
 use super::{Format, OTHER, Remembered, bare, squeezed, unknown, written};
 use crate::language::{Language, words};
+use crate::rdf::iri::is_media_type;
 
 /// A format: its key, and the other ways of writing it, squeezed to letters and
 /// digits (of a media type, what follows the slash).
@@ -189,6 +192,25 @@ fn read(raw: &str) -> Format {
     Format { key: OTHER.to_owned(), label: unknown(if is_address { plain } else { &written }) }
 }
 
+/// Returns the key of the format that the whole text names: by name, extension, media type or IRI.
+/// Unlike [`format()`], it does not look for a format inside a longer text.
+pub fn format_key(typed: &str) -> Option<&'static str> {
+    let name = bare(typed);
+    let name = name.split(';').next().unwrap_or_default().trim();
+    let term = FORMAT_VOCABULARIES.iter().find_map(|path| Some(name.split_once(path)?.1));
+    let name = term.unwrap_or(name);
+    let subtype = name.split_once('/').filter(|_| is_media_type(name)).map(|(_, subtype)| subtype);
+    let unregistered =
+        subtype.and_then(|it| it.strip_prefix("x-").or_else(|| it.strip_prefix("x.")));
+    let bare_name = ["-fil", " fil", "-filer", " file", " files", "-format", " format"]
+        .iter()
+        .find_map(|word| name.strip_suffix(word));
+    [Some(name), subtype, unregistered, bare_name]
+        .into_iter()
+        .flatten()
+        .find_map(|way| known(&fold(way)))
+}
+
 /// Returns what people call the format with this key.
 pub fn format_label(key: &str, language: Language) -> String {
     if key == OTHER {
@@ -268,6 +290,24 @@ mod tests {
             for way in ways {
                 assert_eq!(format(way).key, key, "{way}");
             }
+        }
+    }
+
+    #[test]
+    fn only_a_whole_name_has_a_key() {
+        for name in [
+            "csv",
+            ".CSV",
+            "CSV-fil",
+            "Text/CSV; charset=utf-8",
+            "publications.europa.eu/resource/authority/file-type/CSV",
+            "https://www.iana.org/assignments/media-types/text/csv",
+        ] {
+            assert_eq!(format_key(name), Some("CSV"), "{name}");
+        }
+        assert_eq!(format_key("application/geo+json"), Some("GeoJSON"));
+        for name in ["", "skolor", "skolor.csv", "bad/csv", "skolor&f=json"] {
+            assert_eq!(format_key(name), None, "{name}");
         }
     }
 

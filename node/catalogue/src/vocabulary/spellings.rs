@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use super::{OTHER, format, licence, licence_iri, unknown};
 
 /// The vocabularies whose IRIs end in a format's name.
-const FORMAT_VOCABULARIES: [&str; 2] = ["/authority/file-type/", "/assignments/media-types/"];
+pub(super) const FORMAT_VOCABULARIES: [&str; 2] =
+    ["/authority/file-type/", "/assignments/media-types/"];
 
 /// Returns the filter values, other than its key, that select the licence published as `raw`:
 /// the text itself, and the text on one line and shortened.

@@ -220,30 +220,30 @@ impl<'a> Reader<'a> {
         let entity = self.entity.clone();
         self.read.draft.themes = self.several(
             term::DCAT_THEME,
-            |raw| vocabulary::theme(raw).map(|theme| theme.code),
+            |raw| vocabulary::published::theme(raw).map(|theme| theme.code),
             vocabulary::theme_iri,
         );
         self.read.draft.languages = self.several(
             term::DCTERMS_LANGUAGE,
             |raw| {
-                let code = vocabulary::language(raw)?.code;
+                let code = vocabulary::published::language(raw)?.code;
                 LANGUAGES_OFFERED.contains(&code).then_some(code)
             },
             |code| Some(format!("{LANGUAGE}{code}")),
         );
         self.read.draft.access_rights = self.single(
             (&entity, term::DCTERMS_ACCESS_RIGHTS, "access_rights"),
-            |raw| code_or(raw, vocabulary::access_right(raw)),
+            |raw| code_or(raw, vocabulary::published::access_right(raw)),
             values::chosen(vocabulary::access_right_iri),
         );
         self.read.draft.frequency = self.single(
             (&entity, term::DCTERMS_ACCRUAL_PERIODICITY, "frequency"),
-            |raw| code_or(raw, vocabulary::frequency(raw)),
+            |raw| code_or(raw, vocabulary::published::frequency(raw)),
             values::chosen(vocabulary::frequency_iri),
         );
         self.read.draft.high_value = self.single(
             (&entity, term::DCATAP_HVD_CATEGORY, "high_value"),
-            |raw| code_or(raw, vocabulary::high_value_category(raw)),
+            |raw| code_or(raw, vocabulary::published::high_value_category(raw)),
             values::chosen(vocabulary::high_value_iri),
         );
         self.read.draft.landing_page = self.first_address(term::DCAT_LANDING_PAGE);
@@ -427,7 +427,7 @@ impl<'a> Reader<'a> {
             licence_other,
             availability: self.single(
                 (node, term::DCATAP_AVAILABILITY, "availability"),
-                |raw| code_or(raw, vocabulary::availability(raw)),
+                |raw| code_or(raw, vocabulary::published::availability(raw)),
                 values::chosen(vocabulary::availability_iri),
             ),
         }

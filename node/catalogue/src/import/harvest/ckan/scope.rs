@@ -111,7 +111,7 @@ impl Scope {
     pub(super) fn sites(&self) -> impl Iterator<Item = &str> {
         let without_language = self.site.rsplit_once('/').filter(|(rest, last)| {
             let tag = last.split(['_', '-']).next().unwrap_or_default();
-            !rest.ends_with('/') && tag.len() == 2 && vocabulary::language(tag).is_some()
+            !rest.ends_with('/') && tag.len() == 2 && vocabulary::published::language(tag).is_some()
         });
         core::iter::once(self.site.as_str()).chain(without_language.map(|(rest, _)| rest))
     }

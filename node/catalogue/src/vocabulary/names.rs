@@ -1,0 +1,148 @@
+//! Compares names as people type them, and finds the names that a misspelt one resembles.
+//!
+//! Invariant: [`fold`] keeps accents, because Habo and Håbo are two municipalities. A name that
+//! differs in more than case, spacing, punctuation or Unicode form is only ever a suggestion.
+
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
+
+/// How many names are suggested: they fit in one sentence.
+const SUGGESTIONS_MAX: usize = 3;
+
+/// The longest name that is compared letter by letter, which takes quadratic time. The names of
+/// organisations are shorter.
+const COMPARED_CHARS_MAX: usize = 80;
+
+/// The shortest text that is looked for inside a name; shorter ones occur by chance.
+const PART_CHARS_MIN: usize = 3;
+
+/// Returns the letters and digits of a name, in lower case and in one Unicode form.
+pub fn fold(name: &str) -> String {
+    name.nfkc().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// Returns the same as [`fold`], without accents.
+pub(super) fn unaccented(name: &str) -> String {
+    fold(name).nfd().filter(|c| !is_combining_mark(*c)).collect()
+}
+
+/// Returns up to three values with a name that resembles `typed`, the closest first. A value may
+/// be listed once for each of its names.
+pub fn similar<T: PartialEq>(typed: &str, names: impl IntoIterator<Item = (String, T)>) -> Vec<T> {
+    let typed = unaccented(typed);
+    let mut ranked: Vec<(usize, T)> = names
+        .into_iter()
+        .filter_map(|(name, value)| Some((difference(&typed, &unaccented(&name))?, value)))
+        .collect();
+    ranked.sort_by_key(|(difference, _)| *difference);
+    let mut values = Vec::new();
+    for (_, value) in ranked {
+        if values.len() < SUGGESTIONS_MAX && !values.contains(&value) {
+            values.push(value);
+        }
+    }
+    values
+}
+
+/// Returns how much two folded names differ, or `None` if they are unrelated. Typing errors rank
+/// before a name that contains the other.
+fn difference(typed: &str, name: &str) -> Option<usize> {
+    let lengths = [typed, name].map(|text| text.chars().count());
+    let (shorter, longer) = (lengths[0].min(lengths[1]), lengths[0].max(lengths[1]));
+    if shorter == 0 || longer > COMPARED_CHARS_MAX {
+        return None;
+    }
+    let errors_max = match shorter {
+        ..3 => 0,
+        3..8 => 1,
+        _ => 2,
+    };
+    let errors = (longer - shorter <= errors_max).then(|| edit_distance(typed, name));
+    errors.filter(|errors| *errors <= errors_max).or_else(|| {
+        let is_part = shorter >= PART_CHARS_MIN && (name.contains(typed) || typed.contains(name));
+        is_part.then_some(3 + longer - shorter)
+    })
+}
+
+/// Counts the insertions, deletions, replacements and swaps of neighbours between two texts.
+fn edit_distance(one: &str, other: &str) -> usize {
+    let other: Vec<char> = other.chars().collect();
+    let cell = |row: &[usize], at: usize| row.get(at).copied().unwrap_or_default();
+    let (mut before, mut above): (Vec<usize>, Vec<usize>) =
+        (Vec::new(), (0..=other.len()).collect());
+    let mut previous = None;
+    for (line, letter) in one.chars().enumerate() {
+        let mut row = vec![line + 1];
+        for (at, theirs) in other.iter().enumerate() {
+            let replaced = cell(&above, at) + usize::from(letter != *theirs);
+            let mut least = replaced.min(cell(&above, at + 1) + 1).min(cell(&row, at) + 1);
+            if at > 0 && previous == Some(*theirs) && other.get(at - 1) == Some(&letter) {
+                least = least.min(cell(&before, at - 1) + 1);
+            }
+            row.push(least);
+        }
+        before = core::mem::replace(&mut above, row);
+        previous = Some(letter);
+    }
+    cell(&above, other.len())
+}
+
+/// Returns the ten digits of a Swedish organisation number, written with or without a hyphen, as
+/// a VAT number, or at the end of an IRI. The check digit is not verified.
+pub fn organisation_number(text: &str) -> Option<String> {
+    let last = text.trim().trim_end_matches('/').rsplit(['/', '#', ':']).next()?;
+    let folded = fold(last);
+    let number = folded.strip_prefix("se").unwrap_or(&folded);
+    let digits = match number.len() {
+        12 if number.len() < folded.len() => number.strip_suffix("01")?,
+        12 => number.strip_prefix("16")?,
+        _ => number,
+    };
+    (digits.len() == 10 && digits.bytes().all(|byte| byte.is_ascii_digit()))
+        .then(|| digits.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn case_spacing_and_unicode_form_do_not_matter_but_accents_do() {
+        for name in ["åby kommun", " ÅBY\u{a0} KOMMUN", "A\u{30a}by kommun", "\u{212b}by-kommun"]
+        {
+            assert_eq!(fold(name), fold("Åby kommun"), "{name}");
+        }
+        assert_ne!(fold("Habo kommun"), fold("Håbo kommun"));
+    }
+
+    #[test]
+    fn a_misspelt_name_resembles_the_right_one() {
+        let names = ["Åby kommun", "Sjöviks kommun", "CSV", "JSON", "GeoJSON"];
+        let like = |typed| similar(typed, names.map(|name| (name.to_owned(), name)));
+        assert_eq!(like("aby komun"), ["Åby kommun"]);
+        assert_eq!(like("Sjövik"), ["Sjöviks kommun"]);
+        assert_eq!(like("cvs"), ["CSV"]);
+        assert_eq!(like("jsno"), ["JSON"]);
+        assert_eq!(like("json"), ["JSON", "GeoJSON"]);
+        for unrelated in ["", "?", "o", "kattskott", &"csv".repeat(COMPARED_CHARS_MAX)] {
+            assert!(like(unrelated).is_empty(), "{unrelated}");
+        }
+    }
+
+    #[test]
+    fn an_organisation_number_is_read_in_its_usual_forms() {
+        for text in [
+            "9999999999",
+            "999999-9999",
+            "999999 – 9999",
+            "16999999-9999",
+            "SE999999999901",
+            "http://dataportal.se/organisation/SE9999999999",
+        ] {
+            assert_eq!(organisation_number(text).as_deref(), Some("9999999999"), "{text}");
+        }
+        for text in ["", "999999-999", "199999999999", "Åby kommun", "https://aby.example/org"] {
+            assert_eq!(organisation_number(text), None, "{text}");
+        }
+    }
+}
