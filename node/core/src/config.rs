@@ -68,6 +68,7 @@ pub struct Config {
     /// the federation it began in, and goes on in that where this is not set.
     pub federation: Option<String>,
     /// The organisation number of the agency, for its application.
+    #[serde(deserialize_with = "text_or_number")]
     pub organisation_number: Option<String>,
     /// The domain of the agency, for its application: `exempelby.example`.
     pub domain: Option<String>,
@@ -417,6 +418,20 @@ impl Config {
     }
 }
 
+/// Reads a text setting that may be all digits, which TOML and the environment parse as a number.
+fn text_or_number<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected a text or a whole number")]
+    enum Written {
+        Text(String),
+        Number(u64),
+    }
+    Ok(Option::<Written>::deserialize(from)?.map(|written| match written {
+        Written::Text(text) => text,
+        Written::Number(number) => number.to_string(),
+    }))
+}
+
 /// Returns the data folder, and where the settings file is, if it is there.
 pub fn places(file: Option<&Path>, flags: &Flags) -> Result<(PathBuf, PathBuf), ConfigError> {
     let given = Figment::new()
@@ -509,6 +524,18 @@ mod tests {
         assert_eq!(config.http.port(), 5000);
         assert_eq!(config.agency.as_deref(), Some("Provköping"));
         assert_eq!(config.federation, None);
+    }
+
+    #[test]
+    fn an_organisation_number_needs_no_quotes() {
+        let folder = tempfile::tempdir().unwrap();
+        let flags = Flags { data: Some(folder.path().to_owned()), ..Flags::default() };
+        for value in ["9999999999", "\"9999999999\""] {
+            let text = format!("organisation_number = {value}\n");
+            std::fs::write(folder.path().join(FILE_NAME), text).unwrap();
+            let config = Config::load(None, &flags).unwrap();
+            assert_eq!(config.organisation_number.as_deref(), Some("9999999999"));
+        }
     }
 
     #[test]

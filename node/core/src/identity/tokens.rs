@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use data_encoding::HEXLOWER;
+use dela_catalogue::calendar::Day;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList};
 use dela_protocol::time::Timestamp;
@@ -146,10 +147,12 @@ impl Tokens {
         if !is_short || !name.chars().all(is_shown) || name.eq_ignore_ascii_case(OPERATOR) {
             return Err(TokenFault::BadName);
         }
-        let until = new.until.filter(|day| !day.is_empty());
-        if let Some(day) = until.as_ref().filter(|last| !is_day(last) || is_over(last, now)) {
-            return Err(TokenFault::BadEnd(day.chars().take(NAME_CHARS_MAX).collect()));
-        }
+        let until = new.until.filter(|day| !day.is_empty()).map(|typed| {
+            let day = Day::from_typed(&typed).map(|day| day.to_string());
+            day.filter(|day| !is_over(day, now))
+                .ok_or_else(|| TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect()))
+        });
+        let until = until.transpose()?;
         let mut secret = [0; 32];
         getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
         let token = HEXLOWER.encode(&secret);
@@ -219,11 +222,6 @@ impl StoredToken {
     }
 }
 
-fn is_day(text: &str) -> bool {
-    text.len() == "2027-03-31".len()
-        && Timestamp::parse_rfc3339(&format!("{text}T00:00:00Z")).is_some()
-}
-
 /// Returns whether a day is over. Days are in the order of their text.
 fn is_over(last: &str, now: Timestamp) -> bool {
     now.to_string().get(..last.len()).is_none_or(|today| today > last)
@@ -284,6 +282,9 @@ mod tests {
             let refused = tokens.add(new("a", Role::Read, Some(day)), today());
             assert!(matches!(refused, Err(TokenFault::BadEnd(_))), "{day}");
         }
+        let short = tokens.add(new("kort", Role::Read, Some("2027-1-5")), today()).unwrap();
+        assert_eq!(short.named.until.as_deref(), Some("2027-01-05"));
+        tokens.revoke("kort", today()).unwrap();
         tokens.add(new("a", Role::Read, Some("2026-11-30")), today()).unwrap();
         let again = tokens.add(new("a", Role::Govern, None), today());
         assert!(matches!(again, Err(TokenFault::Known(_))));
