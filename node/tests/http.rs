@@ -43,6 +43,7 @@ mod share;
 mod shares;
 mod site;
 mod sources;
+mod spellings;
 mod strict;
 mod table_page;
 mod table_schemas;

@@ -46,6 +46,7 @@ pub mod history;
 mod insight;
 mod listing;
 pub(crate) mod months;
+mod names;
 mod notes;
 mod quality;
 mod relations;

@@ -217,12 +217,15 @@ pub(crate) async fn search(State(app): State<App>, visit: PageRequest) -> Respon
         .and_then(|mut parameters| datasets::search_request(&mut parameters));
     let slip = UsageRecorder::here();
     visit
-        .show_asked(app, asked, move |index, frame, asked| {
+        .show_asked(app, asked, move |index, frame, mut asked| {
             let found = index.search(&asked)?;
+            // The page labels and links the filters by their keys.
+            asked.filters = index.resolve_filters(&asked.filters)?;
+            let unmatched = index.unmatched_filters(&asked.filters, found.total)?;
             if search::is_in_vain(&asked, &found) {
                 slip.put(Use::InVain(asked.words.clone()));
             }
-            Ok(search::page(frame, &asked, &found))
+            Ok(search::page(frame, &asked, &found, &unmatched))
         })
         .await
 }

@@ -28,6 +28,7 @@ mod combinations;
 mod condition;
 mod dismax;
 mod facets;
+mod filter_values;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
 mod highlight;
@@ -51,6 +52,7 @@ pub use breakdown::{Division, Values};
 pub use condition::Condition;
 use dela_catalogue::quality::Marks;
 use facets::Facets;
+pub use filter_values::Unmatched;
 pub use highlight::Highlighter;
 pub use listing::{Listing, Part};
 use pagination::{CollectedPage, Page, SortPosition};

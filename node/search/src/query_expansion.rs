@@ -14,7 +14,7 @@ use tantivy::{Searcher, Term};
 
 use crate::analysis::Analysis;
 use crate::dismax::{Alternative, BlockDisMax};
-use crate::query_parser::{Builder, KEYWORD_BOOST, TITLE_BOOST};
+use crate::query_parser::{Builder, EXACT_BOOST, KEYWORD_BOOST, TITLE_BOOST};
 use crate::schema::Fields;
 use crate::synonyms::{Forms, Synonym, Synonyms};
 use crate::{SearchError, analysis, query_parser, spelling};
@@ -89,12 +89,15 @@ struct QueryExpander<'a> {
 
 impl QueryExpander<'_> {
     fn question(&mut self, typed: &str) -> tantivy::Result<ExpandedQuery> {
-        let chunks: Vec<Vec<String>> = analysis::composed(typed)
+        let typed = analysis::composed(typed);
+        let chunks: Vec<(&str, Vec<String>)> = typed
             .split_whitespace()
-            .map(|chunk| self.analysis.words(chunk))
-            .filter(|parts| !parts.is_empty())
+            .map(|chunk| (chunk, self.analysis.words(chunk)))
+            .filter(|(_, parts)| !parts.is_empty())
             .collect();
-        let all: Vec<&str> = chunks.iter().flatten().map(String::as_str).collect();
+        let all: Vec<&str> =
+            chunks.iter().flat_map(|(_, parts)| parts).map(String::as_str).collect();
+        let whole_name = self.named_by(&typed, EXACT_BOOST)?;
         let is_asked: Vec<bool> = all.iter().map(|word| !self.only_asks(word, &all)).collect();
         // Nothing but words that ask: then they are what is asked for.
         let has_content = is_asked.contains(&true);
@@ -106,13 +109,16 @@ impl QueryExpander<'_> {
         let mut meant = Synonyms::known().meant(&forms).into_iter();
         let mut is_asked = is_asked.into_iter();
         let (mut words, mut said, mut is_corrected) = (Vec::new(), Vec::new(), false);
-        for parts in &chunks {
+        for (chunk, parts) in &chunks {
+            // An identifier among other words, unless it is a plain word or number itself.
+            let own_name = if parts.len() > 1 { self.named_by(chunk, THERE)? } else { None };
+            let name = whole_name.as_ref().or(own_name.as_ref());
             let mut all_parts: Vec<Clause> = Vec::new();
             for word in parts {
                 let meant = meant.next().unwrap_or_default();
                 let is_wanted = is_asked.next().unwrap_or(true) || !has_content;
                 let is_long = word.chars().count() >= letters_min;
-                let may_be_misspelt = is_wanted && is_long && meant.is_empty();
+                let may_be_misspelt = is_wanted && is_long && meant.is_empty() && name.is_none();
                 let nearest = if may_be_misspelt { self.nearest(word)? } else { None };
                 let word = nearest.as_deref().unwrap_or(word);
                 is_corrected |= nearest.is_some();
@@ -126,9 +132,19 @@ impl QueryExpander<'_> {
             if all_parts.len() > 1 {
                 all_parts = vec![Box::new(BooleanQuery::intersection(all_parts))];
             }
+            if let Some(name) = name.filter(|_| !all_parts.is_empty()) {
+                all_parts.push(name.box_clone());
+                all_parts = vec![Box::new(BooleanQuery::union(all_parts))];
+            }
             words.extend(all_parts);
         }
         Ok(ExpandedQuery { words, corrected: is_corrected.then(|| said.join(" ")) })
+    }
+
+    /// Returns the query for the entries that a text names exactly, if there are any.
+    fn named_by(&self, text: &str, score: f32) -> tantivy::Result<Option<Clause>> {
+        let named = query_parser::named_by(query_parser::exact_terms(text, self.fields), score);
+        Ok((self.searcher.search(&*named, &Count)? > 0).then_some(named))
     }
 
     /// Returns whether a word only asks (`hur`, `many`) or joins others. Some English ones

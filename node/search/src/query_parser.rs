@@ -11,10 +11,11 @@
 //!
 //! A word typed without diacritics (`forskola`) also matches the word with them. The reverse does
 //! not match, or at least ranks lower. Stop words only affect ranking. A dataset's exact id, IRI or
-//! identifier also finds it.
+//! identifier also finds it, and so does its publisher's organisation number.
 
 use core::ops::Bound;
 
+use dela_catalogue::vocabulary::names::organisation_number;
 use dela_protocol::id::EntityId;
 use tantivy::Term;
 use tantivy::query::{
@@ -46,7 +47,7 @@ pub(crate) const STEM_CHARS_MIN: usize = 3;
 /// endings of their own (`-het`, `-ning` is stemmed away).
 pub(crate) const ENDING_CHARS_MIN: usize = 4;
 
-const EXACT_BOOST: f32 = 50.0;
+pub(crate) const EXACT_BOOST: f32 = 50.0;
 pub(crate) const TITLE_BOOST: f32 = 4.0;
 pub(crate) const KEYWORD_BOOST: f32 = 2.0;
 const NAME_BOOST: f32 = 2.0;
@@ -91,7 +92,29 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
     }
     let required = required.into_iter().map(|clause| (Occur::Must, clause));
     let optional = optional.into_iter().map(|clause| (Occur::Should, clause));
-    Ok(Some(Box::new(BooleanQuery::new(required.chain(optional).collect()))))
+    let all: Clause = Box::new(BooleanQuery::new(required.chain(optional).collect()));
+    // Case numbers have spaces: `KS 2026/17`.
+    if typed.trim().contains(' ') && typed.contains(|c: char| c.is_ascii_digit()) {
+        let named = named_by(exact_terms(&typed, fields), EXACT_BOOST);
+        return Ok(Some(Box::new(BooleanQuery::union(vec![all, named]))));
+    }
+    Ok(Some(all))
+}
+
+/// Returns the terms of the entries that a text is the id, IRI, identifier or publisher's
+/// organisation number of.
+pub(crate) fn exact_terms(text: &str, fields: &Fields) -> Vec<Term> {
+    let exact = |name: &str| Term::from_field_bytes(fields.exact, &exact_key(name));
+    let mut terms = vec![exact(text)];
+    terms.extend(organisation_number(text).filter(|it| it != text).as_deref().map(exact));
+    let id = text.trim().parse::<EntityId>();
+    terms.extend(id.map(|id| Term::from_field_bytes(fields.id, id.as_bytes())));
+    terms
+}
+
+/// Returns the query for entries with one of the [`exact_terms`], which all get one score.
+pub(crate) fn named_by(terms: Vec<Term>, score: f32) -> Clause {
+    Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::new_multiterms_query(terms)), score))
 }
 
 /// Returns the query for words that must all occur in the title.
@@ -196,11 +219,7 @@ impl<'a> Builder<'a> {
             let words = parts.iter().map(|word| best(self.ways(word))).collect();
             vec![Alternative::Scored(Box::new(BooleanQuery::intersection(words)))]
         };
-        let mut names = vec![Term::from_field_bytes(self.fields.exact, &exact_key(chunk))];
-        let id = chunk.parse::<EntityId>();
-        names.extend(id.map(|id| Term::from_field_bytes(self.fields.id, id.as_bytes())));
-        let exact = Box::new(BooleanQuery::new_multiterms_query(names));
-        ways.push(Alternative::Scored(Box::new(ConstScoreQuery::new(exact, EXACT_BOOST))));
+        ways.push(Alternative::Scored(named_by(exact_terms(chunk, self.fields), EXACT_BOOST)));
         Some(best(ways))
     }
 

@@ -6,7 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dela_catalogue::vocabulary::{self, ckan};
+use dela_catalogue::prose;
+use dela_catalogue::vocabulary::{self, ckan, names};
 use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::EntityId;
@@ -74,6 +75,8 @@ pub(crate) struct Fields {
     licence_spelling: Field,
     licence_id_spelling: Field,
     format_spelling: Field,
+    /// The organisation numbers of publishers, and their names in other languages.
+    publisher_spelling: Field,
 }
 
 /// The fields of the terms.
@@ -108,6 +111,7 @@ impl Fields {
             Term::Licence => Some(self.licence_spelling),
             Term::LicenceId => Some(self.licence_id_spelling),
             Term::Format => Some(self.format_spelling),
+            Term::Publisher => Some(self.publisher_spelling),
             _ => None,
         }
     }
@@ -191,6 +195,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
         licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
         licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
         format_spelling: builder.add_text_field("format_spelling", whole("raw")),
+        publisher_spelling: builder.add_text_field("publisher_spelling", whole("raw")),
         terms: Terms::new(|term| {
             let options = match term {
                 // Nothing is counted or ordered by these, and they have most of the values.
@@ -312,7 +317,9 @@ impl DocumentBuilder {
         let forms = resource.distribution.iter();
         let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
         for said in resource.description.iter().chain(of_forms) {
-            self.text(&mut filled, &said.text, body_words, body.of(said));
+            let plain = prose::has_markup(&said.text).then(|| prose::plain(&said.text));
+            let text = plain.as_deref().unwrap_or(&said.text);
+            self.text(&mut filled, text, body_words, body.of(said));
         }
         for table in &document.tables {
             let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
@@ -338,6 +345,7 @@ impl DocumentBuilder {
         }
         self.count(&mut filled, document);
         self.add_spellings(&mut filled, resource);
+        self.add_publisher_spellings(&mut filled, resource);
         self.package(&mut filled, document);
         filled
     }
@@ -432,6 +440,23 @@ impl DocumentBuilder {
         add(self.fields.licence_id_spelling, first.collect(), vocabulary::licence_spellings);
         add(self.fields.licence_spelling, licences().collect(), vocabulary::licence_spellings);
         add(self.fields.format_spelling, formats.collect(), vocabulary::format_spellings);
+    }
+
+    /// Adds the publishers' other names and their organisation numbers. A search for a number also
+    /// finds the entry.
+    fn add_publisher_spellings(&self, filled: &mut TantivyDocument, resource: &Resource) {
+        let Fields { publisher_spelling, exact, .. } = self.fields;
+        let keys = publishers_of(resource);
+        for publisher in &resource.publisher {
+            let all = publisher.name.iter().map(|name| name.text.trim());
+            for name in all.filter(|name| !keys.contains(name) && name.len() <= FILTER_BYTES_MAX) {
+                filled.add_text(publisher_spelling, name);
+            }
+            if let Some(number) = publisher.iri.as_deref().and_then(names::organisation_number) {
+                filled.add_text(publisher_spelling, &number);
+                filled.add_bytes(exact, &exact_key(&number));
+            }
+        }
     }
 
     /// Adds what CKAN's clients search and sort by.

@@ -127,7 +127,7 @@ impl Term {
     }
 
     /// Returns the concept of a closed vocabulary that a value is.
-    fn concept(self, value: &str) -> Option<&'static Concept> {
+    pub(crate) fn concept(self, value: &str) -> Option<&'static Concept> {
         match self {
             Self::Theme => vocabulary::theme(value),
             Self::AccessRights => vocabulary::access_right(value),

@@ -76,7 +76,7 @@ pub struct SearchRequest {
     pub words: String,
     /// Which of them must occur.
     pub matching: Matching,
-    /// What it is narrowed to; agencies by id or the beginning of one.
+    /// What it is narrowed to; values in any spelling that [`Index::resolve_filters`] accepts.
     pub filters: Filters,
     /// In which order.
     pub sort: Sort,
@@ -154,20 +154,12 @@ impl Index {
         Ok(Query {
             words: request.words.clone(),
             matching: request.matching,
-            filters: self.whole_names(&request.filters)?,
+            filters: self.resolve_filters(&request.filters)?,
             sort: request.sort,
             limit: request.limit,
             after: request.after.clone(),
             facets: request.after.is_none(),
         })
-    }
-
-    /// Returns filters with the beginnings of agencies' ids made whole.
-    pub(super) fn whole_names(&self, filters: &Filters) -> Result<Filters, IndexError> {
-        let agencies = filters.of(Term::Agency).iter().map(|name| self.agency_named(name));
-        let agencies: Vec<String> =
-            agencies.map(|id| id.map(|id| id.to_string())).collect::<Result<_, _>>()?;
-        Ok(filters.clone().with(Term::Agency, agencies))
     }
 
     /// Returns how many datasets there are.
@@ -318,16 +310,14 @@ impl Index {
         })
     }
 
-    /// Finds the one agency whose id is, or begins with, `name`.
+    /// Finds the one agency with this id, id prefix, name or organisation number.
     pub fn agency_named(&self, name: &str) -> Result<AgencyId, IndexError> {
         if let Ok(id) = name.parse() {
             return Ok(id);
         }
         let digits = name.to_ascii_lowercase();
-        let unknown =
-            || IndexError::NoAgency(name.chars().filter(|c| !c.is_control()).take(80).collect());
         if digits.len() < PREFIX_DIGITS_MIN {
-            return Err(unknown());
+            return self.agency_by_name(name);
         }
         let catalogues = self.catalogues();
         let mut fitting = catalogues
@@ -337,7 +327,7 @@ impl Index {
         match (fitting.next(), fitting.next()) {
             (Some(only), None) => Ok(only),
             // Two ids that begin alike: as good as none.
-            _ => Err(unknown()),
+            _ => self.agency_by_name(name),
         }
     }
 

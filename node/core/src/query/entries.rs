@@ -128,7 +128,7 @@ impl Index {
         if request.words.contains(char::is_alphanumeric) {
             all.push(Condition::Words(request.words.clone()));
         }
-        for (term, values) in of_catalogues(self.whole_names(&request.filters)?).terms() {
+        for (term, values) in of_catalogues(self.resolve_filters(&request.filters)?).terms() {
             let any = values.iter().map(|value| Condition::Is(term, value.clone()));
             all.push(Condition::Any(any.collect()));
         }

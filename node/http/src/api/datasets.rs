@@ -6,9 +6,11 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::quality::Rating;
 use dela_core::query::{DatasetName, SearchRequest};
-use dela_protocol::api::{DatasetKind, DatasetView, Problem, Proof, SearchPage, Sort};
+use dela_protocol::api::{DatasetKind, DatasetView, Extended, Problem, Proof, SearchPage, Sort};
 use dela_protocol::note::NoteKind;
-use dela_search::{Filter, Filters, Matching, Term};
+use dela_search::{Filter, Filters, Matching, Term, Unmatched};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::{ApiError, Problems};
@@ -37,11 +39,36 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
     ("note", DatasetKind::Note),
 ];
 
+/// Remarks on the filters of a search.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub(crate) struct FilterNotices {
+    /// The first five filter values that no entry on this node has.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unmatched_filters: Vec<UnmatchedFilter>,
+}
+
+/// A filter value that no entry has.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct UnmatchedFilter {
+    /// The name of the filter's parameter.
+    filter: String,
+    /// The value, as its key or code if it has one.
+    value: String,
+    /// Up to three similar values that entries have, the closest first.
+    suggestions: Vec<String>,
+}
+
+impl From<Unmatched> for UnmatchedFilter {
+    fn from(Unmatched { term, value, suggestions, .. }: Unmatched) -> Self {
+        Self { filter: term.name().to_owned(), value, suggestions }
+    }
+}
+
 /// Search datasets
 ///
 /// Finds datasets that match most of the search terms, or all of them with `match=all`. The last
 /// term may be a prefix. Values of the same filter are combined with OR, and different filters with
-/// AND.
+/// AND. Filter values may be in any letter case, and may be labels, IRIs or common names.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets",
@@ -52,7 +79,8 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
         ("iri" = Option<String>, Query,
             description = "Instead of searching, return each agency's description of this IRI"),
         ("agency" = Option<Vec<String>>, Query,
-            description = "Filter by agency id, or its first 8 or more digits (repeatable)"),
+            description = "Filter by agency id, id prefix, name or organisation number \
+            (repeatable)"),
         ("theme" = Option<Vec<String>>, Query,
             description = "Filter by EU theme code, such as ENVI (repeatable)"),
         ("licence" = Option<Vec<String>>, Query,
@@ -102,16 +130,23 @@ pub(crate) const KINDS: [(&str, DatasetKind); 5] = [
 pub(crate) async fn search(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<SearchPage>, ApiError> {
+) -> Result<Json<Extended<SearchPage, FilterNotices>>, ApiError> {
     let iri = parameters.one("iri")?;
     if let Some(iri) = iri {
         // There is nothing to search for, so nothing else may be asked.
         parameters.finish()?;
-        return blocking(move || app.index.about_iri(&iri)).await.map(Json);
+        let base = blocking(move || app.index.about_iri(&iri)).await?;
+        return Ok(Json(Extended { base, more: FilterNotices::default() }));
     }
     let request = search_request(&mut parameters)?;
     parameters.finish()?;
-    blocking(move || app.index.search(&request)).await.map(Json)
+    blocking(move || {
+        let base = app.index.search(&request)?;
+        let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
+        let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
+        Ok::<_, ApiError>(Json(Extended { base, more: FilterNotices { unmatched_filters } }))
+    })
+    .await
 }
 
 /// Reads what is searched for from a query.
@@ -132,7 +167,7 @@ pub(crate) fn filters(parameters: &mut Parameters) -> Result<SearchRequest, ApiE
     let mut filters = Filters::default();
     for term in Term::FACETS.into_iter().chain(Term::BESIDE) {
         let mut values = parameters.many(term.name());
-        if term == Term::Address {
+        if matches!(term, Term::Address | Term::Kind | Term::Quality | Term::Api | Term::Note) {
             values = values.iter().map(|word| word.to_lowercase()).collect();
         }
         for value in &values {

@@ -65,7 +65,7 @@ pub(crate) struct Filters {
     /// The search terms
     #[param(required = false)]
     q: String,
-    /// Filter by agency id, or its first 8 or more digits (repeatable)
+    /// Filter by agency id, id prefix, name or organisation number (repeatable)
     #[param(required = false)]
     agency: Vec<String>,
     /// Filter by EU theme code, such as ENVI (repeatable)

@@ -3,11 +3,13 @@
 
 use dela_protocol::api::{
     EditionReport, Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport,
-    NoteReport, NoteWarnings, PublishReport, Source, SourceFiles, SourceReport, UploadNotices,
+    NoteReport, NoteWarnings, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
+    UploadNotices,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, RefOr, Schema};
 
+use crate::api::datasets::FilterNotices;
 use crate::api::schemas::TableNotices;
 
 /// Extends every schema that has gained fields since its release.
@@ -15,6 +17,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<EditionReport, UploadNotices>(components);
     extend::<EditionReport, TableNotices>(components);
     extend::<PublishReport, TableNotices>(components);
+    extend::<SearchPage, FilterNotices>(components);
     extend::<Event, EventDetails>(components);
     extend::<NoteReport, NoteWarnings>(components);
     extend::<HealthReport, HealthChecks>(components);

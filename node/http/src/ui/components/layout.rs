@@ -96,7 +96,7 @@ impl Frame {
     /// Says what is shown where a link to the page is passed on, and at which path it
     /// is, by whichever way somebody came.
     pub(crate) fn telling(&self, description: &str, path: &str) -> Self {
-        let flat = description.split_whitespace().collect::<Vec<_>>().join(" ");
+        let flat = dela_catalogue::prose::plain(description);
         let description = match flat.char_indices().nth(TEASER_CHARS_MAX) {
             Some((end, _)) => format!("{}…", flat.get(..end).unwrap_or_default().trim_end()),
             None => flat,

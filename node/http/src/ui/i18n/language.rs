@@ -223,6 +223,7 @@ pairs! {
     by_theme: "Eller se vad som finns efter ämne:", "Or browse by theme:";
     without_filters: "Sök utan filter", "Search without filters";
     show_all: "Visa allt", "Show everything";
+    did_you_mean: "Menade du", "Did you mean";
     nothing_for: "Inga träffar för", "No results for";
     shown_instead: "Du ser träffar för", "Showing results for";
     has_table: "Tabell", "Table";

@@ -5,7 +5,7 @@ use core::ops::Range;
 use dela_catalogue::vocabulary;
 use dela_core::query::SearchRequest;
 use dela_protocol::api::{DatasetKind, DatasetSummary, Facet, FacetValue, SearchPage, Sort};
-use dela_search::{Filter, Highlighter, Term, kind_name};
+use dela_search::{Filter, Highlighter, Term, Unmatched, kind_name};
 use maud::{Markup, html};
 
 use super::dataset::date;
@@ -46,7 +46,12 @@ pub(crate) fn is_in_vain(asked: &SearchRequest, found: &SearchPage) -> bool {
 }
 
 /// Returns the page of a search.
-pub(crate) fn page(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> Markup {
+pub(crate) fn page(
+    frame: &Frame,
+    asked: &SearchRequest,
+    found: &SearchPage,
+    unmatched: &[Unmatched],
+) -> Markup {
     let words = frame.words;
     let is_narrowed = !asked.filters.is_empty();
     let mut marking = Highlighter::new(found.corrected.as_deref().unwrap_or(&asked.words));
@@ -73,6 +78,7 @@ pub(crate) fn page(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> 
             section.results aria-label=(words.hits) {
                 (chosen(frame, asked, found))
                 (count(frame, asked, found, begins))
+                @for value in unmatched { (suggestions(frame, asked, value)) }
                 (known(frame, asked, found))
                 @if found.total > 0 && !found.facets.is_empty() {
                     p.jump { a href="#filters" { (words.filters) " ↓" } }
@@ -93,6 +99,29 @@ pub(crate) fn page(frame: &Frame, asked: &SearchRequest, found: &SearchPage) -> 
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed(frame, asked));
     };
     frame.around(&title, &head, &main)
+}
+
+/// Links to the same search with similar values in place of one that matches nothing.
+fn suggestions(frame: &Frame, asked: &SearchRequest, unmatched: &Unmatched) -> Markup {
+    let Unmatched { term, value, suggestions, .. } = unmatched;
+    let with = |meant: &str| {
+        let mut pairs = filters(asked);
+        pairs.retain(|pair| *pair != (term.name(), value.as_str()));
+        pairs.push((term.name(), meant));
+        address(frame, asked, &pairs, None)
+    };
+    html! {
+        @if !suggestions.is_empty() {
+            p.meant {
+                (frame.words.nothing_for) " " q { (value) } ". " (frame.words.did_you_mean) " "
+                @for (place, meant) in suggestions.iter().enumerate() {
+                    @if place > 0 { ", " }
+                    a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
+                }
+                "?"
+            }
+        }
+    }
 }
 
 /// Says what to do where nothing was found.

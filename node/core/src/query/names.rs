@@ -1,0 +1,84 @@
+//! Resolves typed names: filter values in any spelling, and agencies by name or organisation
+//! number.
+//!
+//! Invariant: agencies choose their own names, so a name or number that fits several finds none.
+
+use dela_catalogue::vocabulary::names;
+use dela_protocol::id::AgencyId;
+use dela_search::{Condition, Filters, Term, Unmatched};
+
+use super::datasets::refused;
+use super::{Index, IndexError};
+
+/// How much of a name an error message repeats.
+const SHOWN_CHARS_MAX: usize = 80;
+
+impl Index {
+    /// Returns filters with the values that the search index has: full ids for agencies, and keys
+    /// and codes for other spellings.
+    pub fn resolve_filters(&self, filters: &Filters) -> Result<Filters, IndexError> {
+        let agencies = filters.of(Term::Agency).iter().map(|name| self.agency_named(name));
+        let agencies: Vec<String> =
+            agencies.map(|id| id.map(|id| id.to_string())).collect::<Result<_, _>>()?;
+        let filters = self.parts.search.resolve(filters).map_err(refused)?;
+        Ok(filters.with(Term::Agency, agencies))
+    }
+
+    /// Returns the filter values that no entry has, with similar values that entries do have.
+    /// `total` is the number of results that the filters gave.
+    pub fn unmatched_filters(
+        &self,
+        filters: &Filters,
+        total: u64,
+    ) -> Result<Vec<Unmatched>, IndexError> {
+        // If there are results, a filter's only value has matched.
+        let matched = filters.terms().filter(|(_, values)| total > 0 && values.len() == 1);
+        let open = matched.map(|(term, _)| term).fold(filters.clone(), Filters::without);
+        let search = &self.parts.search;
+        search.resolve(&open).and_then(|open| search.unmatched(&open)).map_err(refused)
+    }
+
+    /// Finds the one agency with this name or organisation number.
+    pub(super) fn agency_by_name(&self, typed: &str) -> Result<AgencyId, IndexError> {
+        let mut known = Vec::new();
+        for catalogue in self.catalogues() {
+            let profile = self.profile_of(&catalogue)?;
+            known.extend(profile.names.into_iter().map(|name| (name.text, catalogue.id())));
+        }
+        let wanted = names::fold(typed);
+        let mut found: Vec<AgencyId> = if let Some(number) = names::organisation_number(typed) {
+            self.agencies_with_number(&number)?
+        } else {
+            let same = known.iter().filter(|(name, _)| names::fold(name) == wanted);
+            same.filter(|_| !wanted.is_empty()).map(|(_, id)| *id).collect()
+        };
+        found.dedup();
+        let remark = match found.as_slice() {
+            [only] => return Ok(*only),
+            [] => names::similar(typed, known.iter().map(|(name, _)| (name.clone(), name)))
+                .first()
+                .map(|name| format!("; did you mean {}?", shown(name)))
+                .unwrap_or_default(),
+            several => format!(" that is unique: {} agencies match, so use an id", several.len()),
+        };
+        Err(IndexError::NoAgency(format!("{}{remark}", shown(typed))))
+    }
+
+    /// Returns the agencies whose own catalogue is published under an organisation number.
+    fn agencies_with_number(&self, number: &str) -> Result<Vec<AgencyId>, IndexError> {
+        let publishes = Condition::Is(Term::Publisher, number.to_owned());
+        let mut found = Vec::new();
+        for (id, _) in self.values(publishes, Term::Agency)? {
+            let Ok(id) = id.parse::<AgencyId>() else { continue };
+            let own = self.agency(&id)?.profile.and_then(|profile| profile.organisation_number);
+            if own.as_deref() == Some(number) {
+                found.push(id);
+            }
+        }
+        Ok(found)
+    }
+}
+
+fn shown(name: &str) -> String {
+    name.chars().filter(|c| !c.is_control()).take(SHOWN_CHARS_MAX).collect()
+}
