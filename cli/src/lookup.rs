@@ -5,6 +5,7 @@
 
 use core::str::FromStr;
 
+use dela_catalogue::vocabulary::names;
 use dela_protocol::api::DatasetSummary;
 use dela_protocol::id::{AgencyId, EntityId};
 
@@ -94,9 +95,15 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
         }
         after = page.next;
     }
-    match named(name, all).as_slice() {
-        [] => Err(Error::refused(format!("no agency matches \"{name}\""))
-            .hint("`dela agencies` lists them with their ids")),
+    match named(name, all.clone()).as_slice() {
+        // The list has no organisation numbers, so the node looks them up.
+        [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),
+        [] => {
+            let similar = names::similar(name, all.iter().map(|(_, it)| (it.clone(), it)));
+            let hints = similar.into_iter().map(|it| format!("did you mean \"{}\"?", clean(it)));
+            let error = Error::refused(format!("no agency matches \"{name}\""));
+            Err(hints.fold(error, Error::hint).hint("`dela agencies` lists them with their ids"))
+        }
         [(id, _)] => Ok(*id),
         several => Err(ambiguous_agency(name, several)),
     }
@@ -108,14 +115,15 @@ pub(crate) fn named(
     name: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,
 ) -> Vec<(AgencyId, String)> {
-    let wanted = name.trim().to_lowercase();
+    let digits = name.trim().to_lowercase();
+    let wanted = names::fold(name);
     let (mut exact, mut partial) = (Vec::new(), Vec::new());
     for (id, its_name) in agencies {
-        let lower = its_name.to_lowercase();
-        let by_id = is_id(&wanted, AgencyId::BYTES) && id.to_string().starts_with(&wanted);
-        if by_id || lower == wanted {
+        let folded = names::fold(&its_name);
+        let by_id = is_id(&digits, AgencyId::BYTES) && id.to_string().starts_with(&digits);
+        if by_id || (folded == wanted && !wanted.is_empty()) {
             exact.push((id, its_name));
-        } else if !wanted.is_empty() && lower.contains(&wanted) {
+        } else if !wanted.is_empty() && folded.contains(&wanted) {
             partial.push((id, its_name));
         }
     }

@@ -226,6 +226,12 @@ pub(crate) fn answer(request: &Received) -> Canned {
                 corrected: None,
             })
         }
+        "GET /api/v1/datasets" if query.contains("format=cvs") => Canned::new(
+            200,
+            "application/json",
+            r#"{"total":0,"datasets":[],"facets":[],"unmatched_filters":
+                [{"filter":"format","value":"cvs","suggestions":["CSV"]}]}"#,
+        ),
         "GET /api/v1/datasets" => Canned::json(&page(query)),
         "GET /api/v1/events" if query.contains("after=1") => Canned::problem(
             410,

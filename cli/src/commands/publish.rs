@@ -1,7 +1,7 @@
 //! `dela publish`: publishes or updates one dataset.
 
 use clap::Args;
-use dela_protocol::api::{ChangeKind, NewDataset, NewDistribution, PublishReport};
+use dela_protocol::api::{ChangeKind, NewDataset, PublishReport};
 use dela_protocol::dcat::Text;
 
 use crate::args::{Global, TokenArgs};
@@ -11,6 +11,9 @@ use crate::format::InputFormat;
 use crate::lookup;
 use crate::output::{Output, clean};
 use crate::source::{self, Source};
+use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
+
+mod distribution;
 
 /// Publish or update one dataset, from flags or from a file
 ///
@@ -44,11 +47,11 @@ pub(crate) struct PublishArgs {
     /// Add a keyword (can be repeated)
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
     keyword: Vec<Text>,
-    /// Add a theme: an EU code such as ENVI, or an IRI (can be repeated)
+    /// Add a theme: an EU code or label such as ENVI or Environment, or an IRI (can be repeated)
     #[arg(long)]
     theme: Vec<String>,
-    /// Set the licence of all distributions: CC0-1.0, CC-BY-4.0, or an IRI
-    #[arg(long)]
+    /// Set the licence of all distributions: a name such as CC0 or 'CC BY 4.0', or an IRI
+    #[arg(long, alias = "license")]
     licence: Option<String>,
     /// Set the name of the contact point
     #[arg(long, value_name = "NAME")]
@@ -62,10 +65,10 @@ pub(crate) struct PublishArgs {
     /// Add a distribution by its access URL, such as a web page or an API, with an optional format
     /// (can be repeated)
     #[arg(long, value_name = "URL[,FORMAT]", value_parser = parse_distribution)]
-    distribution: Vec<NewDistribution>,
+    distribution: Vec<DistributionArgument>,
     /// Add a distribution by its direct download URL, with an optional format (can be repeated)
     #[arg(long, value_name = "URL[,FORMAT]", value_parser = parse_download)]
-    download: Vec<NewDistribution>,
+    download: Vec<DistributionArgument>,
     /// Set the dataset's IRI [default: derived from the agency and the title]
     #[arg(long, value_parser = parse_iri)]
     iri: Option<String>,
@@ -100,6 +103,10 @@ impl PublishArgs {
                     .hint("`dela publish --title 'Badvatten@sv' --description 'Prover@sv'`")
                     .hint("or pass a file that describes it: `dela publish FILE`"));
             }
+            let distributions = self.distribution.iter().chain(&self.download);
+            for warning in distributions.filter_map(|it| it.warning.as_deref()) {
+                output.warning(warning);
+            }
             let client = global.writing_client(&self.token, output);
             client.publish(&self.dataset(), options)?
         };
@@ -112,6 +119,7 @@ impl PublishArgs {
     }
 
     fn dataset(self) -> NewDataset {
+        let distributions = self.distribution.into_iter().chain(self.download);
         NewDataset {
             iri: self.iri,
             title: self.title,
@@ -122,7 +130,7 @@ impl PublishArgs {
             contact_name: self.contact_name,
             contact_email: self.contact_email,
             landing_page: self.landing_page,
-            distribution: self.distribution.into_iter().chain(self.download).collect(),
+            distribution: distributions.map(|argument| argument.distribution).collect(),
         }
     }
 }
@@ -201,45 +209,6 @@ fn is_language(tag: &str) -> bool {
         })
 }
 
-/// Reads `URL[,FORMAT]`. A URL whose end looks like a format (`…/1,csv`) is
-/// written with a comma at its end.
-fn parse_distribution(argument: &str) -> Result<NewDistribution, String> {
-    let (url, format) = match argument.rsplit_once(',') {
-        Some((url, "")) => (url, None),
-        Some((url, format)) if is_format(format.trim()) => (url, Some(format.trim().to_owned())),
-        _ => (argument, None),
-    };
-    Ok(NewDistribution { access_url: parse_url(url)?, format, ..NewDistribution::default() })
-}
-
-fn parse_download(argument: &str) -> Result<NewDistribution, String> {
-    let distribution = parse_distribution(argument)?;
-    Ok(NewDistribution { download_url: Some(distribution.access_url.clone()), ..distribution })
-}
-
-/// Returns whether the text has the form of a format: `CSV`, `text/csv`.
-fn is_format(text: &str) -> bool {
-    let is_name = |name: &str| {
-        name.starts_with(|c: char| c.is_ascii_alphabetic())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".+-_".contains(&byte))
-    };
-    match text.split_once('/') {
-        Some((kind, name)) => is_name(kind) && is_name(name),
-        None => is_name(text),
-    }
-}
-
-fn parse_url(text: &str) -> Result<String, String> {
-    let text = text.trim();
-    let is_web = ["http://", "https://"].iter().any(|scheme| {
-        text.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
-    });
-    if is_web && lookup::is_iri(text) {
-        return Ok(text.to_owned());
-    }
-    Err("expected an http or https URL such as https://data.example.org/badvatten.csv".to_owned())
-}
-
 fn parse_iri(text: &str) -> Result<String, String> {
     if lookup::is_iri(text) {
         return Ok(text.to_owned());
@@ -279,31 +248,6 @@ mod tests {
         for empty in ["", "  ", "@sv", "@"] {
             assert!(parse_text(empty).is_err(), "{empty:?}");
         }
-    }
-
-    #[test]
-    fn a_distribution_says_its_format_at_its_end() {
-        let read = |argument: &str| {
-            let distribution = parse_distribution(argument).unwrap();
-            (distribution.access_url, distribution.format)
-        };
-        let url = |url: &str, format: Option<&str>| (url.to_owned(), format.map(str::to_owned));
-        assert_eq!(
-            read("https://x.example/a.csv,CSV"),
-            url("https://x.example/a.csv", Some("CSV"))
-        );
-        assert_eq!(
-            read("https://x.example/a,application/geo+json"),
-            url("https://x.example/a", Some("application/geo+json"))
-        );
-        assert_eq!(read("https://x.example/a"), url("https://x.example/a", None));
-        assert_eq!(read("https://x.example/?b=1,2"), url("https://x.example/?b=1,2", None));
-        assert_eq!(read("https://x.example/1,csv,"), url("https://x.example/1,csv", None));
-        for wrong in ["", ",CSV", "CSV", "ftp://x.example/a", "https://", "https://x y/"] {
-            assert!(parse_distribution(wrong).is_err(), "{wrong:?}");
-        }
-        let download = parse_download("https://x.example/a.csv,CSV").unwrap();
-        assert_eq!(download.download_url.as_deref(), Some("https://x.example/a.csv"));
     }
 
     #[test]

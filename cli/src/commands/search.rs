@@ -2,12 +2,13 @@
 
 use clap::{Args, ValueEnum};
 use dela_protocol::api::{Facet, SearchPage};
+use serde::Deserialize;
 
 use crate::args::Global;
 use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::lookup;
-use crate::output::{Column, Output, Table, number, pages, title};
+use crate::output::{Column, Output, Table, clean, number, pages, title};
 
 /// The most hits a node gives on one page.
 const PAGE_HITS_MAX: usize = 100;
@@ -17,20 +18,21 @@ const PAGE_HITS_MAX: usize = 100;
 /// Accepts keywords or a natural question such as "hur många bor i Umeå". Datasets that match all
 /// the words or their synonyms come first. If there are few, datasets that match most of the words
 /// follow. Without words, lists all datasets, most recently changed first. Exits with 1 if nothing
-/// is found.
+/// is found. Filter values may be in any letter case, and may be Swedish or English labels.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct SearchArgs {
     /// The words to search for
     words: Vec<String>,
-    /// Filter by agency: its name, id or id prefix (can be repeated)
+    /// Filter by agency: its name, organisation number, id or id prefix (can be repeated)
     #[arg(long, value_name = "AGENCY")]
     agency: Vec<String>,
     /// Show only datasets that match every word; do not fall back to most of the words or to
     /// synonyms
     #[arg(long, alias = "every-word")]
     match_all: bool,
-    /// Filter by publisher name, even if another agency lists the dataset (can be repeated)
+    /// Filter by publisher name or organisation number, even if another agency lists the dataset
+    /// (can be repeated)
     #[arg(long, value_name = "NAME")]
     publisher: Vec<String>,
     /// Filter by the IRI of a specification that the dataset conforms to (can be repeated)
@@ -43,7 +45,7 @@ pub(crate) struct SearchArgs {
     #[arg(long)]
     theme: Vec<String>,
     /// Filter by licence, such as CC0-1.0 (can be repeated)
-    #[arg(long)]
+    #[arg(long, alias = "license")]
     licence: Vec<String>,
     /// Filter by file format, such as CSV (can be repeated)
     #[arg(long)]
@@ -67,10 +69,10 @@ pub(crate) struct SearchArgs {
     #[arg(long, value_name = "CODE")]
     language: Vec<String>,
     /// Filter by metadata quality rating (can be repeated)
-    #[arg(long)]
+    #[arg(long, ignore_case = true)]
     quality: Vec<Rating>,
     /// Filter by kind of entry (can be repeated)
-    #[arg(long)]
+    #[arg(long, ignore_case = true)]
     kind: Vec<EntryKind>,
     /// Sort the results in this order
     #[arg(long, value_name = "ORDER")]
@@ -165,6 +167,32 @@ impl SortOrder {
     }
 }
 
+/// The node's remarks on the filters of a search.
+#[derive(Debug, Default, Deserialize)]
+struct FilterNotices {
+    unmatched_filters: Vec<UnmatchedFilter>,
+}
+
+/// A filter value that no entry has, and similar values that entries do have.
+#[derive(Debug, Deserialize)]
+struct UnmatchedFilter {
+    filter: String,
+    value: String,
+    suggestions: Vec<String>,
+}
+
+impl UnmatchedFilter {
+    fn message(&self) -> String {
+        let unmatched = format!("nothing matches {} \"{}\"", flag(&self.filter), self.value);
+        let message = if self.suggestions.is_empty() {
+            unmatched
+        } else {
+            format!("{unmatched}; did you mean \"{}\"?", self.suggestions.join("\" or \""))
+        };
+        clean(&message).into_owned()
+    }
+}
+
 impl SearchArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
@@ -182,9 +210,15 @@ impl SearchArgs {
         } else if !page.datasets.is_empty() {
             show_hits(&page, output)?;
         }
+        // A node of an earlier release sends no notices.
+        let notices: FilterNotices = serde_json::from_str(&json).unwrap_or_default();
+        let unmatched = notices.unmatched_filters.iter().map(UnmatchedFilter::message);
         // The search may still know of what was withdrawn a moment ago.
         if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
-            return Err(self.nothing_found());
+            return Err(unmatched.fold(self.nothing_found(), Error::hint));
+        }
+        for message in unmatched {
+            output.warning(&message);
         }
         if !self.facets && !output.is_json() {
             Self::say_what_is_shown(&page, output);

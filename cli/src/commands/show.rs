@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
+use dela_catalogue::prose::without_markup;
 use dela_catalogue::vocabulary::{Concept, access_right, format, frequency, licence};
 use dela_protocol::api::{
     DatasetKind, DatasetView, EarlierVersion, Proof, Provenance, Related, Relation,
@@ -68,7 +69,7 @@ fn show(view: &DatasetView, listed: &[ListedFile], output: &mut Output) -> Resul
     let languages = output.languages().to_vec();
     output.heading(&title(&summary.title, &languages, &summary.iri))?;
     if let Some(description) = Text::in_languages(&resource.description, &languages) {
-        output.prose(description)?;
+        output.prose(&without_markup(description))?;
     }
     output.line("")?;
     let kind = match summary.kind {
