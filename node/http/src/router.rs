@@ -49,7 +49,12 @@ fn api_routes() -> OpenApiRouter<App> {
         .merge(
             OpenApiRouter::new()
                 .routes(routes!(uploads::begin, uploads::tus_options))
-                .routes(routes!(uploads::offset, uploads::append_upload, uploads::abort_upload))
+                .routes(routes!(
+                    uploads::offset,
+                    uploads::append_upload,
+                    uploads::abort_upload,
+                    uploads::override_method
+                ))
                 .layer(from_fn(uploads::speak_tus)),
         )
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT));

@@ -156,3 +156,47 @@ async fn an_empty_chunked_body_is_read_to_its_end_so_that_the_connection_stays_o
     assert_eq!(begun.status, StatusCode::CREATED);
     assert_eq!(has_ended.try_recv(), Ok(()));
 }
+
+#[tokio::test]
+async fn post_stands_in_for_the_method_that_it_names() {
+    let node = node();
+    let place = begin(&node, 5, "").await.header("location").to_owned();
+    let send_as = async |actual: &str, named: &str, body: &'static str| {
+        let headers = [
+            ("x-http-method-override", named),
+            ("upload-offset", "0"),
+            ("content-type", "application/offset+octet-stream"),
+        ];
+        tus(&node, actual, &place, &headers, Body::from(body)).await
+    };
+    let sent = send_as("POST", "PATCH", "abc").await;
+    assert_eq!((sent.status, sent.header("upload-offset")), (StatusCode::NO_CONTENT, "3"));
+    assert_eq!(send_as("POST", "HEAD", "").await.header("upload-offset"), "3");
+    assert_eq!(send_as("POST", "PUT", "").await.status, StatusCode::METHOD_NOT_ALLOWED);
+    assert_eq!(send_as("DELETE", "HEAD", "").await.status, StatusCode::BAD_REQUEST);
+    let without_token = Request::post(&place).header("x-http-method-override", "DELETE");
+    let refused = send(&node.router, without_token.body(Body::empty()).unwrap()).await;
+    assert_eq!(refused.status, StatusCode::UNAUTHORIZED);
+    assert_eq!(offset(&node, &place).await, "3");
+    assert_eq!(send_as("POST", "DELETE", "").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(send_as("POST", "HEAD", "").await.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn head_returns_the_metadata_of_an_upload() {
+    let node = node();
+    let create = async |metadata: &str| {
+        let headers = [("upload-length", "5"), ("upload-metadata", metadata)];
+        tus(&node, "POST", "/api/v1/uploads", &headers, Body::empty()).await
+    };
+    let longest = format!("key {}", "A".repeat(8 * 1024 - 4));
+    for metadata in ["filename cHJvdmVyLmNzdg==,draft", "", longest.as_str()] {
+        let place = create(metadata).await.header("location").to_owned();
+        let head = tus(&node, "HEAD", &place, &[], Body::empty()).await;
+        assert_eq!(head.header("upload-metadata"), metadata);
+        assert_eq!(head.headers.contains_key("upload-metadata"), !metadata.is_empty());
+        tus(&node, "DELETE", &place, &[], Body::empty()).await;
+    }
+    assert_eq!(create(&format!("{longest}A")).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(node.files_in("files"), 0);
+}

@@ -5,8 +5,8 @@
 
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::http::header::{ALLOW, CACHE_CONTROL, CONTENT_LENGTH, LOCATION};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::files::uploads::{UploadError, UploadId};
@@ -23,6 +23,12 @@ const VERSION: &str = "1.0.0";
 const TUS: HeaderName = HeaderName::from_static("tus-resumable");
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
+const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
+const OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-override");
+
+/// The maximum size of `Upload-Metadata`. Clients send a file name and a media type, and reverse
+/// proxies commonly reject longer headers.
+const METADATA_BYTES_MAX: usize = 8 * 1024;
 
 /// What the bytes of an upload are sent as.
 const MEDIA_TYPE: &str = "application/offset+octet-stream";
@@ -32,11 +38,23 @@ pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
     let wanted = request.headers().get(TUS);
     let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {
         (StatusCode::PRECONDITION_FAILED, [("tus-version", VERSION)]).into_response()
+    } else if has_misplaced_override(&request) {
+        let detail = "X-HTTP-Method-Override is not supported for this request";
+        let hint = "send it with POST to the upload's URL, or use the method itself";
+        ApiError::new(Kind::BadRequest, detail, hint).into_response()
     } else {
         next.run(request).await
     };
     response.headers_mut().insert(TUS, HeaderValue::from_static(VERSION));
     response
+}
+
+/// Returns whether a request overrides its method where [`override_method`] does not handle it. A
+/// safe method must not change data, because the audit log does not record it.
+fn has_misplaced_override(request: &Request) -> bool {
+    let method = request.method();
+    let is_handled = method == Method::POST && request.uri().path() != "/api/v1/uploads";
+    !is_handled && request.headers().get(OVERRIDE).is_some_and(|named| named != method.as_str())
 }
 
 /// Start a resumable upload
@@ -51,6 +69,8 @@ pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
     security(("token" = ["publish"])),
     params(
         ("Upload-Length" = u64, Header, description = "The size of the file in bytes"),
+        ("Upload-Metadata" = Option<String>, Header,
+            description = "The client's own metadata, at most 8 KiB, which HEAD returns unchanged"),
         ("blake3" = Option<String>, Query, description = "The BLAKE3 hash of the file"),
     ),
     responses(
@@ -75,9 +95,17 @@ pub(crate) async fn begin(
         let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
         ApiError::new(Kind::BadRequest, "the file size is missing", hint)
     })?;
+    let metadata = headers.get(METADATA).filter(|metadata| !metadata.is_empty()).cloned();
+    if metadata.as_ref().is_some_and(|metadata| metadata.len() > METADATA_BYTES_MAX) {
+        let detail = format!("Upload-Metadata is longer than {METADATA_BYTES_MAX} bytes");
+        return Err(ApiError::new(Kind::BadRequest, detail, "send less metadata"));
+    }
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
         let id = uploads.begin(file, bytes)?;
+        if let Some(metadata) = metadata {
+            uploads.set_metadata(&id, metadata.as_bytes())?;
+        }
         Ok::<_, UploadError>((uploads.arrived(&id)?, id))
     };
     let (arrived, id) = blocking(begin).await?;
@@ -94,7 +122,9 @@ pub(crate) async fn begin(
     security(("token" = ["publish"])),
     params(("upload" = String, Path, description = "The upload's id, from the `Location` header")),
     responses(
-        (status = 200, description = "`Upload-Offset` is the number of bytes received"),
+        (status = 200,
+            description = "`Upload-Offset` is the number of bytes received, and `Upload-Metadata` \
+            is the metadata that the upload was started with"),
         Problems
     )
 )]
@@ -105,13 +135,17 @@ pub(crate) async fn offset(
     let id: UploadId = id.parse()?;
     let uploads = app.publisher.uploads().clone();
     let bytes = id.bytes;
-    let arrived = blocking(move || uploads.arrived(&id)).await?;
+    let read = move || Ok::<_, UploadError>((uploads.arrived(&id)?, uploads.metadata(&id)?));
+    let (arrived, metadata) = blocking(read).await?;
     let headers = [
         (OFFSET, arrived.to_string()),
         (LENGTH, bytes.to_string()),
         (CACHE_CONTROL, "no-store".to_owned()),
     ];
-    Ok(headers.into_response())
+    let mut response = headers.into_response();
+    let metadata = HeaderValue::from_bytes(&metadata).ok().filter(|value| !value.is_empty());
+    response.headers_mut().extend(metadata.map(|value| (METADATA, value)));
+    Ok(response)
 }
 
 /// Append data to an upload
@@ -182,6 +216,46 @@ pub(crate) async fn abort_upload(
     let (id, uploads): (UploadId, _) = (id.parse()?, app.publisher.uploads().clone());
     blocking(move || uploads.arrived(&id).map(|_| uploads.forget(&id))).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Send PATCH, HEAD or DELETE to an upload as POST
+///
+/// For clients and proxies that lack these methods. The request is handled as if it had the method
+/// in `X-HTTP-Method-Override`, and takes that method's headers and body.
+#[utoipa::path(
+    post,
+    path = "/api/v1/uploads/{upload}",
+    operation_id = "override_upload_method",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("upload" = String, Path, description = "The upload's id, from the `Location` header"),
+        ("X-HTTP-Method-Override" = String, Header, description = "PATCH, HEAD or DELETE"),
+    ),
+    responses(
+        (status = 200, description = "The response to HEAD"),
+        (status = 204, description = "The response to PATCH or DELETE"),
+        Problems
+    )
+)]
+pub(crate) async fn override_method(
+    app: State<App>,
+    id: Segment,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, ApiError> {
+    let named = headers.get(OVERRIDE).map(|name| name.as_bytes().to_ascii_uppercase());
+    match named.as_deref() {
+        Some(b"PATCH") => append_upload(app, id, headers, body).await,
+        Some(b"HEAD") => offset(app, id).await,
+        Some(b"DELETE") => Ok(abort_upload(app, id).await?.into_response()),
+        _ => {
+            let detail = "POST to an upload needs X-HTTP-Method-Override";
+            let error =
+                ApiError::new(Kind::MethodNotAllowed, detail, "set it to PATCH, HEAD or DELETE");
+            Err(error.with(ALLOW, HeaderValue::from_static("HEAD, PATCH, DELETE")))
+        }
+    }
 }
 
 /// Get the supported tus features
