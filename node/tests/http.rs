@@ -14,9 +14,11 @@ use tower::ServiceExt as _;
 
 mod charts;
 mod ckan;
+mod ckan_search;
 mod council;
 mod counts;
 mod dataset_page;
+mod datastore;
 mod described;
 mod downloads;
 mod face;

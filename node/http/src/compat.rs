@@ -2,4 +2,5 @@
 
 pub(crate) mod ckan;
 pub(crate) mod data_json;
+mod delimited;
 pub(crate) mod rowstore;

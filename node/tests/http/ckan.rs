@@ -8,7 +8,7 @@ use super::fixture::{Node, node, node_without_search};
 use super::{Answer, get, send};
 
 /// Asks with GET, and returns the result.
-async fn result(node: &Node, path: &str) -> Value {
+pub(super) async fn result(node: &Node, path: &str) -> Value {
     let answer = get(node, &format!("/api/3/action/{path}")).await;
     assert_eq!(answer.status, StatusCode::OK, "{path}: {}", answer.text());
     assert_eq!(answer.header("content-type"), "application/json;charset=utf-8");
@@ -19,12 +19,12 @@ async fn result(node: &Node, path: &str) -> Value {
 }
 
 /// Asks with a JSON body.
-async fn post(node: &Node, path: &str, body: &Value) -> Answer {
+pub(super) async fn post(node: &Node, path: &str, body: &Value) -> Answer {
     let request = Request::post(path).header(header::CONTENT_TYPE, "application/json");
     send(&node.router, request.body(Body::from(body.to_string())).unwrap()).await
 }
 
-fn encoded(text: &str) -> String {
+pub(super) fn encoded(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
@@ -107,6 +107,7 @@ async fn queries_and_filters_find_what_they_say() {
         ("", "metadata_modified:[2026-01-01T08:00:00Z TO *]".to_owned(), &all),
         ("", "metadata_modified:{2026-01-01T08:00:00Z TO *]".to_owned(), &[]),
         ("", "metadata_modified:[* TO 2026-01-01T08:00:00Z}".to_owned(), &[]),
+        ("", "metadata_modified:[* TO *]".to_owned(), &all),
         ("", "metadata_modified:[2025-12-31T00:00:00Z TO NOW]".to_owned(), &all),
     ];
     for (q, fq, expected) in cases {

@@ -36,7 +36,7 @@ fn turtle(name: &str, properties: &str) -> String {
 }
 
 /// Publishes a dataset and returns its id.
-async fn publish(node: &Node, name: &str, properties: &str) -> String {
+pub(super) async fn publish(node: &Node, name: &str, properties: &str) -> String {
     let turtle = turtle(name, properties);
     let answer = write(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
     assert!(answer.status.is_success(), "{}", answer.text());

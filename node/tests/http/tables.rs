@@ -128,7 +128,40 @@ async fn what_a_rowstore_cannot_answer_is_refused_with_what_to_do() {
         assert_eq!(refused.status, StatusCode::BAD_REQUEST, "{query}");
         assert!(refused.json::<Problem>().hint.unwrap().contains(hint), "{}", refused.text());
     }
-    assert_eq!(get(&node, &format!("{path}/export")).await.status, StatusCode::NOT_FOUND);
+    assert_eq!(get(&node, &format!("{path}/xml")).await.status, StatusCode::NOT_FOUND);
+    for rest in ["/export?badplats=x", "/export?_limit=1", "?_sort=ort"] {
+        assert_eq!(get(&node, &format!("{path}{rest}")).await.status, 400, "{rest}");
+    }
+}
+
+#[tokio::test]
+async fn a_rowstore_exports_sorts_and_lists_aliases() {
+    let node = node();
+    shared(&node, &["prover.csv"]).await;
+    let path = format!("/rowstore/dataset/{ROWSTORE}");
+    let rows = results(&node, &path).await["results"].take();
+    assert_eq!(results(&node, &format!("{path}/export")).await, rows);
+    let export = async |accept: &str| {
+        let request = Request::get(format!("{path}/export")).header("accept", accept);
+        send(&node.router, request.body(Body::empty()).unwrap()).await
+    };
+    for accept in ["text/csv", "text/csv, */*", "application/json;q=0.5, text/*"] {
+        let csv = export(accept).await;
+        let lines = "badplats,år,e. coli\r\nÅviken,2025,1 200\r\nAlsjön,2026,15\r\nÅsjön,2026,\r\n";
+        assert_eq!(csv.text(), lines, "{accept}");
+        assert!(csv.header("content-disposition").ends_with(&format!("{ROWSTORE}.csv")));
+    }
+    for accept in ["*/*", "application/json, text/csv;q=0.9", "text/csv;q=0"] {
+        assert_eq!(export(accept).await.json::<Value>(), rows, "{accept}");
+    }
+    let sorted = results(&node, &format!("{path}?_sort=Badplats,desc")).await;
+    assert_eq!(sorted["results"], json!([rows[0], rows[2], rows[1]]));
+    assert_eq!(results(&node, &format!("{path}/aliases")).await, json!([]));
+    assert_eq!(get(&node, &format!("{path}/aliases?_callback=cb")).await.text(), "/**/cb([]);");
+
+    let turtle = API.replace("ROWSTORE", "badvatten");
+    write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
+    assert_eq!(results(&node, "/rowstore/dataset/badvatten/aliases").await, json!(["badvatten"]));
 }
 
 async fn search(node: &Node, body: &Value) -> Answer {
@@ -194,11 +227,11 @@ async fn ckans_datastore_refuses_what_it_does_not_do() {
     let id = resource(&node).await;
     for asked in [
         json!({}),
-        json!({ "sort": "År, Badplats" }),
+        json!({ "sort": "År, Ort" }),
         json!({ "filters": { "Ort": "x" } }),
-        json!({ "filters": { "_id": 1 } }),
+        json!({ "filters": { "_id": "first" } }),
         json!({ "filters": "x" }),
-        json!({ "distinct": true }),
+        json!({ "q": "sjö", "plain": false }),
         json!({ "records_format": "xml" }),
         json!({ "rows": 5 }),
     ] {

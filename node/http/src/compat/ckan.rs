@@ -6,7 +6,7 @@
 //! Invariants:
 //! - There are no writes and no login. An action that would change a site is rejected with
 //!   instructions for publishing.
-//! - An unsupported action or query returns an error in CKAN's format, never the result of a
+//! - An unsupported action, parameter or query returns an error in CKAN's format, never the result of a
 //!   different query.
 //! - These paths are not part of the native API or its OpenAPI document, because CKAN accepts any
 //!   argument in any form and the native API rejects such requests.
@@ -27,15 +27,20 @@ use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking, blocking_large, shown};
 
 mod actions;
+mod area;
 mod arguments;
 mod datastore;
+mod date_math;
 pub(crate) mod failure;
 pub(crate) mod fields;
 mod list;
 pub(crate) mod lucene;
 mod organization;
 mod package;
+mod parameters;
+mod resource_search;
 mod search;
+mod tags;
 
 use actions::{Action, Context};
 use arguments::Arguments;
@@ -65,6 +70,7 @@ pub(crate) fn routes() -> Router<App> {
         .route("/api/3/openapi.json", get(description))
         .route("/api/3/action/{name}", action())
         .route("/api/action/{name}", action())
+        .route("/datastore/dump/{id}", get(datastore::dump::dump))
 }
 
 async fn version() -> Response {
@@ -111,7 +117,8 @@ async fn answer(
         Failure::BadRequest(format!("the request body is larger than {ARGUMENTS_BYTES_MAX} bytes"))
     })?;
     let query = parts.uri.query().unwrap_or_default();
-    let arguments = Arguments::read(&parts.method, &parts.headers, query, &body)?;
+    let arguments = Arguments::read(&parts.headers, query, &body)?;
+    parameters::check(action, &arguments)?;
     let callback = match arguments.text("callback")? {
         Some(name) if parts.method != Method::POST => {
             let refused =
@@ -123,7 +130,9 @@ async fn answer(
     let is_large = is_large(action, &arguments)?;
     let table = match action {
         Action::DatastoreInfo | Action::DatastoreSearch => {
-            datastore::table(&app, &address, &arguments).await?
+            let id = arguments.either("resource_id", "id")?;
+            let id = id.ok_or_else(|| Failure::missing("resource_id"))?;
+            Some(datastore::table(&app, &address, id).await?)
         }
         _ => None,
     };
@@ -138,7 +147,11 @@ async fn answer(
 /// Returns whether so much is asked that few may ask it at a time.
 fn is_large(action: Action, arguments: &Arguments) -> Result<bool, Failure> {
     let rows = match action {
-        Action::CurrentPackages => arguments.natural("limit")?.unwrap_or(LIMIT_MAX),
+        Action::ResourceSearch => return Ok(true),
+        Action::DatastoreSearch if arguments.flag("distinct", false)? => return Ok(true),
+        Action::CurrentPackages | Action::GroupPackageShow => {
+            arguments.natural("limit")?.unwrap_or(LIMIT_MAX)
+        }
         // A row is short beside a package.
         Action::DatastoreSearch => arguments.natural("limit")?.unwrap_or(0) / 10,
         _ => arguments.natural("rows")?.unwrap_or(0),
@@ -182,17 +195,18 @@ fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(text: &str) {
     let body = axum::body::Bytes::copy_from_slice(text.as_bytes());
-    for method in [Method::GET, Method::POST] {
-        let headers = axum::http::HeaderMap::new();
-        if let Ok(arguments) = Arguments::read(&method, &headers, text, &body) {
+    for (query, body) in [(text, axum::body::Bytes::new()), ("", body)] {
+        if let Ok(arguments) = Arguments::read(&axum::http::HeaderMap::new(), query, &body) {
             drop((arguments.natural("rows"), arguments.list("fl"), arguments.texts("fq")));
+            drop((parameters::check(Action::PackageSearch, &arguments), area::read(&arguments)));
+            datastore::fuzz(&arguments);
         }
     }
     if lucene::parse(text).is_ok() {
         assert!(text.len() <= lucene::QUERY_BYTES_MAX);
     }
     drop(fields::order(text));
-    fields::fuzz(text);
+    date_math::fuzz(text);
     let is_sign = |c: char| !c.is_ascii_alphanumeric() && !"_$.".contains(c);
     assert!(!is_callback(text) || !text.contains(is_sign));
     drop(Action::named(text));

@@ -31,6 +31,8 @@ use crate::request::{Segment, Segments, blocking, shown};
 use crate::response::conditional::Preconditions;
 use crate::url;
 
+mod export;
+
 /// How many rows are answered unless asked otherwise, as by the original.
 const ROWS: usize = 100;
 
@@ -44,6 +46,8 @@ struct Asking {
     offset: usize,
     callback: Option<String>,
     file: Option<String>,
+    /// A column in lower case, and whether it descends.
+    sort: Option<(String, bool)>,
     /// Columns in lower case, with the values that are asked for.
     columns: Vec<(String, String)>,
 }
@@ -54,9 +58,9 @@ impl Asking {
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let (name, value) = (name.trim(), value.trim());
             match name {
-                "" | "_sort" => {}
+                "" => {}
                 // As forms send what nobody filled in.
-                "_limit" | "_offset" | "_callback" | "_file" if value.is_empty() => {}
+                "_limit" | "_offset" | "_callback" | "_file" | "_sort" if value.is_empty() => {}
                 "_limit" => asking.limit = number(name, value)?.filter(|limit| *limit > 0),
                 "_offset" => asking.offset = number(name, value)?.unwrap_or_default(),
                 "_callback" if is_callback(value) => asking.callback = Some(value.to_owned()),
@@ -66,6 +70,15 @@ impl Asking {
                     return Err(ApiError::new(Kind::BadRequest, detail, hint));
                 }
                 "_file" => asking.file = Some(value.to_owned()),
+                "_sort" => {
+                    let value = value.to_lowercase();
+                    let (column, descending) = match value.rsplit_once(',') {
+                        Some((column, order)) if order.trim() == "desc" => (column, true),
+                        Some((column, order)) if order.trim() == "asc" => (column, false),
+                        _ => (value.as_str(), false),
+                    };
+                    asking.sort = Some((column.trim().to_owned(), descending));
+                }
                 _ => asking.columns.push((name.to_lowercase(), value.to_owned())),
             }
         }
@@ -74,23 +87,30 @@ impl Asking {
 
     /// Returns the question to a table.
     fn query(&self, names: &[String], table: &Table) -> Result<Query, ApiError> {
-        let filters = self.columns.iter().map(|(name, value)| {
+        let key_of = |name: &str| {
             let column = names.iter().position(|one| one == name);
-            let column = column.and_then(|index| table.columns().get(index)).ok_or_else(|| {
+            let column = column.and_then(|index| table.columns().get(index));
+            column.map(|column| column.key().to_owned()).ok_or_else(|| {
                 let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
                 let hint = format!("the columns are: {names}");
                 ApiError::new(Kind::BadRequest, format!("there is no column {}", shown(name)), hint)
-            })?;
+            })
+        };
+        let sort = match &self.sort {
+            Some((name, descending)) => Some((key_of(name)?, *descending)),
+            None => None,
+        };
+        let filters = self.columns.iter().map(|(name, value)| {
             let (comparison, value) = match value.strip_prefix('~') {
                 Some(value) => (Comparison::Matches, value),
                 None if value.contains(EXPRESSION_SIGNS) => (Comparison::Matches, value.as_str()),
                 None => (Comparison::Exact, value.as_str()),
             };
-            Ok(Filter { column: column.key().to_owned(), comparison, value: value.to_owned() })
+            Ok(Filter { column: key_of(name)?, comparison, value: value.to_owned() })
         });
         let limit = self.limit.unwrap_or(ROWS).min(rows_max(table.columns().len()));
         let filters = filters.collect::<Result<_, ApiError>>()?;
-        Ok(Query { filters, limit, after: self.offset, ..Query::default() })
+        Ok(Query { filters, sort, limit, after: self.offset, ..Query::default() })
     }
 }
 
@@ -141,6 +161,9 @@ fn names(table: &Table) -> Vec<String> {
         ("_limit" = Option<i64>, Query,
             description = "The number of rows to return (default: 100, at most 1,000)"),
         ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
+        ("_sort" = Option<String>, Query,
+            description = "The column to sort by, optionally followed by `,asc` or `,desc` (a Dela \
+            extension)"),
         ("_callback" = Option<String>, Query,
             description = "The name of a JSONP callback function"),
         ("_file" = Option<String>, Query,
@@ -168,7 +191,8 @@ pub(crate) async fn rows(
 /// Get a table's rows or metadata through the RowStore API
 ///
 /// `json` returns the rows, `info` the columns, and `swagger` a Swagger 2.0 description of the
-/// table's API. `html` redirects to the table's page.
+/// table's API. `html` redirects to the table's page. `export` returns all rows as a JSON array, or
+/// as CSV with `Accept: text/csv`. `aliases` returns an array of the table's other names.
 #[utoipa::path(
     get,
     path = "/rowstore/dataset/{id}/{form}",
@@ -177,14 +201,15 @@ pub(crate) async fn rows(
     params(
         ("id" = String, Path,
             description = "The id in a distribution's RowStore URL, or a Dela dataset id"),
-        ("form" = String, Path, description = "The representation: json, info, swagger or html"),
+        ("form" = String, Path,
+            description = "The representation: json, info, swagger, html, export or aliases"),
         ("_limit" = Option<i64>, Query,
             description = "The number of rows to return (default: 100, at most 1,000)"),
         ("_offset" = Option<i64>, Query, description = "The number of rows to skip"),
     ),
     responses(
         (status = 200, body = Object,
-            description = "The rows, the columns or the Swagger document"),
+            description = "The rows, the columns, the aliases or the Swagger document"),
         (status = 303, description = "A redirect to the table's page"),
         Problems
     )
@@ -215,7 +240,10 @@ async fn answer(
     let question = Question { file, ..Question::default() };
     let (shared, table) = rows::find(&app, DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
+    let callback = asking.callback.clone();
     let told = match form {
+        "export" => return export::export(id, table, &asking, &asked.headers).await,
+        "aliases" => json!(aliases(&id)),
         "json" => {
             let make = move || json(&asking, &table, &here.of(&path), &asked.query);
             return blocking(make).await;
@@ -235,10 +263,19 @@ async fn answer(
         }
         _ => {
             let detail = format!("unknown table representation {}", shown(form));
-            return Err(ApiError::new(Kind::NotFound, detail, "use json, info, swagger or html"));
+            let hint = "use json, info, swagger, html, export or aliases";
+            return Err(ApiError::new(Kind::NotFound, detail, hint));
         }
     };
-    Ok(([(CONTENT_TYPE, "application/json")], told.to_string()).into_response())
+    Ok(match callback {
+        Some(name) => called_back(&name, told.to_string().into_bytes()),
+        None => ([(CONTENT_TYPE, "application/json")], told.to_string()).into_response(),
+    })
+}
+
+/// Returns the known aliases of a table: the id in the request, if it is a word and not a UUID.
+fn aliases(id: &str) -> Vec<&str> {
+    if id.parse::<DatasetName>().is_ok() { Vec::new() } else { vec![id] }
 }
 
 /// Answers with rows.
@@ -277,21 +314,28 @@ fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Respo
 
 /// Writes the rows after what is said of them.
 fn written(head: &Value, page: &Page<'_>, names: &[String]) -> std::io::Result<Answer> {
-    let names = names.iter().map(serde_json::to_string);
-    let names: Vec<String> = names.collect::<Result<_, _>>()?;
     let mut body = Answer::default();
     let head = head.to_string();
-    write!(body, "{},\"results\":[", head.strip_suffix('}').unwrap_or(&head))?;
+    write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head))?;
+    write_rows(page, names, &mut body)?;
+    body.write_all(b"}")?;
+    Ok(body)
+}
+
+/// Writes rows as a JSON array of objects.
+fn write_rows(page: &Page<'_>, names: &[String], body: &mut Answer) -> std::io::Result<()> {
+    let names = names.iter().map(serde_json::to_string);
+    let names: Vec<String> = names.collect::<Result<_, _>>()?;
+    body.write_all(b"[")?;
     for (number, row) in page.rows().enumerate() {
         body.write_all(if number > 0 { b",\n{" } else { b"{" })?;
         for (index, (value, name)) in row.zip(&names).enumerate() {
             write!(body, "{}{name}:", if index > 0 { "," } else { "" })?;
-            serde_json::to_writer(&mut body, value)?;
+            serde_json::to_writer(&mut *body, value)?;
         }
         body.write_all(b"}")?;
     }
-    body.write_all(b"]}")?;
-    Ok(body)
+    body.write_all(b"]")
 }
 
 /// Tells of a table.
@@ -306,7 +350,7 @@ fn info(id: &str, shared: &Shared, table: &Table, address: &str) -> Value {
         "created": shared.edition.issued_at.to_string(),
         "columnnames": names(table),
         "rowcount": table.rows(),
-        "aliases": [],
+        "aliases": aliases(id),
     })
 }
 

@@ -1,4 +1,4 @@
-//! CKAN action dispatch, and the handlers for every action except searches.
+//! CKAN action dispatch, and the handlers for the actions on packages, organisations and groups.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use dela_protocol::edition::DataFile;
 use dela_search::{Condition, Key, LIMIT_MAX, Order, Selection, Term};
 use dela_tables::Table;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::CKAN_VERSION;
 use super::arguments::Arguments;
@@ -18,7 +18,7 @@ use super::failure::Failure;
 use super::fields::packages;
 use super::list::PackageList;
 use super::organization::{Group, GroupInFull, Organization, licences, theme_of};
-use super::package::{Package, PackageResource, Tag, file_resource_id, moment, package_of};
+use super::package::{Package, PackageResource, file_resource_id, moment, package_of};
 use crate::api::files;
 use crate::public_url::PublicAddress;
 use crate::request::shown;
@@ -37,6 +37,7 @@ pub(super) enum Action {
     FormatAutocomplete,
     GroupAutocomplete,
     GroupList,
+    GroupPackageShow,
     GroupShow,
     HelpShow,
     LicenseList,
@@ -47,11 +48,13 @@ pub(super) enum Action {
     PackageList,
     PackageSearch,
     PackageShow,
+    ResourceSearch,
     ResourceShow,
     SiteRead,
     StatusShow,
     TagAutocomplete,
     TagList,
+    TagSearch,
     TagShow,
     /// A list that is always empty here.
     Nothing,
@@ -73,8 +76,9 @@ const ACTIONS: &[(&str, Action, &str)] = &[
     (
         "datastore_search",
         Action::DatastoreSearch,
-        "Query the rows of a resource's table. Arguments: resource_id, filters, q, fields, sort, \
-         limit (default 100, at most 32000), offset, records_format, include_total.",
+        "Query the rows of a resource's table. Arguments: resource_id, filters, q, full_text, \
+         distinct, fields, sort, limit (default 100, at most 32000), offset, records_format, \
+         include_total, include_next_page.",
     ),
     (
         "format_autocomplete",
@@ -89,8 +93,13 @@ const ACTIONS: &[(&str, Action, &str)] = &[
     (
         "group_list",
         Action::GroupList,
-        "List the names of the groups (the EU's data themes). Arguments: all_fields (return full \
-         objects).",
+        "List the names of the groups (the EU's data themes). Arguments: all_fields, limit, \
+         offset, sort, q, groups.",
+    ),
+    (
+        "group_package_show",
+        Action::GroupPackageShow,
+        "List the datasets of a group or organisation. Arguments: id, limit (at most 1000).",
     ),
     (
         "group_show",
@@ -130,9 +139,15 @@ const ACTIONS: &[(&str, Action, &str)] = &[
         "package_search",
         Action::PackageSearch,
         "Search datasets. Arguments: q, fq, fq_list, sort, rows (default 10, at most 1000), start, \
-         fl, facet, facet.field, facet.limit, facet.mincount.",
+         fl, facet, facet.field, facet.limit, facet.mincount, ext_bbox.",
     ),
     ("package_show", Action::PackageShow, "Show a dataset. Arguments: id (name, id or IRI)."),
+    (
+        "resource_search",
+        Action::ResourceSearch,
+        "Search resources. Arguments: query (field:value, or a list of them), order_by, limit, \
+         offset.",
+    ),
     ("resource_show", Action::ResourceShow, "Show a resource. Arguments: id."),
     ("site_read", Action::SiteRead, "Always true: anyone may read."),
     ("status_show", Action::StatusShow, "Show the site's title and version."),
@@ -142,6 +157,7 @@ const ACTIONS: &[(&str, Action, &str)] = &[
         Action::TagList,
         "List all tags (the keywords of all datasets). Arguments: query, all_fields.",
     ),
+    ("tag_search", Action::TagSearch, "Search tags. Arguments: query, limit, offset."),
     ("tag_show", Action::TagShow, "Show a tag. Arguments: id, include_datasets."),
     ("vocabulary_list", Action::Nothing, "Always empty: there are no tag vocabularies."),
 ];
@@ -210,6 +226,7 @@ impl Context<'_> {
             Action::FormatAutocomplete => self.format_autocomplete(arguments),
             Action::GroupAutocomplete => group_autocomplete(arguments),
             Action::GroupList => self.group_list(arguments),
+            Action::GroupPackageShow => self.group_package_show(arguments),
             Action::GroupShow => self.group_show(arguments),
             Action::HelpShow => help_show(arguments),
             Action::LicenseList => written(&licences()),
@@ -221,11 +238,13 @@ impl Context<'_> {
             Action::PackageList => self.package_list(arguments),
             Action::PackageSearch => self.package_search(arguments),
             Action::PackageShow => self.package_show(arguments),
+            Action::ResourceSearch => self.resource_search(arguments),
             Action::ResourceShow => self.resource_show(arguments),
             Action::SiteRead => written(&true),
             Action::StatusShow => self.status_show(),
             Action::TagAutocomplete => self.tag_autocomplete(arguments),
             Action::TagList => self.tag_list(arguments),
+            Action::TagSearch => self.tag_search(arguments),
             Action::TagShow => self.tag_show(arguments),
         }
     }
@@ -283,10 +302,8 @@ impl Context<'_> {
     }
 
     fn package_show(&self, arguments: &Arguments) -> Answer {
-        let id = match arguments.text("id")? {
-            Some(id) => id,
-            None => arguments.text("name_or_id")?.ok_or_else(|| Failure::missing("name_or_id"))?,
-        };
+        let id =
+            arguments.either("id", "name_or_id")?.ok_or_else(|| Failure::missing("name_or_id"))?;
         written(&self.package(&self.entry(&id)?))
     }
 
@@ -328,7 +345,11 @@ impl Context<'_> {
     fn current_packages(&self, arguments: &Arguments) -> Answer {
         let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
         let page = arguments.natural("page")?.unwrap_or(1).saturating_sub(1);
-        let offset = arguments.natural("offset")?.unwrap_or(page.saturating_mul(limit));
+        let offset = arguments.natural("offset")?.filter(|offset| *offset > 0);
+        if offset.is_some() && page > 0 {
+            return Err(Failure::Validation("page", "Give either page or offset".to_owned()));
+        }
+        let offset = offset.unwrap_or(page.saturating_mul(limit));
         self.newest(packages(), offset, limit)
     }
 
@@ -343,7 +364,7 @@ impl Context<'_> {
 
     /// Adds to a group, written as an object, its packages where they are asked
     /// for.
-    fn with_packages(
+    pub(super) fn with_packages(
         &self,
         arguments: &Arguments,
         mut group: Vec<u8>,
@@ -404,19 +425,24 @@ impl Context<'_> {
     fn organization_list(&self, arguments: &Arguments) -> Answer {
         let all_fields = arguments.flag("all_fields", false)?;
         let most = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
-        let limit = arguments.natural("limit")?.map_or(most, |limit| limit.min(most));
+        let limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
+        let limit = limit.map_or(most, |limit| limit.min(most));
         let offset = arguments.natural("offset")?.unwrap_or(0);
         let chosen = arguments.list("organizations")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        let has_type = arguments.text("type")?.is_none_or(|kind| kind == "organization");
         let mut found = self.organizations()?;
         found.retain(|one| {
-            (chosen.is_empty() || chosen.iter().any(|name| name == one.name()))
+            has_type
+                && (chosen.is_empty() || chosen.iter().any(|name| name == one.name()))
                 && contains(&q, one.name(), one.title())
         });
-        sort(&mut found, arguments.text("sort")?.as_deref().unwrap_or("title asc"))?;
+        sort(&mut found, arguments, |one| (one.name(), one.title(), one.package_count()))?;
         let page = found.into_iter().skip(offset).take(limit);
         if all_fields {
-            return written(&page.collect::<Vec<_>>());
+            return written(
+                &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
+            );
         }
         written(&page.map(|organization| organization.name().to_owned()).collect::<Vec<_>>())
     }
@@ -434,10 +460,12 @@ impl Context<'_> {
         let agency = self.index.agency_entry(&arguments.needed("id")?)?;
         let own = Condition::Is(Term::Agency, agency.id.to_string());
         let count = self.count(own.clone())?;
-        self.with_packages(arguments, written(&Organization::new(&agency, count))?, own)
+        let organization = trimmed(&Organization::new(&agency, count), arguments)?;
+        self.with_packages(arguments, written(&organization)?, own)
     }
 
-    fn count(&self, condition: Condition) -> Result<u64, Failure> {
+    /// Returns the number of packages that satisfy a condition.
+    pub(super) fn count(&self, condition: Condition) -> Result<u64, Failure> {
         let condition = Condition::All(vec![packages(), condition]);
         let selection =
             Selection { condition, order: Vec::new(), offset: 0, limit: 0, counted: Vec::new() };
@@ -457,20 +485,26 @@ impl Context<'_> {
     fn group_list(&self, arguments: &Arguments) -> Answer {
         let chosen = arguments.list("groups")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
-        let limit = arguments.natural("limit")?.unwrap_or(THEMES.len());
+        let limit = arguments.natural("limit")?.filter(|limit| *limit > 0).unwrap_or(THEMES.len());
         let offset = arguments.natural("offset")?.unwrap_or(0);
         let counts = self.index.values(packages(), Term::Theme)?;
         let count = |code: &str| {
             counts.iter().find(|(value, _)| value == code).map_or(0, |(_, count)| *count)
         };
         let all = THEMES.iter().map(|theme| GroupInFull::new(theme, count(theme.code)));
-        let page = all
-            .filter(|one| chosen.is_empty() || chosen.contains(&one.group.name))
+        let has_type = arguments.text("type")?.is_none_or(|kind| kind == "group");
+        let mut found: Vec<GroupInFull> = all
+            .filter(|one| has_type && (chosen.is_empty() || chosen.contains(&one.group.name)))
             .filter(|one| contains(&q, &one.group.name, &one.group.title))
-            .skip(offset)
-            .take(limit);
+            .collect();
+        sort(&mut found, arguments, |one| {
+            (one.group.name.as_str(), one.group.title.as_str(), one.package_count)
+        })?;
+        let page = found.into_iter().skip(offset).take(limit);
         if arguments.flag("all_fields", false)? {
-            return written(&page.collect::<Vec<_>>());
+            return written(
+                &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
+            );
         }
         written(&page.map(|one| one.group.name).collect::<Vec<_>>())
     }
@@ -481,50 +515,33 @@ impl Context<'_> {
             theme_of(&id).ok_or_else(|| Failure::NotFound("Group was not found.".to_owned()))?;
         let its = Condition::Is(Term::Theme, theme.code.to_owned());
         let group = GroupInFull::new(theme, self.count(its.clone())?);
-        self.with_packages(arguments, written(&group)?, its)
+        self.with_packages(arguments, written(&trimmed(&group, arguments)?)?, its)
     }
 
-    /// Returns the tags that contain a text, by name.
-    fn tags(&self, q: &str) -> Result<Vec<String>, Failure> {
-        let tags = self.index.values(packages(), Term::Tag)?;
-        let mut tags: Vec<String> = tags.into_iter().map(|(tag, _)| tag).collect();
-        tags.retain(|tag| tag.to_lowercase().contains(q));
-        tags.sort_unstable();
-        Ok(tags)
-    }
-
-    fn tag_list(&self, arguments: &Arguments) -> Answer {
-        let query = match arguments.text("query")? {
-            Some(query) => Some(query),
-            None => arguments.text("q")?,
+    /// In CKAN, an organisation is a kind of group.
+    fn group_package_show(&self, arguments: &Arguments) -> Answer {
+        let id = arguments.needed("id")?;
+        let its = match theme_of(&id) {
+            Some(theme) => Condition::Is(Term::Theme, theme.code.to_owned()),
+            None => Condition::Is(Term::Agency, self.index.agency_entry(&id)?.id.to_string()),
         };
-        let tags = self.tags(&query.unwrap_or_default().trim().to_lowercase())?;
-        let limit = arguments.natural("limit")?.unwrap_or(usize::MAX);
-        let page = tags.into_iter().skip(arguments.natural("offset")?.unwrap_or(0)).take(limit);
-        if arguments.flag("all_fields", false)? {
-            return written(&page.map(Tag::new).collect::<Vec<_>>());
-        }
-        written(&page.collect::<Vec<_>>())
+        let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
+        self.newest(Condition::All(vec![packages(), its]), 0, limit)
     }
+}
 
-    fn tag_autocomplete(&self, arguments: &Arguments) -> Answer {
-        let q = match arguments.text("q")? {
-            Some(q) => q,
-            None => arguments.needed("query")?,
-        };
-        let limit = arguments.natural("limit")?.unwrap_or(10);
-        let tags = self.tags(&q.to_lowercase())?.into_iter().take(limit);
-        written(&tags.collect::<Vec<_>>())
-    }
-
-    fn tag_show(&self, arguments: &Arguments) -> Answer {
-        let name = arguments.needed("id")?;
-        let its = Condition::Is(Term::Tag, name.clone());
-        if self.count(its.clone())? == 0 {
-            return Err(Failure::NotFound("Tag was not found.".to_owned()));
+/// Returns a group or organisation without the fields that the arguments exclude.
+fn trimmed<T: Serialize>(group: &T, arguments: &Arguments) -> Result<Value, Failure> {
+    let mut group = serde_json::to_value(group).unwrap_or_default();
+    for (flag, field) in [("include_dataset_count", "package_count"), ("include_extras", "extras")]
+    {
+        if !arguments.flag(flag, true)?
+            && let Some(fields) = group.as_object_mut()
+        {
+            fields.remove(field);
         }
-        self.with_packages(arguments, written(&Tag::new(name))?, its)
     }
+    Ok(group)
 }
 
 fn help_show(arguments: &Arguments) -> Answer {
@@ -548,15 +565,23 @@ fn contains(q: &str, name: &str, title: &str) -> bool {
     name.to_lowercase().contains(q) || title.to_lowercase().contains(q)
 }
 
-/// Puts organisations in the order that was asked for.
-fn sort(found: &mut [Organization], order: &str) -> Result<(), Failure> {
+/// Sorts groups or organisations, if an order is given. `keys` returns the name, the title and the
+/// number of packages.
+fn sort<T>(
+    found: &mut [T],
+    arguments: &Arguments,
+    keys: impl Fn(&T) -> (&str, &str, u64),
+) -> Result<(), Failure> {
+    let Some(order) = arguments.either("sort", "order_by")? else { return Ok(()) };
     let mut words = order.split_whitespace();
     let (name, direction) = (words.next().unwrap_or("title"), words.next());
+    if words.next().is_some() {
+        return Err(Failure::Validation("sort", "Only one field can be sorted by".to_owned()));
+    }
     match name {
-        "name" => found.sort_by(|a, b| a.name().cmp(b.name())),
-        // They come by title.
-        "title" => {}
-        "package_count" | "packages" => found.sort_by_key(Organization::package_count),
+        "name" => found.sort_by(|a, b| keys(a).0.cmp(keys(b).0)),
+        "title" => found.sort_by_cached_key(|one| keys(one).1.to_lowercase()),
+        "package_count" | "packages" => found.sort_by_key(|one| keys(one).2),
         other => {
             let what = format!("Cannot sort by field `{}`", shown(other));
             return Err(Failure::Validation("sort", what));

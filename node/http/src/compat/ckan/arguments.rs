@@ -4,7 +4,7 @@
 //! string. This module converts them to the types that the actions need.
 
 use axum::body::Bytes;
-use axum::http::{HeaderMap, Method};
+use axum::http::HeaderMap;
 use serde_json::{Map, Value};
 
 use super::failure::Failure;
@@ -18,28 +18,27 @@ const ARGUMENTS_MAX: usize = 256;
 pub(super) struct Arguments(Map<String, Value>);
 
 impl Arguments {
-    /// Reads them as CKAN does: a form, else the query, else a JSON body.
-    pub(super) fn read(
-        method: &Method,
-        headers: &HeaderMap,
-        query: &str,
-        body: &Bytes,
-    ) -> Result<Self, Failure> {
-        let is_form = media_type(headers) == Some("application/x-www-form-urlencoded");
-        if *method != Method::POST {
-            return Self::of_pairs(query.as_bytes());
-        }
-        if is_form && !body.is_empty() {
-            // A form with one field without a value is JSON from a client that
-            // did not say so.
-            if body.first() != Some(&b'{') {
-                return Self::of_pairs(body);
+    /// Reads the arguments in the query string and in the body. CKAN ignores one of the two; here
+    /// both count, and they must not contradict each other.
+    pub(super) fn read(headers: &HeaderMap, query: &str, body: &Bytes) -> Result<Self, Failure> {
+        let mut all = Self::of_pairs(query.as_bytes())?;
+        for (name, value) in Self::of_body(headers, body)?.0 {
+            if all.0.get(&name).is_some_and(|other| as_text(other) != as_text(&value)) {
+                return Err(Failure::BadRequest(format!(
+                    "{} has different values in the URL and in the body",
+                    shown(&name)
+                )));
             }
-        } else if !query.is_empty() {
-            return Self::of_pairs(query.as_bytes());
+            all.0.insert(name, value);
         }
-        if body.is_empty() {
-            return Ok(Self::default());
+        Ok(all)
+    }
+
+    fn of_body(headers: &HeaderMap, body: &Bytes) -> Result<Self, Failure> {
+        let is_form = media_type(headers) == Some("application/x-www-form-urlencoded");
+        // Many clients send JSON with the media type of a form.
+        if body.is_empty() || is_form && !body.trim_ascii_start().starts_with(b"{") {
+            return Self::of_pairs(body);
         }
         if media_type(headers).is_some_and(|found| found.starts_with("multipart/")) {
             let why = "multipart forms are not supported; send JSON";
@@ -56,7 +55,8 @@ impl Arguments {
         }
     }
 
-    fn of_pairs(encoded: &[u8]) -> Result<Self, Failure> {
+    /// Reads a query string or a form.
+    pub(super) fn of_pairs(encoded: &[u8]) -> Result<Self, Failure> {
         let mut found = Map::new();
         for (number, (name, value)) in form_urlencoded::parse(encoded).enumerate() {
             if number >= ARGUMENTS_MAX {
@@ -72,9 +72,28 @@ impl Arguments {
         Ok(Self(found))
     }
 
-    /// Returns the names of what was given.
-    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.keys().map(String::as_str)
+    /// Returns the arguments that have a value. Forms and clients send unset ones as empty or null.
+    pub(super) fn given(&self) -> impl Iterator<Item = (&str, &Value)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value)).filter(|(_, value)| is_set(value))
+    }
+
+    /// Returns an argument as it was sent, if it has a value.
+    pub(super) fn value(&self, name: &str) -> Option<&Value> {
+        self.0.get(name).filter(|value| is_set(value))
+    }
+
+    /// Returns a text that has two names. If both are given, they must agree.
+    pub(super) fn either(
+        &self,
+        name: &'static str,
+        alias: &'static str,
+    ) -> Result<Option<String>, Failure> {
+        match (self.text(name)?, self.text(alias)?) {
+            (Some(one), Some(other)) if one != other => {
+                Err(Failure::Validation(name, format!("Give either {name} or {alias}")))
+            }
+            (one, other) => Ok(one.or(other)),
+        }
     }
 
     /// Returns a text; empty is none.
@@ -148,11 +167,8 @@ impl Arguments {
     /// Returns these arguments as a query, with one of them changed.
     pub(super) fn query_with(&self, changed: &str, value: &str) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        for (name, value) in self.0.iter().filter(|(name, _)| *name != changed) {
-            match value {
-                Value::String(text) => query.append_pair(name, text),
-                other => query.append_pair(name, &other.to_string()),
-            };
+        for (name, value) in self.given().filter(|(name, _)| *name != changed) {
+            query.append_pair(name, &as_text(value));
         }
         query.append_pair(changed, value).finish()
     }
@@ -185,6 +201,15 @@ impl Arguments {
     }
 }
 
+fn is_set(value: &Value) -> bool {
+    !value.is_null() && value.as_str() != Some("")
+}
+
+/// Returns a string without quotation marks, and any other value as JSON.
+pub(super) fn as_text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
 #[cfg(test)]
 mod tests {
     use axum::http::HeaderValue;
@@ -196,14 +221,14 @@ mod tests {
         let mut headers = HeaderMap::new();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
         let body = Bytes::from_static(body.as_bytes());
-        Arguments::read(&Method::POST, &headers, query, &body).unwrap()
+        Arguments::read(&headers, query, &body).unwrap()
     }
 
     #[test]
     fn arguments_come_as_a_query_a_form_or_json() {
         let nothing = Bytes::new();
         let query = "q=a+b&fq=x&fq=y&rows=5&facet.field=[\"tags\",\"groups\"]&facet=False";
-        let got = Arguments::read(&Method::GET, &HeaderMap::new(), query, &nothing).unwrap();
+        let got = Arguments::read(&HeaderMap::new(), query, &nothing).unwrap();
         assert_eq!(got.text("q").unwrap().as_deref(), Some("a b"));
         assert_eq!(got.texts("fq").unwrap(), ["x", "y"]);
         assert_eq!(got.natural("rows").unwrap(), Some(5));
@@ -231,12 +256,7 @@ mod tests {
         assert_eq!(field(got.text("q").unwrap_err()).0, "q");
         assert_eq!(field(got.flag("facet", true).unwrap_err()).0, "facet");
         let wrong = |body: &'static str| {
-            Arguments::read(
-                &Method::POST,
-                &HeaderMap::new(),
-                "",
-                &Bytes::from_static(body.as_bytes()),
-            )
+            Arguments::read(&HeaderMap::new(), "", &Bytes::from_static(body.as_bytes()))
         };
         assert!(matches!(wrong("[1]"), Err(Failure::BadRequest(_))));
         assert!(matches!(wrong("{"), Err(Failure::BadRequest(_))));

@@ -4,15 +4,12 @@
 //! (`datastore_active`). For a workbook, the first sheet is used. `_id` is the row's number in the
 //! file, starting at 1, as it is for a file loaded into CKAN.
 //!
-//! Invariant: an unsupported query, such as one with a second sort column, is rejected.
+//! Invariant: an unsupported query is rejected, and is never run in part.
 
-use std::io::{self, Write as _};
 use std::sync::Arc;
 
 use dela_core::query::DatasetName;
-use dela_tables::{
-    BETWEEN, Comparison, Csv, Filter, Kind, Page, Query, Table, write_csv_rows, write_json_value,
-};
+use dela_tables::Table;
 use serde_json::{Value, json};
 
 use super::actions::{Answer, Context, written};
@@ -24,52 +21,35 @@ use crate::app::App;
 use crate::public_url::PublicAddress;
 use crate::request::{blocking, shown};
 
-/// How many rows are answered unless asked otherwise, and the most, as by CKAN.
+pub(super) mod dump;
+mod field;
+mod filters;
+mod records;
+mod selection;
+
+use field::Field;
+use records::Records;
+use selection::RowSelection;
+
+/// The default and the maximum number of rows in a response, as in CKAN.
 const ROWS: usize = 100;
 const ROWS_MAX: usize = 32_000;
 
-/// The number of a row.
-const ID: &str = "_id";
-
-/// The arguments there are. `language` means nothing where no word is inflected, and totals
-/// are never estimated.
-const ARGUMENTS: [&str; 16] = [
-    "resource_id",
-    "id",
-    "filters",
-    "q",
-    "plain",
-    "distinct",
-    "language",
-    "limit",
-    "offset",
-    "fields",
-    "sort",
-    "include_total",
-    "total_estimation_threshold",
-    "records_format",
-    "callback",
-    "_",
-];
-
-/// In which form records are answered.
+/// The format of `records`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Records {
+enum RecordsFormat {
     Objects,
     Lists,
-    Text(Csv),
+    /// One string of lines, with this delimiter.
+    Text(char),
 }
 
-/// Finds the table that is asked, and has its file fetched where it is not here.
+/// Finds the table of a resource, and fetches its file if the node lacks it.
 pub(super) async fn table(
     app: &App,
     address: &PublicAddress,
-    arguments: &Arguments,
-) -> Result<Option<Arc<Table>>, Failure> {
-    let id = match arguments.text("resource_id")? {
-        Some(id) => id,
-        None => arguments.text("id")?.ok_or_else(|| Failure::missing("resource_id"))?,
-    };
+    id: String,
+) -> Result<Arc<Table>, Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
         let desk = Context { index: &index, address: &here, table: None };
@@ -86,131 +66,107 @@ pub(super) async fn table(
     let (dataset, file) = blocking(find).await??;
     let question = Question { file: Some(file), ..Question::default() };
     let (_, table) = rows::find(app, DatasetName::Id(dataset), &question).await?;
-    Ok(Some(table))
-}
-
-fn field(name: &str, kind: &str) -> Value {
-    json!({ "id": name, "type": kind })
-}
-
-/// Returns what CKAN calls what a column holds. Days are as the file writes them, and so
-/// texts.
-const fn type_of(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Number => "numeric",
-        _ => "text",
-    }
+    Ok(table)
 }
 
 impl Context<'_> {
     /// Answers `datastore_info`.
     pub(super) fn datastore_info(&self, arguments: &Arguments) -> Answer {
         let table = self.table.ok_or_else(|| Failure::missing("id"))?;
-        let columns = table.columns().iter();
-        let id = arguments.text("id")?.or(arguments.text("resource_id")?);
-        written(&json!({
-            "meta": { "id": id, "count": table.rows(), "table_type": "table" },
-            "fields": columns.map(|one| field(one.key(), type_of(one.kind()))).collect::<Vec<_>>(),
-        }))
+        let fields = table.columns().iter().map(|column| Field::Column(column).describe());
+        let mut result = json!({ "fields": fields.collect::<Vec<_>>() });
+        if arguments.flag("include_meta", true)? {
+            let id = arguments.either("resource_id", "id")?;
+            result["meta"] = json!({ "id": id, "count": table.rows(), "table_type": "table" });
+        }
+        written(&result)
     }
 
     /// Answers `datastore_search`.
     pub(super) fn datastore_search(&self, arguments: &Arguments) -> Answer {
-        let table = self.table.ok_or_else(|| Failure::missing("resource_id"))?;
-        if let Some(other) = arguments.names().find(|name| !ARGUMENTS.contains(name)) {
-            let why = format!("{} is not an argument of datastore_search", shown(other));
-            return Err(Failure::Validation("__junk", why));
-        }
-        let records = records(arguments)?;
-        let mut fields = arguments.columns("fields")?;
-        let has_ids = table.column(ID).is_none()
-            && (fields.is_empty() || fields.iter().any(|name| name == ID));
-        let is_all = fields.is_empty();
-        fields.retain(|name| name != ID || table.column(ID).is_some());
-        if fields.is_empty() && !is_all {
-            return Err(Failure::Validation(
-                "fields",
-                "Name at least one column besides _id".to_owned(),
-            ));
-        }
-        let query = Query {
-            filters: filters(arguments)?,
-            search: match arguments.object("q") {
-                Some(_) => String::new(),
-                None => arguments.text("q")?.unwrap_or_default(),
-            },
-            sort: sort(arguments)?,
-            columns: fields,
-            limit: arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX),
-            after: arguments.natural("offset")?.unwrap_or(0),
-        };
-        let page = table.query(&query).map_err(|error| {
-            let hint = error.0.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
-            Failure::Validation("query", format!("{}{hint}", error.0.message))
-        })?;
-        let mut answer = rows::Answer::default();
-        write(&page, records, has_ids, &mut answer)
-            .map_err(|_| Failure::Unready(409, rows::too_long("limit").problem.detail))?;
-        let head = around(arguments, &query, &page, has_ids)?;
-        let mut answer = answer.0;
-        answer.splice(0..0, head.into_bytes());
-        answer.push(b'}');
-        Ok(answer)
+        search(self.table.ok_or_else(|| Failure::missing("resource_id"))?, arguments)
     }
 }
 
-/// Returns all of the answer that comes before its records.
-fn around(
+fn search(table: &Table, arguments: &Arguments) -> Answer {
+    let format = records_format(arguments)?;
+    let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
+    let offset = arguments.natural("offset")?.unwrap_or(0);
+    let selection = RowSelection::new(table, arguments)?;
+    let records = selection.page(offset, limit);
+    let mut body = rows::Answer::default();
+    match format {
+        RecordsFormat::Objects => records.write_objects(&mut body),
+        RecordsFormat::Lists => records.write_lists(&mut body),
+        RecordsFormat::Text(delimiter) => records.write_as_string(delimiter, &mut body),
+    }
+    .map_err(|_| Failure::Unready(409, rows::too_long("limit").problem.detail))?;
+    let mut head = head(arguments, &selection, offset, limit)?;
+    if arguments.flag("include_next_page", false)?
+        && let Some(filter) = next_page(&selection, records)?
+    {
+        head["next_page"] = filter;
+    }
+    let head = head.to_string();
+    let mut answer = body.0;
+    let open = format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head));
+    answer.splice(0..0, open.into_bytes());
+    answer.push(b'}');
+    Ok(answer)
+}
+
+/// Returns the fields of the result, apart from `records` and `next_page`.
+fn head(
     arguments: &Arguments,
-    query: &Query,
-    page: &Page<'_>,
-    has_ids: bool,
-) -> Result<String, Failure> {
+    selection: &RowSelection<'_>,
+    offset: usize,
+    limit: usize,
+) -> Result<Value, Failure> {
     let at = |offset: usize| {
         let query = arguments.query_with("offset", &offset.to_string());
         json!(format!("/api/3/action/datastore_search?{query}"))
     };
-    let mut links = json!({ "start": at(0), "next": at(query.after.saturating_add(query.limit)) });
-    if query.after > 0 {
-        links["prev"] = at(query.after.saturating_sub(query.limit));
+    let mut links = json!({ "start": at(0), "next": at(offset.saturating_add(limit)) });
+    if offset > 0 {
+        links["prev"] = at(offset.saturating_sub(limit));
     }
-    let ids = has_ids.then(|| field(ID, "int"));
-    let columns = page.columns().map(|column| field(column.key(), type_of(column.kind())));
     let format = arguments.text("records_format")?;
     let has_total = arguments.flag("include_total", true)?;
     let mut head = json!({
-        "resource_id": arguments.text("resource_id")?.or(arguments.text("id")?),
-        "fields": ids.into_iter().chain(columns).collect::<Vec<_>>(),
-        "limit": query.limit,
-        "offset": query.after,
+        "resource_id": arguments.either("resource_id", "id")?,
+        "fields": selection.fields.iter().copied().map(Field::describe).collect::<Vec<_>>(),
+        "limit": limit,
+        "offset": offset,
         "include_total": has_total,
         "records_format": format.as_deref().unwrap_or("objects"),
         "_links": links,
     });
     if has_total {
-        head["total"] = json!(page.total);
+        head["total"] = json!(selection.rows.len());
         head["total_was_estimated"] = json!(false);
     }
-    let head = head.to_string();
-    Ok(format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head)))
+    if selection.left_out > 0 {
+        head["left_out"] = json!(selection.left_out);
+    }
+    Ok(head)
 }
 
-/// Reads in which form records are wanted, and refuses what is not offered.
-fn records(arguments: &Arguments) -> Result<Records, Failure> {
-    if arguments.flag("distinct", false)? {
-        return Err(Failure::Validation(
-            "distinct",
-            "Removing duplicate rows is not supported".to_owned(),
-        ));
-    }
-    if !arguments.flag("plain", true)? {
-        return Err(Failure::Validation("plain", "Only plain-text search is supported".to_owned()));
-    }
+/// Returns the filter that selects the rows after a page, unless the page is empty.
+fn next_page(selection: &RowSelection<'_>, page: Records<'_>) -> Result<Option<Value>, Failure> {
+    let descending = selection.id_descends.ok_or_else(|| {
+        let why = "Needs rows in the order of their number (_id), without distinct; use offset";
+        Failure::Validation("include_next_page", why.to_owned())
+    })?;
+    let operator = if descending { "lt" } else { "gt" };
+    Ok(page.rows.last().map(|row| json!({ "_id": { operator: field::id_of(*row) } })))
+}
+
+fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {
     match arguments.text("records_format")?.as_deref() {
-        None | Some("objects") => Ok(Records::Objects),
-        Some("lists") => Ok(Records::Lists),
-        Some("csv") => Ok(Records::Text(Csv::Comma)),
-        Some("tsv") => Ok(Records::Text(Csv::Tab)),
+        None | Some("objects") => Ok(RecordsFormat::Objects),
+        Some("lists") => Ok(RecordsFormat::Lists),
+        Some("csv") => Ok(RecordsFormat::Text(',')),
+        Some("tsv") => Ok(RecordsFormat::Text('\t')),
         Some(other) => {
             let why = format!("{} is not one of objects, lists, csv, tsv", shown(other));
             Err(Failure::Validation("records_format", why))
@@ -218,107 +174,13 @@ fn records(arguments: &Arguments) -> Result<Records, Failure> {
     }
 }
 
-/// Reads `filters`, and `q` where it names columns.
-fn filters(arguments: &Arguments) -> Result<Vec<Filter>, Failure> {
-    let given = arguments.object("filters");
-    if given.is_none() && arguments.text("filters").is_ok_and(|text| text.is_some()) {
-        return Err(Failure::Validation("filters", "Cannot parse JSON".to_owned()));
-    }
-    let text = |value: &Value| match value {
-        Value::String(text) => text.clone(),
-        Value::Null => String::new(),
-        other => other.to_string(),
-    };
-    let mut filters = Vec::new();
-    for (column, value) in given.into_iter().flatten() {
-        if column == ID {
-            return Err(Failure::Validation(
-                "filters",
-                "Filtering on _id is not supported; use offset".to_owned(),
-            ));
-        }
-        let (comparison, value) = match &value {
-            Value::Array(values) if values.is_empty() => {
-                return Err(Failure::Validation(
-                    "filters",
-                    "A filter list must not be empty".to_owned(),
-                ));
-            }
-            Value::Array(values) if values.len() > 1 => {
-                let values: Vec<String> = values.iter().map(text).collect();
-                (Comparison::In, values.join(&BETWEEN.to_string()))
-            }
-            Value::Array(values) => (Comparison::Exact, values.iter().map(text).collect()),
-            one => (Comparison::Exact, text(one)),
-        };
-        filters.push(Filter { column, comparison, value });
-    }
-    for (column, value) in arguments.object("q").into_iter().flatten() {
-        for word in text(&value).split_whitespace() {
-            let (column, value) = (column.clone(), word.to_owned());
-            filters.push(Filter { column, comparison: Comparison::Contains, value });
+/// Runs arbitrary arguments against a small table. See the `fuzz` module.
+#[cfg(feature = "fuzz")]
+pub(super) fn fuzz(arguments: &Arguments) {
+    let file = b"a;b;c\nx;1,5;2026-01-01\ny;;2026-02-01\nx;2;\n";
+    for table in dela_tables::read(file, dela_tables::Hint::default()).iter().flatten() {
+        if let Ok(result) = search(table, arguments) {
+            assert!(serde_json::from_slice::<Value>(&result).is_ok());
         }
     }
-    Ok(filters)
-}
-
-/// Reads an order: a column and whether it is turned round. Rows that are equal in it stand
-/// by `_id`, as all do where no column is named.
-fn sort(arguments: &Arguments) -> Result<Option<(String, bool)>, Failure> {
-    let clauses = arguments.columns("sort")?;
-    let clauses = clauses.iter().map(|clause| {
-        let (name, direction) = clause.rsplit_once(' ').unwrap_or((clause, ""));
-        let (name, is_descending) = match direction.to_ascii_lowercase().as_str() {
-            "asc" => (name, false),
-            "desc" => (name, true),
-            _ => (clause.as_str(), false),
-        };
-        (name.trim().trim_matches('"').to_owned(), is_descending)
-    });
-    let by_id = (ID.to_owned(), false);
-    let mut clauses: Vec<_> = clauses.collect();
-    if let Some(place) = clauses.iter().position(|clause| *clause == by_id) {
-        // No two rows have the same number.
-        clauses.truncate(place);
-    }
-    if clauses.len() > 1 || clauses.iter().any(|(name, _)| name == ID) {
-        let why = "Rows can only be sorted by one column, followed by _id".to_owned();
-        return Err(Failure::Validation("sort", why));
-    }
-    Ok(clauses.pop())
-}
-
-/// Writes records.
-fn write(
-    page: &Page<'_>,
-    records: Records,
-    has_ids: bool,
-    out: &mut rows::Answer,
-) -> io::Result<()> {
-    let (open, close, is_named) = match records {
-        Records::Objects => ("{", "}", true),
-        Records::Lists => ("[", "]", false),
-        Records::Text(form) => {
-            let mut text = rows::Answer::default();
-            write_csv_rows(page, form, has_ids, &mut text)?;
-            let text = String::from_utf8(text.0).map_err(io::Error::other)?;
-            return Ok(serde_json::to_writer(out, &text)?);
-        }
-    };
-    let name = |name: &str| if is_named { json!(name).to_string() + ":" } else { String::new() };
-    let names: Vec<String> = page.columns().map(|column| name(column.key())).collect();
-    let columns: Vec<_> = page.columns().collect();
-    out.write_all(b"[")?;
-    for (number, (row, place)) in page.rows().zip(page.places()).enumerate() {
-        write!(out, "{}{open}", if number > 0 { ",\n" } else { "" })?;
-        if has_ids {
-            write!(out, "{}{}", name(ID), u64::from(*place) + 1)?;
-        }
-        for (index, ((value, column), name)) in row.zip(&columns).zip(&names).enumerate() {
-            write!(out, "{}{name}", if index > 0 || has_ids { "," } else { "" })?;
-            write_json_value(column, value, out)?;
-        }
-        out.write_all(close.as_bytes())?;
-    }
-    out.write_all(b"]")
 }

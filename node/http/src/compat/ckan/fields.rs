@@ -5,17 +5,16 @@
 
 use core::cell::{Cell, OnceCell};
 use core::ops::Bound;
-use core::time::Duration;
 
 use dela_catalogue::vocabulary::{self, ckan};
 use dela_core::query::{Agency, Index};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
-use dela_search::{Condition, Key, Order, Term};
+use dela_search::{Condition, Key, Order, Refinement, SortKey, Term};
 
 use super::failure::Failure;
-use super::lucene;
 use super::lucene::{End, Expression, Value};
+use super::{date_math, lucene};
 use crate::request::shown;
 
 /// The order of hits unless asked otherwise, as CKAN has it.
@@ -61,6 +60,12 @@ const FIELDS: &[(&str, Field)] = &[
     ("capacity", Field::Constant("public")),
     ("private", Field::Constant("false")),
 ];
+
+/// The field that a [`Refinement`] filters by, because no [`Condition`] can.
+const CREATED: &str = "metadata_created";
+
+/// A range of time.
+type Period = (Bound<Timestamp>, Bound<Timestamp>);
 
 /// Finds nothing.
 const NOTHING: Condition = Condition::Any(Vec::new());
@@ -135,10 +140,49 @@ impl<'a> Fields<'a> {
     /// Returns the condition for `q` and all of `fq`: what they ask for, among
     /// packages.
     pub(crate) fn condition(&self, q: &str, fq: &[String]) -> Result<Condition, Failure> {
+        self.translate(q, fq, Ok)
+    }
+
+    /// Does the same as [`Self::condition`], and adds ranges of `metadata_created` to a refinement.
+    pub(super) fn refined(
+        &self,
+        q: &str,
+        fq: &[String],
+        refinement: &mut Refinement,
+    ) -> Result<Condition, Failure> {
+        self.translate(q, fq, |expression| self.take_created(expression, &mut refinement.created))
+    }
+
+    /// Moves the ranges of `metadata_created` that every hit must satisfy out of an expression.
+    fn take_created(
+        &self,
+        expression: Expression,
+        taken: &mut Vec<Period>,
+    ) -> Result<Expression, Failure> {
+        match expression {
+            Expression::Term(Some(name), value) if name == CREATED => {
+                Self::count(&self.terms, 1, TERMS_MAX)?;
+                taken.push(self.period(&value)?);
+                Ok(Expression::Everything)
+            }
+            Expression::All(all) => {
+                let all = all.into_iter().map(|one| self.take_created(one, taken));
+                Ok(Expression::All(all.collect::<Result<_, _>>()?))
+            }
+            other => Ok(other),
+        }
+    }
+
+    fn translate(
+        &self,
+        q: &str,
+        fq: &[String],
+        mut prepare: impl FnMut(Expression) -> Result<Expression, Failure>,
+    ) -> Result<Condition, Failure> {
         let mut all = vec![packages()];
         match lucene::parse(q) {
             Ok(None) => {}
-            Ok(Some(expression)) => all.push(self.of(&expression)?),
+            Ok(Some(expression)) => all.push(self.of(&prepare(expression)?)?),
             // Without a field it is what people type, and whatever they type is
             // words; CKAN reads it with more patience, too.
             Err(_) if !q.contains(':') && q.len() <= lucene::QUERY_BYTES_MAX => {
@@ -148,7 +192,7 @@ impl<'a> Fields<'a> {
         }
         for filter in fq {
             if let Some(expression) = lucene::parse(filter)? {
-                all.push(self.of(&expression)?);
+                all.push(self.of(&prepare(expression)?)?);
             }
         }
         Ok(Condition::All(all))
@@ -186,17 +230,23 @@ impl<'a> Fields<'a> {
 
     fn term(&self, name: &str, value: &Value) -> Result<Condition, Failure> {
         Self::count(&self.terms, 1, TERMS_MAX)?;
+        if name == CREATED {
+            return Err(Failure::Query(format!(
+                "{CREATED} is supported only in package_search, and not within OR or NOT"
+            )));
+        }
         let field = FIELDS.iter().find(|(known, _)| *known == name).map(|(_, field)| *field);
         let field = field.ok_or_else(|| {
             let known: Vec<&str> = FIELDS.iter().map(|(known, _)| *known).collect();
             Failure::Query(format!(
-                "undefined field {}; the supported fields are {}",
+                "undefined field {}; the supported fields are {}, {CREATED}",
                 shown(name),
                 known.join(", ")
             ))
         })?;
         if let Field::Modified = field {
-            return self.modified(value);
+            let (from, to) = self.period(value)?;
+            return Ok(Condition::Signed(from, to));
         }
         if is_anything(value) {
             return Ok(match field {
@@ -213,7 +263,7 @@ impl<'a> Fields<'a> {
                 Value::Word(text) | Value::Phrase(text) => Ok(self.exactly(field, text.trim())),
                 Value::Beginning(text) => self.beginning(field, text),
                 Value::Range(..) | Value::Anything => Err(Failure::Query(format!(
-                    "{name} does not support ranges; only metadata_modified does"
+                    "{name} does not support ranges; only metadata_modified and {CREATED} do"
                 ))),
             },
         }
@@ -291,20 +341,20 @@ impl<'a> Fields<'a> {
         })
     }
 
-    fn modified(&self, value: &Value) -> Result<Condition, Failure> {
+    fn period(&self, value: &Value) -> Result<Period, Failure> {
         let bound = |end: &End| -> Result<Bound<Timestamp>, Failure> {
             let Some(text) = &end.value else { return Ok(Bound::Unbounded) };
-            let at = moment(text, self.now)?;
+            let at = date_math::moment(text, self.now)?;
             Ok(if end.inclusive { Bound::Included(at) } else { Bound::Excluded(at) })
         };
         match value {
-            Value::Anything => Ok(Condition::Everything),
-            Value::Range(from, to) => Ok(Condition::Signed(bound(from)?, bound(to)?)),
+            Value::Anything => Ok((Bound::Unbounded, Bound::Unbounded)),
+            Value::Range(from, to) => Ok((bound(from)?, bound(to)?)),
             Value::Word(text) | Value::Phrase(text) => {
-                let at = moment(text, self.now)?;
-                Ok(Condition::Signed(Bound::Included(at), Bound::Included(at)))
+                let at = date_math::moment(text, self.now)?;
+                Ok((Bound::Included(at), Bound::Included(at)))
             }
-            Value::Beginning(text) => Err(bad_moment(text)),
+            Value::Beginning(text) => Err(date_math::invalid(text)),
         }
     }
 }
@@ -332,66 +382,27 @@ fn begins_in<T>(
     Condition::Any(all.filter_map(|one| value(&one)).map(|v| Condition::Is(term, v)).collect())
 }
 
-/// Reads a moment as Solr does: in full, or `NOW` with what is added to it or
-/// taken from it.
-fn moment(text: &str, now: Timestamp) -> Result<Timestamp, Failure> {
-    if let Some(rest) = text.strip_prefix("NOW") {
-        return shifted(rest, now).ok_or_else(|| bad_moment(text));
-    }
-    Timestamp::parse_rfc3339(text).filter(|_| text.ends_with('Z')).ok_or_else(|| bad_moment(text))
-}
-
-/// Reads `-7DAYS` or `/DAY-1HOUR`.
-fn shifted(mut rest: &str, now: Timestamp) -> Option<Timestamp> {
-    let mut millis = now.as_millis();
-    while let Some(sign) = rest.chars().next() {
-        rest = rest.get(1..)?;
-        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-        let (number, after) = rest.split_at(digits);
-        let letters = after.bytes().take_while(u8::is_ascii_uppercase).count();
-        let (unit, after) = after.split_at(letters);
-        rest = after;
-        let unit = match unit.trim_end_matches('S') {
-            "MILLI" | "MILLISECOND" => Duration::from_millis(1),
-            "SECOND" => Duration::from_secs(1),
-            "MINUTE" => Duration::from_secs(60),
-            "HOUR" => Duration::from_secs(60 * 60),
-            "DAY" | "DATE" => Duration::from_secs(24 * 60 * 60),
-            // Months and years are no number of milliseconds.
-            _ => return None,
-        };
-        let unit = u64::try_from(unit.as_millis()).ok()?;
-        millis = match (sign, number) {
-            ('/', "") => millis / unit * unit,
-            ('+', number) => millis.checked_add(unit.checked_mul(number.parse().ok()?)?)?,
-            ('-', number) => millis.saturating_sub(unit.checked_mul(number.parse().ok()?)?),
-            _ => return None,
-        };
-    }
-    Some(Timestamp::from_millis(millis))
-}
-
-fn bad_moment(text: &str) -> Failure {
-    Failure::Query(format!(
-        "Invalid Date String: {}; write dates as 2026-01-01T00:00:00Z or NOW-1DAY",
-        shown(text)
-    ))
-}
-
-/// Reads in which order hits are wanted.
-pub(crate) fn order(text: &str) -> Result<Vec<Order>, Failure> {
+/// Parses `sort` into keys, each with whether it descends.
+pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
     let invalid = |why: String| Failure::Query(format!("Invalid \"sort\" parameter: {why}"));
     let mut order = Vec::new();
     for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
         let mut words = part.split_whitespace();
         let (name, direction) = (words.next().unwrap_or_default(), words.next());
         let key = match name {
-            "score" => Key::Score,
-            "metadata_modified" => Key::Signed,
-            "name" => Key::Package,
-            "title_string" | "title" => Key::Title,
-            "id" | "index_id" => Key::Id,
-            other => return Err(invalid(format!("cannot sort by {}", shown(other)))),
+            "score" => SortKey::Basic(Key::Score),
+            "metadata_modified" => SortKey::Basic(Key::Signed),
+            CREATED => SortKey::Created,
+            "name" => SortKey::Basic(Key::Package),
+            "title_string" | "title" => SortKey::Basic(Key::Title),
+            "id" | "index_id" => SortKey::Basic(Key::Id),
+            other => {
+                return Err(invalid(format!(
+                    "cannot sort by {}; use score, metadata_modified, {CREATED}, name, \
+                     title_string or id",
+                    shown(other)
+                )));
+            }
         };
         let descending = match direction {
             Some(word) if word.eq_ignore_ascii_case("asc") => false,
@@ -401,7 +412,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<Order>, Failure> {
         if words.next().is_some() {
             return Err(invalid(shown(part)));
         }
-        order.push(Order { key, descending });
+        order.push((key, descending));
     }
     if order.len() > Order::KEYS_MAX {
         return Err(invalid(format!("more than {} fields", Order::KEYS_MAX)));
@@ -409,46 +420,15 @@ pub(crate) fn order(text: &str) -> Result<Vec<Order>, Failure> {
     Ok(order)
 }
 
-/// Reads a moment, whatever stands in it. See the `fuzz` module.
-#[cfg(feature = "fuzz")]
-pub(super) fn fuzz(text: &str) {
-    drop(moment(text, Timestamp::from_millis(1)));
-    drop(moment(&format!("NOW{text}"), Timestamp::from_millis(u64::MAX)));
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_read_as_solr_reads_them() {
-        let now = Timestamp::parse_rfc3339("2026-03-05T10:20:30Z").unwrap();
-        let read = |text: &str| moment(text, now).map(|at| at.to_string());
-        assert_eq!(read("2026-01-01T00:00:00Z").unwrap(), "2026-01-01T00:00:00Z");
-        assert_eq!(read("2026-01-01T00:00:00.250Z").unwrap(), "2026-01-01T00:00:00.25Z");
-        assert_eq!(read("NOW").unwrap(), "2026-03-05T10:20:30Z");
-        assert_eq!(read("NOW-7DAYS").unwrap(), "2026-02-26T10:20:30Z");
-        assert_eq!(read("NOW/DAY+1HOUR").unwrap(), "2026-03-05T01:00:00Z");
-        for bad in [
-            "",
-            "2026-01-01",
-            "2026-01-01T00:00:00",
-            "2026-01-01T00:00:00+01:00",
-            "NOW-1",
-            "NOW-1MONTH",
-            "NOWå",
-            "NOW-99999999999999999999DAYS",
-            "igår",
-        ] {
-            assert!(read(bad).is_err(), "{bad}");
-        }
-    }
-
-    #[test]
     fn an_order_is_read_or_refused() {
         let two = order("score desc, metadata_modified desc").unwrap();
         assert_eq!(two.len(), 2);
-        assert_eq!(order("id asc").unwrap(), [Order { key: Key::Id, descending: false }]);
+        assert_eq!(order("id asc").unwrap(), [(SortKey::Basic(Key::Id), false)]);
         assert_eq!(order(" ").unwrap(), []);
         for bad in ["name", "name up", "views_recent desc", "name asc asc"] {
             assert!(order(bad).is_err(), "{bad}");

@@ -16,7 +16,7 @@ use dela_core::query::Entry;
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
-use dela_search::kind_name;
+use dela_search::{created_at, kind_name};
 use serde::Serialize;
 
 use super::organization::{Group, OrganizationBrief};
@@ -138,12 +138,18 @@ pub(super) fn moment(at: Timestamp) -> String {
 }
 
 impl Package {
+    /// The names of its fields in JSON, separated by spaces.
+    pub(super) const FIELDS: &str = "id name title notes url version author author_email \
+        maintainer maintainer_email license_id license_title license_url isopen metadata_created \
+        metadata_modified owner_org organization creator_user_id private state type num_resources \
+        num_tags tags groups resources extras relationships_as_subject relationships_as_object";
+
     /// Makes the package of an entry.
     pub(super) fn new(entry: &Entry, address: &PublicAddress) -> Self {
         let resource = &entry.resource;
         let licence = ckan::licence_of(resource);
         let organization = OrganizationBrief::new(&entry.agency);
-        let created = created(entry);
+        let created = created_at(resource, entry.signed_at);
         let contact = resource.contact_point.first();
         let tags: Vec<Tag> = ckan::tags_of(resource).into_iter().map(Tag::new).collect();
         let groups = vocabulary::themes_of(resource).into_iter().filter_map(vocabulary::theme);
@@ -204,7 +210,9 @@ impl PackageResource {
             mimetype_inner: None,
             size: form.byte_size.as_deref().and_then(size),
             hash: String::new(),
-            created: moment(day(&form.issued).unwrap_or_else(|| created(entry))),
+            created: moment(
+                day(&form.issued).unwrap_or_else(|| created_at(&entry.resource, entry.signed_at)),
+            ),
             last_modified: day(&form.modified).map(moment),
             metadata_modified: moment(entry.signed_at),
             cache_url: None,
@@ -219,13 +227,6 @@ impl PackageResource {
             format,
         }
     }
-}
-
-/// Returns when a package came to be, as far as that is known: when the dataset
-/// was issued, by its own word, else when its record was signed.
-fn created(entry: &Entry) -> Timestamp {
-    let issued = entry.resource.issued.as_deref().and_then(vocabulary::moment);
-    issued.filter(|issued| *issued <= entry.signed_at).unwrap_or(entry.signed_at)
 }
 
 /// Returns the resources: the distributions that can be followed.

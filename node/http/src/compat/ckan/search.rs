@@ -1,18 +1,20 @@
 //! CKAN's `package_search` action: queries, filters, sorting, paging and facets.
 
+use std::collections::BTreeSet;
+
 use dela_catalogue::vocabulary::{self, ckan};
 use dela_os::clock::now;
 use dela_protocol::api::DatasetKind;
-use dela_search::{LIMIT_MAX, Selection, Term};
+use dela_search::{LIMIT_MAX, Refinement, Selection, Term};
 use serde_json::{Map, Value, json};
 
 use super::actions::{Answer, Context};
 use super::arguments::Arguments;
 use super::failure::Failure;
-use super::fields;
 use super::fields::{Fields, SORT_DEFAULT};
 use super::list::PackageList;
 use super::package::Package;
+use super::{area, fields};
 use crate::request::shown;
 
 /// How many packages a page has unless asked otherwise, as in CKAN.
@@ -26,29 +28,6 @@ const FACET_LIMIT_MAX: usize = 10_000;
 /// The most fields that are counted in one search: there are fewer.
 const FACET_FIELDS_MAX: usize = 20;
 
-/// The parameters there are. Others are refused, as by CKAN: who sends them
-/// means something by it.
-const PARAMETERS: [&str; 18] = [
-    "q",
-    "fq",
-    "fq_list",
-    "sort",
-    "rows",
-    "start",
-    "fl",
-    "facet",
-    "facet.field",
-    "facet.limit",
-    "facet.mincount",
-    "include_drafts",
-    "include_private",
-    "include_deleted",
-    "use_default_schema",
-    "callback",
-    "extras",
-    "_",
-];
-
 /// Returns whether an entry is a package: a dataset, or a series of them.
 pub(super) fn is_package(kind: DatasetKind) -> bool {
     matches!(kind, DatasetKind::Dataset | DatasetKind::DatasetSeries)
@@ -57,32 +36,27 @@ pub(super) fn is_package(kind: DatasetKind) -> bool {
 impl Context<'_> {
     /// Answers `package_search`.
     pub(super) fn package_search(&self, arguments: &Arguments) -> Answer {
-        let unknown: Vec<String> = arguments
-            .names()
-            .filter(|name| !PARAMETERS.contains(name) && !name.starts_with("ext_"))
-            .map(shown)
-            .collect();
-        if !unknown.is_empty() {
-            let all = unknown.join(", ");
-            return Err(Failure::Query(format!("Invalid search parameters: [{all}]")));
-        }
         let facets = Facets::read(arguments)?;
         let sort = arguments.text("sort")?.filter(|sort| sort != "rank");
         let sort = sort.unwrap_or_else(|| SORT_DEFAULT.to_owned());
         let mut filters = arguments.texts("fq")?;
         filters.extend(arguments.texts("fq_list")?);
         let q = arguments.text("q")?.unwrap_or_default();
+        let mut refinement = Refinement::default();
+        let condition = Fields::new(self.index, now()).refined(&q, &filters, &mut refinement)?;
+        refinement.areas = area::read(arguments)?;
+        refinement.order = fields::order(&sort)?;
         let selection = Selection {
-            condition: Fields::new(self.index, now()).condition(&q, &filters)?,
-            order: fields::order(&sort)?,
+            condition,
+            order: Vec::new(),
             offset: arguments.natural("start")?.unwrap_or(0),
             limit: arguments.natural("rows")?.unwrap_or(ROWS).min(LIMIT_MAX),
             counted: facets.fields.iter().map(|(_, term)| *term).collect(),
         };
-        let wanted = arguments.list("fl")?;
+        let wanted = field_list(arguments)?;
         let is_whole = wanted.is_empty() || wanted.iter().any(|name| name == "*");
         let mut list = PackageList::new();
-        let found = self.index.visit_entries(&selection, |entry| {
+        let found = self.index.visit_refined(&selection, &refinement, |entry| {
             let package = self.package(&entry);
             if is_whole { list.push(&package) } else { list.push(&only(&package, &wanted)) }
         })?;
@@ -99,6 +73,22 @@ impl Context<'_> {
         answer.extend(rest.to_string().bytes().skip(1));
         Ok(answer)
     }
+}
+
+/// Reads `fl`, whose list may itself contain comma-separated names.
+fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
+    let given = arguments.list("fl")?;
+    let names = given.iter().flat_map(|text| text.split([',', ' ']));
+    let names: BTreeSet<&str> = names.filter(|name| !name.is_empty()).collect();
+    let is_known = |name: &str| name == "*" || Package::FIELDS.split(' ').any(|one| one == name);
+    if let Some(unknown) = names.iter().find(|name| !is_known(name)) {
+        return Err(Failure::Query(format!(
+            "undefined field {} in fl; the supported fields are {}",
+            shown(unknown),
+            Package::FIELDS.replace(' ', ", ")
+        )));
+    }
+    Ok(names.into_iter().map(str::to_owned).collect())
 }
 
 /// Returns those fields of a package that were asked for.
@@ -156,7 +146,7 @@ impl Facets {
             Some(text) if text.starts_with('-') && text.parse::<i64>().is_ok() => FACET_LIMIT_MAX,
             _ => arguments.natural("facet.limit")?.unwrap_or(FACET_LIMIT).min(FACET_LIMIT_MAX),
         };
-        let least = arguments.natural("facet.mincount")?.unwrap_or(1).max(1);
+        let least = arguments.natural("facet.mincount")?.unwrap_or(1);
         Ok(Self { fields: found, limit, least: u64::try_from(least).unwrap_or(u64::MAX) })
     }
 
@@ -168,7 +158,14 @@ impl Facets {
     ) -> Result<FacetCounts, Failure> {
         let mut plain = Map::new();
         let mut listed = Map::new();
-        for ((field, term), counts) in self.fields.into_iter().zip(counts) {
+        for ((field, term), mut counts) in self.fields.into_iter().zip(counts) {
+            if self.least == 0 {
+                // Solr then also lists the values that no hit has.
+                let found: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
+                let all = desk.index.values(fields::packages(), term)?.into_iter();
+                let others = all.filter(|(value, _)| !found.contains(value));
+                counts.extend(others.map(|(value, _)| (value, 0)));
+            }
             let mut by_name = Map::new();
             let mut items = Vec::new();
             let shown = counts.into_iter().filter(|(_, count)| *count >= self.least);

@@ -1,0 +1,71 @@
+//! The `ext_bbox` parameter of ckanext-spatial: west, south, east and north in degrees.
+//!
+//! Invariant: the resulting boxes lie between the longitudes -180 and 180. Web maps send others
+//! when they are panned around the globe.
+
+use dela_catalogue::geometry::Bounds;
+use serde_json::Value;
+
+use super::arguments::{Arguments, as_text};
+use super::failure::Failure;
+use crate::request::shown;
+
+const NAME: &str = "ext_bbox";
+
+/// Returns the requested area: no box, one, or two if it crosses the antimeridian.
+pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
+    let extras = arguments.object("extras");
+    if extras.is_none() && arguments.value("extras").is_some() {
+        return Err(Failure::Query("extras must be a JSON object".to_owned()));
+    }
+    let mut given = arguments.value(NAME);
+    for (name, value) in extras.iter().flatten() {
+        match name.as_str() {
+            _ if value.is_null() || value.as_str() == Some("") => {}
+            "ext_location" | "ext_prev_extent" => {}
+            NAME if given.is_none_or(|other| other == value) => given = Some(value),
+            NAME => return Err(Failure::Query(format!("{NAME} has two different values"))),
+            other => {
+                let why =
+                    format!("unknown key {} in extras; only {NAME} is supported", shown(other));
+                return Err(Failure::Query(why));
+            }
+        }
+    }
+    let Some(value) = given else { return Ok(Vec::new()) };
+    parse(value).ok_or_else(|| {
+        Failure::Query(format!(
+            "Wrong bounding box provided: {}; write west,south,east,north in degrees, such as \
+             17.8,59.2,18.3,59.5",
+            shown(&as_text(value))
+        ))
+    })
+}
+
+fn parse(value: &Value) -> Option<Vec<Bounds>> {
+    let number = |text: &str| text.trim().parse::<f64>().ok().filter(|it| it.is_finite());
+    let numbers: Vec<f64> = match value {
+        Value::Array(parts) => {
+            parts.iter().map(|part| number(&as_text(part))).collect::<Option<_>>()?
+        }
+        other => other.as_str()?.split(',').map(number).collect::<Option<_>>()?,
+    };
+    let [west, south, east, north] = <[f64; 4]>::try_from(numbers).ok()?;
+    if south > north || south < -90.0 || north > 90.0 {
+        return None;
+    }
+    let between = |west, east| Bounds { west, south, east, north };
+    if east - west >= 360.0 {
+        return Some(vec![between(-180.0, 180.0)]);
+    }
+    let (west, east) = (wrap(west), wrap(east));
+    Some(if west <= east {
+        vec![between(west, east)]
+    } else {
+        vec![between(west, 180.0), between(-180.0, east)]
+    })
+}
+
+fn wrap(longitude: f64) -> f64 {
+    if longitude.abs() <= 180.0 { longitude } else { (longitude + 180.0).rem_euclid(360.0) - 180.0 }
+}

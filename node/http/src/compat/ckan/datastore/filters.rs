@@ -1,0 +1,263 @@
+//! The `filters` argument of CKAN's datastore, with the operators of CKAN 2.12.
+//!
+//! The keys of an object must all hold, and a list needs one of its members. Comparisons are those
+//! of the native API, so numbers and dates are compared by value.
+//!
+//! Invariant: a filter is parsed completely, within limits, before any row is examined.
+
+use core::ops::RangeInclusive;
+use std::collections::BTreeSet;
+
+use dela_tables::{BETWEEN, Column, Comparison, Filter, Query, Rank, Table};
+use serde_json::Value;
+
+use super::field::{self, Field, id_of};
+use crate::compat::ckan::arguments::{Arguments, as_text};
+use crate::compat::ckan::failure::Failure;
+use crate::request::shown;
+
+/// The most comparisons and the deepest nesting, as in CKAN. Each comparison reads one column, and
+/// a list of values counts as one.
+const COMPARISONS_MAX: usize = 100;
+const DEPTH_MAX: usize = 10;
+
+/// A condition on rows.
+#[derive(Debug)]
+pub(super) enum Condition<'t> {
+    All(Vec<Self>),
+    Any(Vec<Self>),
+    Column(&'t Column, Comparison, String),
+    Ids(BTreeSet<i64>),
+    IdRange(RangeInclusive<i64>),
+}
+
+impl<'t> Condition<'t> {
+    /// Parses `filters`.
+    pub(super) fn read(table: &'t Table, arguments: &Arguments) -> Result<Self, Failure> {
+        let parsed: Value;
+        let value = match arguments.value("filters") {
+            Some(Value::String(text)) => {
+                parsed = serde_json::from_str(text).map_err(|_| invalid("Cannot parse JSON"))?;
+                &parsed
+            }
+            other => other.unwrap_or(&Value::Null),
+        };
+        let mut parser = Parser { table, comparisons: 0 };
+        match value {
+            Value::Array(members) if !members.is_empty() => parser.alternatives(members, 0),
+            Value::Null | Value::Array(_) => Ok(Self::All(Vec::new())),
+            other => parser.object(other, 0),
+        }
+    }
+
+    fn is_always_true(&self) -> bool {
+        matches!(self, Self::All(all) if all.is_empty())
+    }
+
+    /// Returns whether it has a range on a column with [odd](Column::is_odd) cells.
+    pub(super) fn skips_odd_cells(&self) -> bool {
+        match self {
+            Self::All(members) | Self::Any(members) => members.iter().any(Self::skips_odd_cells),
+            Self::Column(column, comparison, _) => is_range(*comparison) && column.odd_cells() > 0,
+            Self::Ids(_) | Self::IdRange(_) => false,
+        }
+    }
+
+    /// Returns for each row whether it matches. With `passes_odd`, odd cells are in every range.
+    pub(super) fn mask(&self, table: &Table, passes_odd: bool) -> Result<Vec<bool>, Failure> {
+        let rows = 0..u32::try_from(table.rows()).unwrap_or(u32::MAX);
+        Ok(match self {
+            Self::All(members) | Self::Any(members) => {
+                let is_all = matches!(self, Self::All(_));
+                let mut mask = vec![is_all; table.rows()];
+                for member in members {
+                    for (so_far, matches) in mask.iter_mut().zip(member.mask(table, passes_odd)?) {
+                        *so_far = if is_all { *so_far && matches } else { *so_far || matches };
+                    }
+                }
+                mask
+            }
+            Self::Ids(ids) => rows.map(|row| ids.contains(&id_of(row))).collect(),
+            Self::IdRange(ids) => rows.map(|row| ids.contains(&id_of(row))).collect(),
+            Self::Column(column, comparison, value) => {
+                let mut mask: Vec<bool> = if passes_odd && is_range(*comparison) {
+                    rows.map(column.ranks()).map(|rank| matches!(rank, Rank::Odd(_))).collect()
+                } else {
+                    vec![false; table.rows()]
+                };
+                let (column, comparison) = (column.key().to_owned(), *comparison);
+                let filters = vec![Filter { column, comparison, value: value.clone() }];
+                let found = table.matching(&Query { filters, ..Query::default() });
+                for row in found.map_err(|error| field::rejected("filters", error))? {
+                    if let Some(matches) = mask.get_mut(row as usize) {
+                        *matches = true;
+                    }
+                }
+                mask
+            }
+        })
+    }
+}
+
+const fn is_range(comparison: Comparison) -> bool {
+    !matches!(comparison, Comparison::Exact | Comparison::In)
+}
+
+fn invalid(why: impl Into<String>) -> Failure {
+    Failure::Validation("filters", why.into())
+}
+
+struct Parser<'t> {
+    table: &'t Table,
+    comparisons: usize,
+}
+
+impl<'t> Parser<'t> {
+    fn object(&mut self, value: &Value, depth: usize) -> Result<Condition<'t>, Failure> {
+        let object = value.as_object();
+        let object =
+            object.ok_or_else(|| invalid("Filters must be an object or a list of objects"))?;
+        if depth > DEPTH_MAX {
+            return Err(invalid(format!("Filters are nested more than {DEPTH_MAX} deep")));
+        }
+        let mut all = Vec::new();
+        for (key, value) in object {
+            match (key.as_str(), value) {
+                ("$or", Value::Array(members)) => all.push(self.alternatives(members, depth + 1)?),
+                ("$and", Value::Array(members)) => {
+                    for member in members {
+                        all.push(self.object(member, depth + 1)?);
+                    }
+                }
+                ("$or" | "$and", _) => {
+                    return Err(invalid(format!("{key} needs a list of objects")));
+                }
+                (key, _) => {
+                    // `$$` escapes the first character of a name such as `$or`.
+                    let name =
+                        key.strip_prefix('$').filter(|it| it.starts_with('$')).unwrap_or(key);
+                    let found = Field::find(self.table, name);
+                    let found = found.ok_or_else(|| field::unknown("filters", self.table, name))?;
+                    all.push(self.field(found, value)?);
+                }
+            }
+        }
+        // Every remaining condition contains a comparison, which bounds the size of the tree.
+        all.retain(|one| !one.is_always_true());
+        Ok(Condition::All(all))
+    }
+
+    fn alternatives(&mut self, members: &[Value], depth: usize) -> Result<Condition<'t>, Failure> {
+        let any = members.iter().map(|member| self.object(member, depth));
+        let any: Vec<_> = any.collect::<Result<_, _>>()?;
+        if any.is_empty() || any.iter().any(Condition::is_always_true) {
+            return Err(invalid(
+                "A list of alternatives must not be empty, or have an empty member",
+            ));
+        }
+        Ok(Condition::Any(any))
+    }
+
+    /// Parses the condition on one field: a value, an object of operators, or a list of either.
+    fn field(&mut self, field: Field<'t>, value: &Value) -> Result<Condition<'t>, Failure> {
+        match value {
+            Value::Object(operators) if operators.is_empty() => {
+                Err(invalid(format!("The filter on {} has no operator", shown(field.name()))))
+            }
+            Value::Object(operators) => {
+                let all = operators.iter().map(|(name, value)| self.operator(field, name, value));
+                Ok(Condition::All(all.collect::<Result<_, _>>()?))
+            }
+            Value::Array(members) => {
+                let (objects, values): (Vec<&Value>, Vec<&Value>) =
+                    members.iter().partition(|member| member.is_object());
+                let mut any = Vec::new();
+                if objects.is_empty() || !values.is_empty() {
+                    any.push(self.one_of(field, &values)?);
+                }
+                for object in objects {
+                    any.push(self.field(field, object)?);
+                }
+                Ok(Condition::Any(any))
+            }
+            one => self.one_of(field, &[one]),
+        }
+    }
+
+    fn operator(
+        &mut self,
+        field: Field<'t>,
+        name: &str,
+        value: &Value,
+    ) -> Result<Condition<'t>, Failure> {
+        let comparison = match (name, value) {
+            ("eq", _) => return self.one_of(field, &[value]),
+            ("in", Value::Array(values)) => return self.one_of(field, &Vec::from_iter(values)),
+            ("in", _) => return Err(invalid("The operator in needs a list")),
+            ("gt", _) => Comparison::StrictlyGreater,
+            ("gte", _) => Comparison::Greater,
+            ("lt", _) => Comparison::StrictlyLess,
+            ("lte", _) => Comparison::Less,
+            _ => {
+                let why =
+                    format!("Unknown operator {}; use eq, in, gt, gte, lt or lte", shown(name));
+                return Err(invalid(why));
+            }
+        };
+        self.count()?;
+        let text = operand(value)?;
+        if text.is_empty() {
+            return Err(invalid(format!("The operator {name} needs a value")));
+        }
+        if let Field::Column(column) = field {
+            return Ok(Condition::Column(column, comparison, text));
+        }
+        let id = parse_id(&text)?;
+        Ok(Condition::IdRange(match comparison {
+            Comparison::StrictlyGreater => id.saturating_add(1)..=i64::MAX,
+            Comparison::Greater => id..=i64::MAX,
+            Comparison::StrictlyLess => i64::MIN..=id.saturating_sub(1),
+            _ => i64::MIN..=id,
+        }))
+    }
+
+    fn one_of(&mut self, field: Field<'t>, values: &[&Value]) -> Result<Condition<'t>, Failure> {
+        self.count()?;
+        let texts: Vec<String> = values.iter().copied().map(operand).collect::<Result<_, _>>()?;
+        let Field::Column(column) = field else {
+            let ids = texts.iter().map(|text| parse_id(text));
+            return Ok(Condition::Ids(ids.collect::<Result<_, _>>()?));
+        };
+        Ok(match texts.as_slice() {
+            [] => Condition::Any(Vec::new()),
+            [one] => Condition::Column(column, Comparison::Exact, one.clone()),
+            _ if texts.iter().any(|text| text.contains(BETWEEN)) => {
+                return Err(invalid("A value in a list must not contain the character U+001F"));
+            }
+            _ => Condition::Column(column, Comparison::In, texts.join(&BETWEEN.to_string())),
+        })
+    }
+
+    fn count(&mut self) -> Result<(), Failure> {
+        self.comparisons += 1;
+        if self.comparisons > COMPARISONS_MAX {
+            return Err(invalid(format!("More than {COMPARISONS_MAX} comparisons")));
+        }
+        Ok(())
+    }
+}
+
+/// Returns a value as the text of a cell. `null` is an empty cell.
+fn operand(value: &Value) -> Result<String, Failure> {
+    match value {
+        Value::Null => Ok(String::new()),
+        Value::Array(_) | Value::Object(_) => {
+            Err(invalid(format!("Expected a single value, found {}", shown(&value.to_string()))))
+        }
+        other => Ok(as_text(other)),
+    }
+}
+
+fn parse_id(text: &str) -> Result<i64, Failure> {
+    text.trim().parse().map_err(|_| invalid(format!("_id is a whole number, not {}", shown(text))))
+}

@@ -1,0 +1,218 @@
+//! Selects the fields and rows of a datastore query: filters, words, `distinct` and `sort`.
+//!
+//! Invariant: rows that are equal in every sort key keep the order of the file, so pages neither
+//! repeat nor miss a row.
+
+use core::cmp::Reverse;
+use std::collections::{HashMap, HashSet};
+
+use dela_tables::{Comparison, Filter, Query, Rank, Table};
+
+use super::field::{self, Field, ID};
+use super::filters::Condition;
+use super::records::Records;
+use crate::compat::ckan::arguments::{Arguments, as_text};
+use crate::compat::ckan::failure::Failure;
+use crate::request::shown;
+
+/// The most sort keys. Each costs one sort of the matching rows.
+const SORT_KEYS_MAX: usize = 16;
+
+/// The most cells that `distinct` compares, which takes about a second.
+const DISTINCT_CELLS_MAX: usize = 20_000_000;
+
+/// The result of a query, before paging.
+#[derive(Debug)]
+pub(super) struct RowSelection<'t> {
+    pub(super) fields: Vec<Field<'t>>,
+    /// The indices of all matching rows, in order.
+    pub(super) rows: Vec<u32>,
+    /// The number of rows that fail the filters only because a range meets an odd cell.
+    pub(super) left_out: usize,
+    /// Whether `_id` descends, if the rows are in its order and a filter on it can page them.
+    pub(super) id_descends: Option<bool>,
+}
+
+impl<'t> RowSelection<'t> {
+    /// Runs the query in the arguments.
+    pub(super) fn new(table: &'t Table, arguments: &Arguments) -> Result<Self, Failure> {
+        let fields = fields(table, arguments)?;
+        let keys = sort_keys(table, arguments)?;
+        let condition = Condition::read(table, arguments)?;
+        // Rows with `_id` are all different.
+        let is_distinct = arguments.flag("distinct", false)?
+            && !fields.iter().any(|field| matches!(field, Field::Id));
+        let found = table.matching(&word_query(arguments)?);
+        let found = found.map_err(|error| field::rejected("q", error))?;
+        let filtered = |passes_odd| -> Result<Vec<u32>, Failure> {
+            let mask = condition.mask(table, passes_odd)?;
+            Ok(found.iter().copied().filter(|row| mask.get(*row as usize) == Some(&true)).collect())
+        };
+        let mut rows = filtered(false)?;
+        let with_odd = if condition.skips_odd_cells() { filtered(true)?.len() } else { 0 };
+        let left_out = with_odd.saturating_sub(rows.len());
+        if is_distinct {
+            rows = distinct(&rows, &fields, &keys)?;
+        }
+        for key in keys.iter().rev() {
+            key.sort(&mut rows);
+        }
+        let id_descends = match keys.first() {
+            _ if is_distinct || table.column(ID).is_some() => None,
+            None => Some(false),
+            Some(key) => matches!(key.field, Field::Id).then_some(key.descending),
+        };
+        Ok(Self { fields, rows, left_out, id_descends })
+    }
+
+    /// Returns at most `limit` rows, starting at `offset`.
+    pub(super) fn page(&self, offset: usize, limit: usize) -> Records<'_> {
+        let rest = self.rows.get(offset..).unwrap_or_default();
+        Records { fields: &self.fields, rows: rest.get(..limit).unwrap_or(rest) }
+    }
+}
+
+/// Resolves `fields`, in the given order. The default is `_id` and all columns.
+fn fields<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<Field<'t>>, Failure> {
+    let names = arguments.columns("fields")?;
+    let has_ids = table.column(ID).is_none();
+    if names.is_empty() {
+        let columns = table.columns().iter().map(Field::Column);
+        return Ok(has_ids.then_some(Field::Id).into_iter().chain(columns).collect());
+    }
+    let mut fields = Vec::new();
+    for (index, run) in names.split(|name| has_ids && name == ID).enumerate() {
+        if index > 0 {
+            fields.push(Field::Id);
+        }
+        if !run.is_empty() {
+            // The table joins the parts of names that contain commas.
+            let page = table.page(&Query { columns: run.to_vec(), ..Query::default() }, Vec::new());
+            let page = page.map_err(|error| field::rejected("fields", error))?;
+            fields.extend(page.columns().map(Field::Column));
+        }
+    }
+    Ok(fields)
+}
+
+/// Returns the query for the words in `q` and `full_text`.
+fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
+    if !arguments.flag("plain", true)? {
+        return Err(Failure::Validation("plain", "Only plain-text search is supported".to_owned()));
+    }
+    let by_column = arguments.object("q");
+    let anywhere = if by_column.is_some() { None } else { arguments.text("q")? };
+    let words = [anywhere, arguments.text("full_text")?];
+    let search = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    let mut filters = Vec::new();
+    for (column, value) in by_column.into_iter().flatten().filter(|(_, value)| !value.is_null()) {
+        if value.is_array() || value.is_object() {
+            return Err(Failure::Validation("q", format!("{} needs a string", shown(&column))));
+        }
+        // One more than the table accepts, so that it rejects the query.
+        let room = (dela_tables::limits::FILTERS_MAX + 1).saturating_sub(filters.len());
+        for word in as_text(&value).split_whitespace().take(room) {
+            let (column, value) = (column.clone(), word.to_owned());
+            filters.push(Filter { column, comparison: Comparison::Contains, value });
+        }
+    }
+    Ok(Query { filters, search, ..Query::default() })
+}
+
+/// Keeps the first of the rows that are equal in all fields.
+fn distinct(rows: &[u32], fields: &[Field<'_>], keys: &[SortKey<'_>]) -> Result<Vec<u32>, Failure> {
+    let mut names = HashSet::new();
+    let fields: Vec<_> =
+        fields.iter().copied().filter(|field| names.insert(field.name())).collect();
+    let mut sorted_by = keys.iter().map(|key| key.field.name());
+    if let Some(name) = sorted_by.find(|name| *name != ID && !names.contains(name)) {
+        let why = format!("With distinct, {} must also be in fields", shown(name));
+        return Err(Failure::Validation("sort", why));
+    }
+    if rows.len().saturating_mul(fields.len()) > DISTINCT_CELLS_MAX {
+        let why = format!("More than {DISTINCT_CELLS_MAX} cells; use fewer fields, or a filter");
+        return Err(Failure::Validation("distinct", why));
+    }
+    // A group of equal rows is named by its first row, and each column splits the groups further.
+    let mut groups: Vec<u32> = vec![0; rows.len()];
+    for field in fields {
+        let Field::Column(column) = field else { continue };
+        let (rank, mut firsts) = (column.ranks(), HashMap::new());
+        for (group, row) in groups.iter_mut().zip(rows) {
+            *group = *firsts.entry((*group, rank(*row))).or_insert(*row);
+        }
+    }
+    Ok(rows.iter().zip(&groups).filter(|(row, first)| row == first).map(|(row, _)| *row).collect())
+}
+
+/// One clause of `sort`.
+#[derive(Debug, Clone, Copy)]
+struct SortKey<'t> {
+    field: Field<'t>,
+    descending: bool,
+    nulls_first: bool,
+}
+
+impl<'t> SortKey<'t> {
+    /// Parses `NAME [asc|desc] [nulls first|last]`. The name may be in double quotes.
+    fn parse(table: &'t Table, clause: &str) -> Option<Self> {
+        let nulls = |end| strip_word(strip_word(clause, end)?, "nulls");
+        let (rest, nulls_first) = match nulls("first") {
+            Some(rest) => (rest, true),
+            None => (nulls("last").unwrap_or(clause), false),
+        };
+        let (name, descending) = match strip_word(rest, "desc") {
+            Some(name) => (name.trim(), true),
+            None => (strip_word(rest, "asc").unwrap_or(rest).trim(), false),
+        };
+        let unquoted = || Field::find(table, name.strip_prefix('"')?.strip_suffix('"')?);
+        Some(Self { field: Field::find(table, name).or_else(unquoted)?, descending, nulls_first })
+    }
+
+    /// Sorts rows, and keeps the order of equal ones.
+    fn sort(&self, rows: &mut [u32]) {
+        match self.field {
+            Field::Id if self.descending => rows.sort_unstable_by_key(|row| Reverse(*row)),
+            Field::Id => rows.sort_unstable(),
+            Field::Column(column) => {
+                let rank = column.ranks();
+                rows.sort_by_cached_key(|row| match rank(*row) {
+                    Rank::Value(rank) => (1_u8, if self.descending { !rank } else { rank }),
+                    Rank::Odd(rank) => (2, rank),
+                    Rank::Missing(_) => (if self.nulls_first { 0 } else { 3 }, 0),
+                });
+            }
+        }
+    }
+}
+
+/// Removes the last word of a text if it is `word`, in any case.
+fn strip_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+    let (rest, last) = text.trim_end().rsplit_once(' ')?;
+    last.eq_ignore_ascii_case(word).then_some(rest)
+}
+
+/// Parses `sort`: a list of clauses, or clauses with commas between them.
+fn sort_keys<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<SortKey<'t>>, Failure> {
+    let mut keys = Vec::new();
+    for text in arguments.texts("sort")? {
+        // A name may contain commas.
+        let is_one = SortKey::parse(table, &text).is_some();
+        let mut is_quoted = false;
+        let clauses = text.split(|c: char| {
+            is_quoted ^= c == '"';
+            c == ',' && !is_quoted && !is_one
+        });
+        for clause in clauses.filter(|clause| !clause.trim().is_empty()) {
+            if keys.len() == SORT_KEYS_MAX {
+                return Err(Failure::Validation(
+                    "sort",
+                    format!("More than {SORT_KEYS_MAX} fields"),
+                ));
+            }
+            let key = SortKey::parse(table, clause);
+            keys.push(key.ok_or_else(|| field::unknown("sort", table, clause.trim()))?);
+        }
+    }
+    Ok(keys)
+}

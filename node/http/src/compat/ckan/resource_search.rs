@@ -1,0 +1,226 @@
+//! CKAN's `resource_search` action, which matches substrings of the fields of resources.
+//!
+//! The search index has no substrings, so the action reads every package.
+//!
+//! Invariant: a search that exceeds a limit fails, and never returns the matches found so far.
+
+use core::time::Duration;
+use std::time::Instant;
+
+use dela_catalogue::vocabulary;
+use dela_search::{LIMIT_MAX, Selection};
+use serde_json::Value;
+
+use super::actions::{Answer, Context, written};
+use super::arguments::{Arguments, as_text};
+use super::failure::Failure;
+use super::fields::packages;
+use super::package::{PackageResource, moment};
+use crate::request::shown;
+
+/// The most packages that are read: about twice as many as Sweden's national catalogue has.
+const PACKAGES_MAX: u64 = 50_000;
+
+/// The longest search. It ends well before the request times out, however large the packages are.
+const DURATION_MAX: Duration = Duration::from_secs(30);
+
+/// The most terms in a query: one for each field.
+const TERMS_MAX: usize = 16;
+
+/// The most bytes of resources in a response, some 40,000 of them. Twice as much is held while
+/// sorting.
+const RESULT_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+const TEXTS: [&str; 9] = [
+    "name",
+    "description",
+    "format",
+    "url",
+    "url_type",
+    "resource_type",
+    "mimetype",
+    "mimetype_inner",
+    "cache_url",
+];
+const TIMES: [&str; 4] = ["created", "last_modified", "metadata_modified", "cache_last_updated"];
+
+/// A condition on the text of a field.
+enum Test {
+    /// In lower case, as is the next.
+    Contains(String),
+    StartsWith(String),
+    Equals(String),
+}
+
+/// A field and a condition on it.
+struct Term(String, Test);
+
+impl Term {
+    fn parse(pair: &str) -> Result<Self, Failure> {
+        let invalid = |why: String| Failure::Validation("query", why);
+        let (field, value) = pair
+            .split_once(':')
+            .ok_or_else(|| invalid("Must be <field>:<value> pair(s)".to_owned()))?;
+        let bad_value = || invalid(format!("{} is not a valid value for {field}", shown(value)));
+        let test = match field {
+            "hash" => Test::StartsWith(value.to_lowercase()),
+            "size" => {
+                Test::Equals(value.trim().parse::<u64>().map_err(|_| bad_value())?.to_string())
+            }
+            _ if TEXTS.contains(&field) => Test::Contains(value.to_lowercase()),
+            _ if TIMES.contains(&field) => {
+                Test::Equals(moment(vocabulary::moment(value).ok_or_else(bad_value)?))
+            }
+            _ => return Err(invalid(unknown(field))),
+        };
+        Ok(Self(field.to_owned(), test))
+    }
+
+    fn matches(&self, resource: &Value) -> bool {
+        let value = resource.get(&self.0).filter(|value| !value.is_null());
+        value.map(as_text).is_some_and(|text| match &self.1 {
+            Test::Contains(part) => text.to_lowercase().contains(part.as_str()),
+            Test::StartsWith(part) => text.to_lowercase().starts_with(part.as_str()),
+            Test::Equals(whole) => text == *whole,
+        })
+    }
+}
+
+fn unknown(field: &str) -> String {
+    format!(
+        "Field \"{}\" not recognised in resource_search. The fields are {}, {}, hash, size.",
+        shown(field),
+        TEXTS.join(", "),
+        TIMES.join(", ")
+    )
+}
+
+/// Whether a value is null, its number, and its text in lower case.
+type SortValue = (bool, Option<u64>, String);
+
+/// A search and its matches so far.
+struct ResourceSearch {
+    terms: Vec<Term>,
+    order_by: Option<String>,
+    offset: usize,
+    limit: usize,
+    count: usize,
+    /// The matches that may be on the page, as JSON, and their total size.
+    kept: Vec<(SortValue, Vec<u8>)>,
+    bytes: usize,
+}
+
+impl ResourceSearch {
+    fn read(arguments: &Arguments) -> Result<Self, Failure> {
+        let pairs = arguments.texts("query")?;
+        if pairs.is_empty() {
+            return Err(Failure::missing("query"));
+        }
+        if pairs.len() > TERMS_MAX {
+            return Err(Failure::Validation("query", format!("More than {TERMS_MAX} terms")));
+        }
+        let order_by = arguments.text("order_by")?;
+        if let Some(field) = order_by.as_deref()
+            && !TEXTS.contains(&field)
+            && !TIMES.contains(&field)
+            && !["hash", "size", "id", "package_id", "position"].contains(&field)
+        {
+            return Err(Failure::Validation("order_by", unknown(field)));
+        }
+        Ok(Self {
+            terms: pairs.iter().map(|pair| Term::parse(pair)).collect::<Result<_, _>>()?,
+            order_by,
+            offset: arguments.natural("offset")?.unwrap_or(0),
+            limit: arguments.natural("limit")?.unwrap_or(usize::MAX),
+            count: 0,
+            kept: Vec::new(),
+            bytes: 0,
+        })
+    }
+
+    fn offer(&mut self, resource: &PackageResource) -> Result<(), Failure> {
+        let fields = serde_json::to_value(resource).unwrap_or_default();
+        if !self.terms.iter().all(|term| term.matches(&fields)) {
+            return Ok(());
+        }
+        self.count += 1;
+        let key = match &self.order_by {
+            Some(field) => {
+                let value = &fields[field.as_str()];
+                (value.is_null(), value.as_u64(), value.as_str().unwrap_or("").to_lowercase())
+            }
+            None if self.count <= self.offset || self.kept.len() >= self.limit => return Ok(()),
+            None => SortValue::default(),
+        };
+        let json = written(resource)?;
+        self.bytes += json.len();
+        self.kept.push((key, json));
+        if self.bytes > 2 * RESULT_BYTES_MAX { self.prune() } else { Ok(()) }
+    }
+
+    /// Sorts the matches, and drops those after the page.
+    fn prune(&mut self) -> Result<(), Failure> {
+        self.kept.sort_by(|(a, _), (b, _)| a.cmp(b));
+        self.kept.truncate(self.offset.saturating_add(self.limit));
+        self.bytes = self.kept.iter().map(|(_, json)| json.len()).sum();
+        if self.bytes > RESULT_BYTES_MAX {
+            let why = format!(
+                "the result is larger than {} MiB; set a lower limit, or narrow the query",
+                RESULT_BYTES_MAX >> 20
+            );
+            return Err(Failure::Unready(409, why));
+        }
+        Ok(())
+    }
+
+    fn finish(mut self) -> Answer {
+        self.prune()?;
+        // Without an order, the matches before the page were never kept.
+        let skipped = if self.order_by.is_some() { self.offset } else { 0 };
+        let page: Vec<Vec<u8>> =
+            self.kept.into_iter().skip(skipped).map(|(_, json)| json).collect();
+        let mut answer = format!("{{\"count\":{},\"results\":[", self.count).into_bytes();
+        answer.extend(page.join(&b','));
+        answer.extend_from_slice(b"]}");
+        Ok(answer)
+    }
+}
+
+impl Context<'_> {
+    /// Answers `resource_search`.
+    pub(super) fn resource_search(&self, arguments: &Arguments) -> Answer {
+        let mut search = ResourceSearch::read(arguments)?;
+        let began = Instant::now();
+        let mut selection = Selection {
+            condition: packages(),
+            order: Vec::new(),
+            offset: 0,
+            limit: LIMIT_MAX,
+            counted: Vec::new(),
+        };
+        loop {
+            let visited = self.index.visit_entries(&selection, |entry| {
+                if began.elapsed() > DURATION_MAX {
+                    return Err(too_much_work());
+                }
+                self.package(&entry).resources.iter().try_for_each(|one| search.offer(one))
+            })?;
+            if visited.total > PACKAGES_MAX {
+                return Err(too_much_work());
+            }
+            selection.offset += LIMIT_MAX;
+            if selection.offset as u64 >= visited.total {
+                return search.finish();
+            }
+        }
+    }
+}
+
+fn too_much_work() -> Failure {
+    let why = format!(
+        "resource_search reads at most {PACKAGES_MAX} packages in {} seconds, and this node has \
+         more; use package_search, for example with fq=res_format:CSV",
+        DURATION_MAX.as_secs()
+    );
+    Failure::Unready(409, why)
+}

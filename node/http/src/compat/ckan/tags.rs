@@ -1,0 +1,96 @@
+//! CKAN's tag actions. Tags are the keywords of packages, and none belongs to a vocabulary.
+
+use dela_search::{Condition, Term};
+use serde_json::json;
+
+use super::actions::{Answer, Context, written};
+use super::arguments::Arguments;
+use super::failure::Failure;
+use super::fields::packages;
+use super::package::Tag;
+
+/// The most search terms. Each is compared with every tag, and clients send one or two.
+const TERMS_MAX: usize = 16;
+
+impl Context<'_> {
+    /// Returns the number of tags that contain all terms, and the requested page of them by name.
+    fn tags(
+        &self,
+        arguments: &Arguments,
+        terms: &[String],
+        default_limit: usize,
+    ) -> Result<(usize, Vec<String>), Failure> {
+        let limit = arguments.natural("limit")?.unwrap_or(default_limit);
+        let offset = arguments.natural("offset")?.unwrap_or(0);
+        if arguments.value("vocabulary_id").is_some() {
+            return Ok((0, Vec::new()));
+        }
+        let tags = self.index.values(packages(), Term::Tag)?;
+        let mut tags: Vec<String> = tags.into_iter().map(|(tag, _)| tag).collect();
+        tags.retain(|tag| {
+            let tag = tag.to_lowercase();
+            terms.iter().all(|term| tag.contains(term.as_str()))
+        });
+        tags.sort_unstable();
+        Ok((tags.len(), tags.into_iter().skip(offset).take(limit).collect()))
+    }
+
+    /// Answers `tag_list`.
+    pub(super) fn tag_list(&self, arguments: &Arguments) -> Answer {
+        reject_vocabulary(arguments)?;
+        let (_, page) = self.tags(arguments, &terms(arguments)?, usize::MAX)?;
+        if arguments.flag("all_fields", false)? {
+            return written(&page.into_iter().map(Tag::new).collect::<Vec<_>>());
+        }
+        written(&page)
+    }
+
+    /// Answers `tag_autocomplete`.
+    pub(super) fn tag_autocomplete(&self, arguments: &Arguments) -> Answer {
+        let terms = terms(arguments)?;
+        if terms.is_empty() {
+            return Err(Failure::missing("query"));
+        }
+        written(&self.tags(arguments, &terms, 10)?.1)
+    }
+
+    /// Answers `tag_search`. As in CKAN, a search without terms finds nothing.
+    pub(super) fn tag_search(&self, arguments: &Arguments) -> Answer {
+        let mut terms = terms(arguments)?;
+        terms.retain(|term| !term.is_empty());
+        let (count, page) = if terms.is_empty() {
+            (0, Vec::new())
+        } else {
+            self.tags(arguments, &terms, usize::MAX)?
+        };
+        let results: Vec<Tag> = page.into_iter().map(Tag::new).collect();
+        written(&json!({ "count": count, "results": results }))
+    }
+
+    /// Answers `tag_show`.
+    pub(super) fn tag_show(&self, arguments: &Arguments) -> Answer {
+        reject_vocabulary(arguments)?;
+        let name = arguments.needed("id")?;
+        let its = Condition::Is(Term::Tag, name.clone());
+        if self.count(its.clone())? == 0 {
+            return Err(Failure::NotFound("Tag was not found.".to_owned()));
+        }
+        self.with_packages(arguments, written(&Tag::new(name))?, its)
+    }
+}
+
+/// Returns the search terms in lower case.
+fn terms(arguments: &Arguments) -> Result<Vec<String>, Failure> {
+    let given = [arguments.texts("query")?, arguments.texts("q")?].concat();
+    if given.len() > TERMS_MAX {
+        return Err(Failure::Validation("query", format!("More than {TERMS_MAX} terms")));
+    }
+    Ok(given.iter().map(|term| term.trim().to_lowercase()).collect())
+}
+
+fn reject_vocabulary(arguments: &Arguments) -> Result<(), Failure> {
+    match arguments.value("vocabulary_id") {
+        Some(_) => Err(Failure::NotFound("Vocabulary was not found.".to_owned())),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,34 @@
+//! Lines of CSV and TSV, for the CKAN and RowStore APIs.
+//!
+//! Invariant: every line can be read back as the same cells, including a single empty one.
+
+use std::borrow::Cow;
+use std::io::{self, Write};
+
+/// Returns a cell in quotation marks if RFC 4180 requires them.
+pub(super) fn quoted(text: &str, delimiter: char) -> Cow<'_, str> {
+    if text.contains(['"', '\n', '\r', delimiter]) {
+        format!("\"{}\"", text.replace('"', "\"\"")).into()
+    } else {
+        text.into()
+    }
+}
+
+/// Writes one line, passing each cell through `quote`.
+pub(super) fn write_line(
+    cells: impl Iterator<Item = impl AsRef<str>>,
+    delimiter: char,
+    quote: fn(&str, char) -> Cow<'_, str>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let mut is_blank = true;
+    for (index, cell) in cells.enumerate() {
+        if index > 0 {
+            write!(out, "{delimiter}")?;
+        }
+        is_blank &= index == 0 && cell.as_ref().is_empty();
+        out.write_all(quote(cell.as_ref(), delimiter).as_bytes())?;
+    }
+    // Readers skip blank lines.
+    out.write_all(if is_blank { "\"\"\r\n" } else { "\r\n" }.as_bytes())
+}
