@@ -22,9 +22,11 @@ use crate::{check, compose, export, prose, vocabulary};
 /// its corpus; but for [`export()`], which the node's fuzzer of that name calls.
 pub const TARGETS: &[Target] = &[
     ("ckan", ckan),
+    ("csw", csw),
     ("data_json", data_json),
     ("dataset", dataset),
     ("feed", feed),
+    ("iso", iso),
     ("json_ld", json_ld),
     ("n_quads", n_quads),
     ("n_triples", n_triples),
@@ -115,6 +117,34 @@ pub fn data_json(data: &[u8]) {
 /// What CKAN answers.
 pub fn ckan(data: &[u8]) {
     other_form(data, Form::Ckan);
+}
+
+/// A record in ISO 19139 or ISO 19115-3.
+pub fn iso(data: &[u8]) {
+    other_form(data, Format::RdfXml.into());
+}
+
+/// A CSW response: read as a file, and harvested from a server that gives it for every request.
+pub fn csw(data: &[u8]) {
+    use crate::fetch::{self, Answer, Fetch, FetchError, Request};
+
+    struct Server<'a>(&'a [u8]);
+    impl Fetch for Server<'_> {
+        fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+            Ok(Answer::Found(fetch::Document {
+                address: request.address.to_owned(),
+                media_type: None,
+                validators: fetch::Validators::default(),
+                body: self.0.to_vec(),
+            }))
+        }
+    }
+    iso(data);
+    let (options, agency) = (import::HarvestOptions::default(), AgencyId::from_bytes([1; 32]));
+    let read = import::harvest(&Server(data), "https://geo.example/csw", &options, None, &agency);
+    if let Ok(import::Harvested::Read(harvest)) = read {
+        entries(&harvest.imported, data);
+    }
 }
 
 /// A DCAT-AP Feed.

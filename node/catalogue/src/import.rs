@@ -31,7 +31,9 @@ mod url;
 
 pub use form::Form;
 pub(crate) use harvest::harvest_annotated;
-pub use harvest::{Harvest, HarvestError, HarvestOptions, Harvested, harvest};
+pub use harvest::{
+    Harvest, HarvestError, HarvestOptions, Harvested, harvest, is_unfiltered_geodata, with_owner,
+};
 
 /// How to read a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

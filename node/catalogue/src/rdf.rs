@@ -25,6 +25,7 @@ mod write;
 pub(crate) use builder::{Builder, MEDIA_TYPES, NamedGraphs, language_tag};
 pub use graph::Graph;
 pub(crate) use graph::{Annotations, TermId};
+pub(crate) use guard::geodata::refuse as refuse_geodata;
 pub(crate) use guard::{Checked, is_web_page, json_text};
 pub use iri::FALLBACK_BASE;
 pub(crate) use iri::shown;

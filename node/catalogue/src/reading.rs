@@ -22,6 +22,9 @@ use crate::rdf::Annotations;
 /// The most findings that are listed of one file; its counts are of all.
 const LISTED_MAX: usize = 1_000;
 
+/// The rule of the warning that the source did not deliver all its entries.
+pub(crate) const RULE_INCOMPLETE: &str = "source-incomplete";
+
 /// What is to be read, and what is wanted of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Task {
@@ -83,6 +86,12 @@ pub struct Account {
 }
 
 impl Account {
+    /// Returns whether the source failed to deliver some of its entries. The others can be
+    /// published, but nothing may be withdrawn because it is missing.
+    pub fn is_incomplete(&self) -> bool {
+        self.report.warnings.iter().any(|warning| warning.rule == RULE_INCOMPLETE)
+    }
+
     /// Returns what the check finds; nothing where none was asked for.
     pub fn findings(&self) -> &[Finding] {
         self.check.as_ref().map_or(&[], |report| &report.findings)

@@ -1,11 +1,13 @@
 //! Harvests a whole catalogue from a URL.
 //!
-//! The URL leads to a single document or to the first of many: Hydra pages, a CKAN site or a change
-//! feed. The kind is detected from the response, unless the operator has specified it.
+//! The URL leads to a single document or to the first of many: Hydra pages, a CKAN site, a CSW
+//! endpoint or a change feed. The kind is detected from the URL or the response, unless the operator
+//! has specified it.
 //!
 //! Invariants:
 //! - A catalogue is read completely or not at all. A missing page, a count mismatch or a loop of
-//!   links is an error, because importing half a catalogue would withdraw the other half.
+//!   links is an error, because importing half a catalogue would withdraw the other half. The one
+//!   exception is a CSW catalogue with a few broken records, which is marked as incomplete.
 //! - The number of requests and the memory used are limited, whatever the server returns.
 
 use crate::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
@@ -18,6 +20,7 @@ use super::reader::{self, Page};
 use super::{ImportOptions, Imported, divide};
 
 mod ckan;
+mod csw;
 mod error;
 mod feed;
 mod link_header;
@@ -25,6 +28,7 @@ mod merge;
 mod pages;
 mod unlinked;
 
+pub use csw::{is_unfiltered_geodata, with_owner};
 pub use error::HarvestError;
 
 /// What is asked for: any form that is read, the richest first.
@@ -86,7 +90,10 @@ pub fn harvest(
     agency: &AgencyId,
 ) -> Result<Harvested, HarvestError> {
     let read = harvest_annotated(fetch, address, options, known, agency)?;
-    Ok(read.map_or(Harvested::NotModified, |(harvest, _)| Harvested::Read(Box::new(harvest))))
+    let Some((harvest, annotations)) = read else { return Ok(Harvested::NotModified) };
+    // The result has no place for the warning, so a part would be taken for the whole.
+    csw::refuse_incomplete(address, &annotations)?;
+    Ok(Harvested::Read(Box::new(harvest)))
 }
 
 /// Does the same as [`harvest`]. Returns `None` if the source has not changed.
@@ -128,6 +135,9 @@ fn whole(
 ) -> Result<Option<Whole>, HarvestError> {
     let many = |page| Whole { page, validators: Validators::default(), body: Vec::new() };
     let is_auto = options.kind == SourceKind::Auto;
+    if let Some(page) = csw::by_address(session, address, options.kind)? {
+        return Ok(Some(many(page)));
+    }
     if options.kind == SourceKind::Ckan || (is_auto && ckan::is_api(address)) {
         let page = ckan::harvest(session, address, address)?;
         return page.map(|page| Some(many(page))).ok_or_else(|| HarvestError::Answer {
@@ -145,8 +155,16 @@ fn whole(
         return Ok(Some(many(page)));
     }
     let accept = if options.kind == SourceKind::DcatApFeed { feed::ACCEPT } else { ACCEPT };
-    let Some(mut response) = session.get(address, accept, known)? else { return Ok(None) };
+    let mut response = match session.get(address, accept, known) {
+        Ok(Some(response)) => response,
+        Ok(None) => return Ok(None),
+        Err(error) if is_auto => return Ok(Some(many(csw::after_error(session, address, error)?))),
+        Err(error) => return Err(error),
+    };
     let document = &mut response.document;
+    if is_auto && let Some(page) = csw::by_response(session, address, document)? {
+        return Ok(Some(many(page)));
+    }
     if is_auto
         && (rdf::is_web_page(&document.body) || ckan::is_api(&document.address))
         && let Some(page) = ckan::harvest(session, address, &document.address)?

@@ -14,10 +14,12 @@ use crate::rdf::decode::{Decoded, decode};
 use crate::rdf::{self, FALLBACK_BASE, Format, Graph, NamedGraphs, Noticed, ParseError, Remark};
 
 pub(super) mod ckan;
+pub(super) mod csw;
 mod dcat_us;
 pub(super) mod feed;
 mod fields;
 mod hydra;
+pub(super) mod iso;
 pub(super) mod json;
 pub(super) mod paging;
 
@@ -56,6 +58,9 @@ pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, Import
 fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
     let bytes = text.as_bytes();
     let base = options.base.as_deref();
+    if let Some(page) = csw::page(bytes, base, &[])? {
+        return Ok(page);
+    }
     let looks = Format::sniff(bytes);
     let format = match options.format {
         Some(Form::DcatUs) => return Ok(dcat_us::read(bytes, base)?),

@@ -309,6 +309,13 @@ impl Builder {
         self.id(Object::plain(text.into()))
     }
 
+    /// Returns the term of a text, with a language if the tag is well formed.
+    pub(crate) fn in_language(&mut self, text: &str, language: Option<&str>) -> TermId {
+        let kind =
+            language.and_then(language_tag).map_or(LiteralKind::Plain, LiteralKind::Language);
+        self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
+    }
+
     /// Returns the term of a text with a datatype.
     pub(crate) fn typed(&mut self, text: impl Into<String>, datatype: &str) -> TermId {
         let kind = LiteralKind::Typed(datatype.to_owned());

@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use super::{FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Noticed, ParseError, Remark, decode};
 
 mod escapes;
-mod geodata;
+pub(super) mod geodata;
 mod json_ld;
 mod xml;
 

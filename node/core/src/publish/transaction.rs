@@ -14,7 +14,7 @@ use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::own_files::{FileIntent, restricts};
-use super::plan::{Held, Part, Plan};
+use super::plan::{Held, Part, Plan, Withdraw};
 use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
 use crate::control::command::{Command, Published};
 
@@ -62,10 +62,13 @@ impl PublishGuard {
         &self,
         held: Arc<Held>,
         reading: Arc<Reading>,
-        part: Part,
+        mut part: Part,
         dry_run: bool,
     ) -> Result<PlannedPublication, PublishError> {
         let publisher = self.publisher.clone();
+        if reading.account.is_incomplete() {
+            part.withdraw = Withdraw::These(BTreeSet::new());
+        }
         blocking(move || {
             let plan = Plan::new(&held, &reading.statements, &part, &publisher)?;
             let shrinks = plan.refuse_shrink();

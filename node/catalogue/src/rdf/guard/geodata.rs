@@ -1,95 +1,107 @@
-//! Recognises geospatial metadata that is not DCAT, in order to give a useful error.
-//!
-//! ISO 19139, ISO 19115-3 and CSW responses are XML but not RDF. Most geospatial catalogues run
-//! `GeoNetwork`, which serves the same metadata as DCAT at another URL, so the hint gives that URL.
+//! Recognises documents of geodata systems that are not RDF, in order to give a useful error.
 
 use quick_xml::Reader;
 use quick_xml::events::Event;
 
 use super::{ParseError, line_at};
 
-/// The elements that such files begin with, and what they are.
-const ROOTS: [(&[u8], &str); 7] = [
-    (b"MD_Metadata", "geospatial metadata (ISO 19115)"),
-    (b"MI_Metadata", "geospatial metadata (ISO 19115)"),
-    (b"GetRecordsResponse", "a response from a geospatial catalogue service (CSW)"),
-    (b"GetRecordByIdResponse", "a response from a geospatial catalogue service (CSW)"),
-    (b"Capabilities", "the capabilities document of a map service"),
-    (b"WMS_Capabilities", "the capabilities document of a map service"),
-    (b"WFS_Capabilities", "the capabilities document of a map service"),
-];
+const HINT_RECORDS: &str = "import it as a catalogue, without setting a format";
 
-/// What stands in every address of `GeoNetwork`, after its own.
-const SERVICES: &str = "/srv/";
+const HINT_MAP_SERVICE: &str = "use the URL of the metadata catalogue (CSW) that describes the \
+    service, or publish a dataset with the service's URL as a link";
 
-/// Refuses them, and says what to give instead.
-pub(super) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
+/// Returns an error that names the document, if it is one of these.
+pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
+    let text = text.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(text);
-    let (at, what) = loop {
+    let (at, root) = loop {
         let at = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
         match reader.read_event() {
-            Ok(Event::Start(root) | Event::Empty(root)) => {
-                let name = root.local_name();
-                match ROOTS.iter().find(|(known, _)| *known == name.as_ref()) {
-                    Some((_, what)) => break (at, what),
-                    None => return Ok(()),
-                }
-            }
+            Ok(Event::Start(root) | Event::Empty(root)) => break (at, root),
             Ok(Event::Eof) | Err(_) => return Ok(()),
             Ok(_) => {}
         }
     };
-    let hint = match base.and_then(server).or_else(|| server(text)) {
-        Some(server) => format!(
-            "GeoNetwork also serves this metadata as DCAT: use {server}/srv/eng/rdf.search or, \
-             from version 4, {server}/api/collections/main/items?f=dcat (import the URL, because \
-             a saved response has only the first page)"
+    let tag = String::from_utf8_lossy(&root);
+    let (what, hint) = match root.local_name().as_ref() {
+        // In Turtle, such a name in angle brackets is a relative IRI.
+        _ if !text.contains("</") && !tag.contains('=') => return Ok(()),
+        b"MD_Metadata" | b"MI_Metadata" | b"GetRecordsResponse" | b"GetRecordByIdResponse" => {
+            ("geodata metadata (ISO 19115 or CSW), not RDF".to_owned(), HINT_RECORDS)
+        }
+        b"Capabilities" if tag.contains("/cat/csw") => (
+            "the capabilities document of a geodata catalogue (CSW), which has no records"
+                .to_owned(),
+            if base.is_some() {
+                "use the URL of the CSW endpoint, with the kind of source set to auto"
+            } else {
+                "import the URL of the CSW endpoint instead, or add it with `dela sources add`"
+            },
         ),
-        None => "ask the operator for the URL of a DCAT-AP or GeoDCAT-AP export; GeoNetwork \
-            serves one at /srv/eng/rdf.search or, from version 4, at \
-            /api/collections/main/items?f=dcat (import the URL, because a saved response has only \
-            the first page)"
-            .to_owned(),
+        b"WMS_Capabilities" | b"WMT_MS_Capabilities" => (capabilities("WMS"), HINT_MAP_SERVICE),
+        b"WFS_Capabilities" => (capabilities("WFS"), HINT_MAP_SERVICE),
+        b"Capabilities" | b"WCS_Capabilities" => (capabilities("WMTS or WCS"), HINT_MAP_SERVICE),
+        b"ExceptionReport" | b"ServiceExceptionReport" => (
+            format!("an exception from a geodata service: {}", exception(&mut reader)),
+            "check the URL and its parameters, or report the message to the service's operator",
+        ),
+        b"metadata" if ["<Esri", "<dataIdInfo", "<idinfo"].iter().any(|it| text.contains(it)) => (
+            "metadata in the format of Esri ArcGIS or FGDC, not ISO 19139".to_owned(),
+            "export the metadata from ArcGIS as ISO 19139 or ISO 19115-3, and import that file",
+        ),
+        b"Record" if tag.contains("/cat/csw") => (
+            "a CSW record in Dublin Core, not ISO 19139".to_owned(),
+            "request the record with outputSchema=http://www.isotc211.org/2005/gmd",
+        ),
+        _ => return Ok(()),
     };
-    let line = line_at(text.as_bytes(), at);
-    Err(ParseError::new(Some(line), format!("this is {what}, not DCAT"), hint))
+    Err(ParseError::new(Some(line_at(text.as_bytes(), at)), format!("this is {what}"), hint))
 }
 
-/// Finds the first address of a `GeoNetwork` in a text, up to where its services
-/// begin.
-fn server(text: &str) -> Option<&str> {
-    /// Longer than any address of a server.
-    const ADDRESS_BYTES_MAX: usize = 256;
-    text.match_indices(SERVICES).find_map(|(end, _)| {
-        let before = text.get(end.saturating_sub(ADDRESS_BYTES_MAX)..end)?;
-        let start = before.rfind("http")?;
-        let address = before.get(start..)?;
-        let host = address.strip_prefix("https://").or_else(|| address.strip_prefix("http://"))?;
-        let is_part = |one: char| one.is_ascii_alphanumeric() || "-._~:/".contains(one);
-        (!host.is_empty() && host.chars().all(is_part)).then_some(address)
-    })
+fn capabilities(service: &str) -> String {
+    format!("the capabilities document of a map service ({service}), not a catalogue")
+}
+
+/// Returns the first message of an exception report, or else its code.
+fn exception(reader: &mut Reader<&[u8]>) -> String {
+    let mut code = None;
+    loop {
+        let message = match reader.read_event() {
+            Ok(Event::Text(text)) => text.unescape().unwrap_or_default().into_owned(),
+            Ok(Event::CData(text)) => String::from_utf8_lossy(&text).into_owned(),
+            Ok(Event::Start(tag) | Event::Empty(tag)) => {
+                let stated = tag.try_get_attribute("exceptionCode").ok().flatten();
+                code = code.or(stated.map(|it| String::from_utf8_lossy(&it.value).into_owned()));
+                continue;
+            }
+            Ok(Event::Eof) | Err(_) => return code.unwrap_or_else(|| "no message".to_owned()),
+            Ok(_) => continue,
+        };
+        if !message.trim().is_empty() {
+            return message.split_whitespace().collect::<Vec<_>>().join(" ");
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const ANSWER: &str = "<?xml version=\"1.0\"?>\n<csw:GetRecordsResponse \
-        xmlns:csw=\"http://www.opengis.net/cat/csw/2.0.2\">";
-
-    fn hint(text: &str, base: Option<&str>) -> String {
-        let error = refuse(text, base).unwrap_err();
-        assert_eq!(error.line, Some(2));
-        error.hint
-    }
-
     #[test]
-    fn a_catalogue_of_maps_is_told_where_its_dcat_is() {
-        let linked = format!("{ANSWER}<a>see https://kartor.example/geo/srv/swe/main.home</a>");
-        let here = "https://kartor.example/geo/srv/eng/rdf.search";
-        assert!(hint(&linked, None).contains(here));
-        assert!(hint(ANSWER, Some("https://kartor.example/geo/srv/eng/csw?x=1")).contains(here));
-        assert!(hint(ANSWER, None).starts_with("ask the operator"));
-        assert!(refuse("<rdf:RDF><a>https://x.example/srv/</a></rdf:RDF>", None).is_ok());
+    fn other_documents_of_geodata_systems_are_named() {
+        let cases = [
+            ("<metadata xml:lang='sv'><Esri/></metadata>", "Esri ArcGIS"),
+            ("<WMT_MS_Capabilities version='1.1.1'/>", "(WMS)"),
+            ("<wfs:WFS_Capabilities version='2.0.0'/>", "(WFS)"),
+            ("<Capabilities xmlns='http://www.opengis.net/cat/csw/2.0.2'/>", "(CSW)"),
+            ("<ExceptionReport><Exception><T>No\n index</T></Exception>", "service: No index"),
+            ("<ExceptionReport><E exceptionCode='Busy'/></ExceptionReport>", "service: Busy"),
+        ];
+        for (text, name) in cases {
+            let error = refuse(text, None).unwrap_err();
+            assert!(error.message.contains(name), "{error}");
+        }
+        assert_eq!(refuse("<Capabilities> a <Dataset> .", None), Ok(()));
+        assert_eq!(refuse("<rdf:RDF><metadata/></rdf:RDF>", None), Ok(()));
     }
 }

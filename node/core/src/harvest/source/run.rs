@@ -229,7 +229,9 @@ impl Attempt<'_> {
         let id = &self.begun.entry.id;
         let held = Arc::new(turn.held().await?);
         let entries = self.entries(&reading);
-        let mut verdict = self.judge(&held, &entries);
+        let is_incomplete = reading.account.is_incomplete();
+        let mut verdict =
+            if is_incomplete { self.postpone(&entries) } else { self.judge(&held, &entries) };
         let part = Part {
             left: self.publisher.shares().before(id),
             withdraw: Withdraw::These(verdict.withdraw.clone()),
@@ -261,6 +263,9 @@ impl Attempt<'_> {
             verdict.memory.missing.insert(kept.id, due);
         }
         share.extend(verdict.memory.missing.keys());
+        if is_incomplete {
+            share.extend(&self.begun.entry.share);
+        }
         let (left, held_back) = (planned.left, planned.held_back);
         if !self.dry_run {
             self.write_ahead(&share).await?;
@@ -283,6 +288,16 @@ impl Attempt<'_> {
     fn entries(&self, reading: &Reading) -> BTreeMap<EntityId, RecordKind> {
         let entries = reading.statements.iter();
         entries.map(|entry| (entry.entity(&self.own), entry.kind)).collect()
+    }
+
+    /// Returns the verdict on an incomplete harvest, which is no evidence that an entry is gone.
+    fn postpone(&self, entries: &BTreeMap<EntityId, RecordKind>) -> Verdict {
+        let entry = &self.begun.entry;
+        tracing::warn!(source = entry.id, "a harvest lacks some records, so nothing is withdrawn");
+        let mut memory = entry.memory.clone();
+        memory.missing.retain(|entity, _| !entries.contains_key(entity));
+        let waiting = entry.waiting.clone().filter(|_| !memory.missing.is_empty());
+        Verdict { memory, waiting, ..Verdict::default() }
     }
 
     fn judge(&self, held: &Held, entries: &BTreeMap<EntityId, RecordKind>) -> Verdict {

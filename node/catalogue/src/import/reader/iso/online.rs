@@ -1,0 +1,102 @@
+//! Reads a record's online resources, and finds the format of each.
+
+use std::collections::BTreeSet;
+
+use super::record::{Record, Text};
+use super::xml::Element;
+use crate::import::url::Url;
+use crate::vocabulary;
+
+const HTML: &str = "text/html";
+
+/// The words in a protocol that name a service, and the format for each.
+const SERVICES: [(&str, &str); 7] = [
+    ("wms", "application/vnd.ogc.wms_xml"),
+    ("wmts", "application/vnd.ogc.wmts_xml"),
+    ("wfs", "application/vnd.ogc.wfs_xml"),
+    ("wcs", "application/vnd.ogc.wcs_xml"),
+    ("atom", "application/atom+xml"),
+    ("features", "OGC API"),
+    ("esri", "ArcGIS"),
+];
+
+/// A link to the data, to a service or to information about them.
+pub(super) struct Link {
+    pub(super) url: String,
+    pub(super) title: Vec<Text>,
+    pub(super) description: Vec<Text>,
+    pub(super) format: Option<String>,
+    /// Whether it leads directly to a data file.
+    pub(super) is_file: bool,
+    /// Whether it leads to a web page or a document about the data.
+    pub(super) is_information: bool,
+}
+
+/// Returns the record's links, each once, and the values that are not URLs.
+pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
+    let root = record.root;
+    let mut resources = root.all("distributionInfo/*/transferOptions/*/onLine/*");
+    if resources.iter().all(|resource| resource.value_at("linkage").is_none()) {
+        // Swedish records repeat their links here, so these count only if there are no others.
+        resources =
+            root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
+    }
+    let formats = root.all("distributionInfo/*/distributionFormat/*").into_iter();
+    let stated = formats
+        .filter_map(|it| it.value_at("name").or(it.value_at("formatSpecificationCitation/*/title")))
+        .find_map(media_type);
+    let (mut links, mut invalid, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for resource in resources {
+        let Some(linkage) = resource.value_at("linkage") else { continue };
+        let Some(url) = super::web_address(linkage) else {
+            invalid.push(linkage);
+            continue;
+        };
+        let link = link(record, resource, url, stated.as_deref());
+        if seen.insert((link.url.clone(), link.title.clone(), link.format.clone())) {
+            links.push(link);
+        }
+    }
+    (links, invalid)
+}
+
+fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&str>) -> Link {
+    let protocol = resource.value_at("protocol").unwrap_or_default().to_lowercase();
+    let has = |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|it| it == word);
+    let function = resource.value_at("function").unwrap_or_default();
+    let parts = Url::new(&url);
+    let asked = parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
+    let is_asked = |word: &str| asked.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
+    let service = SERVICES.iter().find(|(word, _)| has(word) || is_asked(word));
+    let is_download = has("nedladdning") || has("download") || function == "download";
+    let of_file = parts
+        .origin_and_segments()
+        .and_then(|(_, segments)| media_type(segments.last()?.rsplit_once('.')?.1));
+    let is_data = of_file.as_deref().is_some_and(|it| ![HTML, "application/pdf"].contains(&it));
+    // `WWW:LINK` is the default of many editors, so it does not overrule a data file's extension.
+    let is_page = ["link", "doi", "html"].into_iter().any(has)
+        || (protocol.is_empty() && function == "information");
+    let is_information = service.is_none()
+        && (has("information") || has("gui") || (is_page && !is_download && !is_data));
+    let is_file = service.is_none()
+        && !is_information
+        && of_file.as_deref().is_some_and(|format| format != HTML);
+    let format = match service {
+        Some((_, format)) => Some((*format).to_owned()),
+        None if is_information => of_file.or_else(|| Some(HTML.to_owned())),
+        None if is_file => of_file,
+        None if has("api") || has("stac") => Some("API".to_owned()),
+        None => stated.filter(|_| is_download).map(str::to_owned),
+    };
+    let title = record.texts_at(resource, "name");
+    let description = record.texts_at(resource, "description");
+    Link { url, title, description, format, is_file, is_information }
+}
+
+/// Returns the media type for the name or the extension of a file format.
+fn media_type(name: &str) -> Option<String> {
+    /// The longest media type (RFC 6838, 4.2). A record's format is repeated for each link.
+    const BYTES_MAX: usize = 255;
+    let iri = vocabulary::media_type(name).filter(|_| name.len() <= BYTES_MAX)?;
+    iri.split_once("/media-types/").map(|(_, media_type)| media_type.to_owned())
+}

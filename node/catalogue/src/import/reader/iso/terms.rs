@@ -1,0 +1,111 @@
+//! Reads the licence and the access rights from a record's constraints.
+//!
+//! Invariant: a licence is never inferred. It must be linked, or named with its version. "No
+//! conditions apply" is not a licence.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::record::{Record, Text};
+use super::xml::Element;
+use crate::vocabulary::{self, OTHER};
+
+const STATEMENTS: &str = "resourceConstraints/*/useLimitation|otherConstraints";
+
+/// The Swedish code lists of access restrictions, in lower case.
+const SWEDISH_LISTS: [&str; 2] = ["atkomstrestriktioner", "accessconstraints.xml"];
+
+/// The labels that Swedish editors put before a licence in parentheses, in lower case.
+const OPEN_DATA: [&str; 3] = ["öppen data (", "öppna data (", "open data ("];
+
+/// Returns the IRIs of all licences that the record states.
+pub(super) fn licences(record: &Record<'_>) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    let references = record.about.all("resourceConstraints/*/reference/*/title");
+    for statement in record.about.all(STATEMENTS).into_iter().chain(references) {
+        if let Some(licence) = statement.anchor().and_then(linked) {
+            found.insert(licence);
+            continue;
+        }
+        for (text, _) in record.texts(statement) {
+            found.extend(text.lines().filter_map(named));
+            let words = text.split(|c: char| c.is_whitespace() || "()<>\"".contains(c));
+            let links = words.filter(|word| word.contains("://"));
+            found.extend(links.filter_map(|link| known(link.trim_end_matches(['.', ',', ';']))));
+        }
+    }
+    let links =
+        record.about.values_at("resourceConstraints/*/reference/*/onlineResource/*/linkage");
+    found.extend(links.into_iter().filter_map(linked));
+    found
+}
+
+/// Returns the IRI of a well-known licence. A name without a version could be any of several.
+fn known(name: &str) -> Option<String> {
+    let is_exact = name.contains(|c: char| c.is_ascii_digit()) || name.contains("/licenses/");
+    let key = vocabulary::licence(name).key;
+    vocabulary::licence_iri(name).filter(|_| is_exact && ![OTHER, "none"].contains(&&*key))
+}
+
+/// Returns the licence that a link leads to: a well-known one, or the agency's own document.
+fn linked(target: &str) -> Option<String> {
+    known(target).or_else(|| {
+        let lower = target.to_lowercase();
+        let is_code = ["codelist", "kodlist", ".xml#"].iter().any(|sign| lower.contains(sign));
+        let is_licence = ["licens", "licenc", "lizenz"].iter().any(|sign| lower.contains(sign));
+        (is_licence && !is_code).then(|| super::web_address(target))?
+    })
+}
+
+/// Returns the licence of a line that consists of its name.
+fn named(line: &str) -> Option<String> {
+    let line = line.trim().to_lowercase();
+    let name = OPEN_DATA.iter().find_map(|label| line.strip_prefix(label)?.strip_suffix(')'));
+    known(Some(name.unwrap_or(&line)).filter(|name| !name.contains(['/', '#']))?)
+}
+
+/// Returns the wording of the constraints, as one text in each language.
+pub(super) fn wording(record: &Record<'_>) -> Vec<Text> {
+    let mut seen = BTreeSet::new();
+    let mut languages: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
+    for statement in record.about.all(STATEMENTS) {
+        for (text, language) in record.texts(statement) {
+            let text = match statement.anchor() {
+                Some(link) if !link.contains('#') && !link.contains("codelist") => {
+                    format!("{text} ({link})")
+                }
+                _ => text,
+            };
+            if seen.insert((text.clone(), language.clone())) {
+                languages.entry(language).or_default().push(text);
+            }
+        }
+    }
+    languages.into_iter().map(|(language, texts)| (texts.join("\n\n"), language)).collect()
+}
+
+/// Returns the EU's code for the access rights. INSPIRE's code list takes precedence over the
+/// Swedish one, and that over ISO's own. Within a list, the strictest value wins.
+pub(super) fn access_rights(record: &Record<'_>) -> Option<&'static str> {
+    let anchors = record.about.all(STATEMENTS).into_iter().filter_map(Element::anchor);
+    let anchors: Vec<String> = anchors.map(str::to_lowercase).collect();
+    let codes = |lists: &[&str]| -> Vec<&str> {
+        let listed = anchors.iter().filter(|link| lists.iter().any(|list| link.contains(list)));
+        listed.filter_map(|link| link.trim_end_matches('/').rsplit(['/', '#']).next()).collect()
+    };
+    let inspire = codes(&["limitationsonpublicaccess/"]);
+    let inspire = inspire.iter().map(|code| if *code == "nolimitations" { 0 } else { 2 }).max();
+    let swedish = codes(&SWEDISH_LISTS).into_iter().map(|code| match code {
+        "ingatillampligavillkor" | "ingenbegransning" | "ingabegransningar" => 0,
+        "annanbegransning" | "villkorokanda" => 1,
+        _ => 2,
+    });
+    let iso = record.about.values_at("resourceConstraints/*/accessConstraints|classification");
+    let iso = iso.into_iter().filter_map(|code| match code {
+        "unrestricted" => Some(0),
+        "restricted" => Some(1),
+        "confidential" | "secret" | "topSecret" | "private" | "in-confidence" => Some(2),
+        _ => None,
+    });
+    let level: usize = inspire.or(swedish.max()).or(iso.max())?;
+    ["PUBLIC", "RESTRICTED", "NON_PUBLIC"].get(level).copied()
+}
