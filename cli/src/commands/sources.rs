@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
+use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_protocol::api::{
     ImportFiles, NewSource, Outcome, Source, SourceChange, SourceFiles, SourceKind, SourceReport,
 };
@@ -56,6 +57,9 @@ struct AddArgs {
     /// The URL of a catalogue in any format that `dela import` accepts
     #[arg(value_name = "URL")]
     address: String,
+    /// Harvest only the records with this owner from a geodata catalogue (can be repeated)
+    #[arg(long, value_name = "NAME", value_parser = parse_owner)]
+    owner: Vec<String>,
     /// Set the type of source, if it cannot be detected from the response
     #[arg(long, value_parser = kinds())]
     kind: Option<SourceKind>,
@@ -189,6 +193,14 @@ fn kinds() -> impl TypedValueParser<Value = SourceKind> {
     })
 }
 
+/// Rejects an empty name, which would otherwise select every record.
+fn parse_owner(text: &str) -> Result<String, String> {
+    if text.trim().is_empty() {
+        return Err("expected the name of an organisation".to_owned());
+    }
+    Ok(text.to_owned())
+}
+
 /// Reads a time into minutes.
 fn parse_minutes(text: &str) -> Result<u32, String> {
     let wrong = || "expected a duration such as 30m, 6h or 7d".to_owned();
@@ -306,7 +318,7 @@ struct ListedFiles {
 impl AddArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let new = NewSource {
-            address: self.address.clone(),
+            address: self.owner.iter().fold(self.address.clone(), |url, it| with_owner(&url, it)),
             kind: self.kind,
             every_minutes: self.every,
             grace_hours: self.grace,
@@ -326,6 +338,15 @@ impl AddArgs {
             &format!("now, then every {}", show::minutes(source.every_minutes)),
         )?;
         output.field("grace period", &show::hours(source.grace_hours))?;
+        if is_unfiltered_geodata(&source.address) {
+            output
+                .warning("all records of this geodata catalogue are published, whoever owns them");
+            output.suggest(&format!(
+                "`dela sources run {} --dry-run` lists the owners if there are several; `dela \
+                 sources add URL --owner NAME` selects one",
+                source.id
+            ));
+        }
         if let Some(read) = first_reading(client, &source.id)? {
             return Ok(show::first_reading(&read, output)?);
         }

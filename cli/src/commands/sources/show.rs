@@ -10,6 +10,15 @@ use dela_protocol::api::{
 use crate::commands::import::show_files;
 use crate::output::{Column, Output, Table, clean, count, moment, number};
 
+/// The warnings that the report of a harvest shows. `dela check URL` lists all of them.
+const SHOWN_RULES: [&str; 5] = [
+    "personal-identity-number",
+    "ckan-not-public",
+    "source-incomplete",
+    "geodata-several-owners",
+    "geodata-unused-owner",
+];
+
 /// How many runs of a source are shown: what fits a screen; `--json` has all.
 const RUNS_SHOWN_MAX: usize = 10;
 
@@ -140,9 +149,7 @@ pub(super) fn run(report: &SourceReport, dry_run: bool, output: &mut Output) -> 
         output.field("waiting", &self::waiting(waiting))?;
     }
     let warnings = report.report.iter().flat_map(|report| &report.warnings);
-    for found in
-        warnings.filter(|it| ["personal-identity-number", "ckan-not-public"].contains(&&*it.rule))
-    {
+    for found in warnings.filter(|it| SHOWN_RULES.contains(&&*it.rule)) {
         output.warning(&clean(&format!("{}: {}", found.subject, found.message)));
     }
     warn(&report.source, output);

@@ -112,6 +112,7 @@ impl App {
 #[derive(Debug, Clone, Default)]
 struct Typed {
     address: String,
+    owner: String,
     every: String,
     grace: String,
 }

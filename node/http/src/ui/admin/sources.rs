@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::response::Response;
 use dela_catalogue::compose::address_meant;
+use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_core::harvest::source::SourceFault;
 use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceFiles};
@@ -78,6 +79,12 @@ fn page(sheet: &FormPage<'_>, shown: &SourcesView) -> Markup {
                         aria-describedby="address-hint"
                         aria-invalid=[(fault == "address").then_some("true")];
                 }
+                div.field {
+                    label for="owner" { (text(say::SOURCE_OWNER)) }
+                    p.hint #owner-hint { (text(say::SOURCE_OWNER_HINT)) }
+                    input #owner name="owner" value=(typed.owner) autocomplete="off"
+                        aria-describedby="owner-hint";
+                }
                 (times(sheet, "new", or(&typed.every, "360"), or(&typed.grace, "72")))
                 p { button.button type="submit" { (text(say::ADD)) } }
             }
@@ -118,6 +125,7 @@ fn one(sheet: &FormPage<'_>, source: &Extended<Source, SourceFiles>) -> Markup {
         section.source id=(format!("s-{}", source.id)) {
             h2 { (source.address) }
             p { (shown::state(language, source)) }
+            @if is_unfiltered_geodata(&source.address) { p.hint { (text(say::SOURCE_ALL_OWNERS)) } }
             dl.counts {
                 div { dt { (text(say::RECORDS)) } dd { (language.number(source.records)) } }
                 div {
@@ -213,13 +221,18 @@ fn number(fields: &Fields, name: &str) -> Option<u32> {
 pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let new = NewSource {
-        address: address_meant(fields.one("address")),
+        address: with_owner(&address_meant(fields.one("address")), fields.one("owner")),
         every_minutes: number(&fields, "every"),
         grace_hours: number(&fields, "grace"),
         ..NewSource::default()
     };
     let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();
-    let typed = Typed { address: typed("address"), every: typed("every"), grace: typed("grace") };
+    let typed = Typed {
+        address: typed("address"),
+        owner: typed("owner"),
+        every: typed("every"),
+        grace: typed("grace"),
+    };
     // Shown again only if something is wrong.
     app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
     if new.every_minutes.is_none() || new.grace_hours.is_none() {

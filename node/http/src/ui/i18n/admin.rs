@@ -289,6 +289,18 @@ pub(crate) const SOURCES_LEAD: Words = words(
 );
 pub(crate) const NO_SOURCES: Words =
     words("Det finns inga källor än.", "There are no sources yet.");
+pub(crate) const SOURCE_OWNER: Words =
+    words("Ägare i en geodatakatalog (valfritt)", "Owner in a geodata catalogue (optional)");
+pub(crate) const SOURCE_OWNER_HINT: Words = words(
+    "Bara poster med den här organisationen som ägare hämtas. Skriv namnet som i katalogen.",
+    "Only records that this organisation owns are harvested. Write the name as the catalogue does.",
+);
+pub(crate) const SOURCE_ALL_OWNERS: Words = words(
+    "Alla poster i geodatakatalogen publiceras, oavsett ägare. Om den också har andras poster: ta \
+     bort källan och lägg till den igen med en ägare.",
+    "All records of this geodata catalogue are published, whoever owns them. If it also has other \
+     agencies' records, remove the source and add it again with an owner.",
+);
 pub(crate) const ADD_SOURCE: Words = words("Lägg till en källa", "Add a source");
 pub(crate) const ADD: Words = words("Lägg till", "Add");
 pub(crate) const EVERY: Words =
