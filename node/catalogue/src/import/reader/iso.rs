@@ -69,7 +69,8 @@ fn normalised(identifier: &str) -> String {
 
 /// Returns a link as a valid IRI, if it leads to a web or FTP server.
 fn web_address(text: &str) -> Option<String> {
-    Some(rdf::iri::escape(&vocabulary::web_address(text)?)).filter(|iri| fields::is_iri(iri))
+    let escaped = rdf::iri::escape(text);
+    Some(vocabulary::web_address(&escaped)?.into_owned()).filter(|iri| fields::is_iri(iri))
 }
 
 /// The catalogue that the records of a file or a harvest make up.
