@@ -116,11 +116,6 @@ impl Collection {
         let identifier = record::identifier(root);
         let label = identifier.or_else(|| root.value_at("identificationInfo/*/citation/*/title"));
         let label = label.unwrap_or(&root.name);
-        if label.len() > IDENTIFIER_BYTES_MAX {
-            let message =
-                format!("an identifier has more than {IDENTIFIER_BYTES_MAX} bytes: {label}");
-            return Err(ParseError::new(None, message, "use a UUID as the fileIdentifier"));
-        }
         let Some(record) = Record::new(root) else {
             self.warn(Notice::new(&warnings::SKIPPED, label));
             return Ok(());
@@ -136,6 +131,11 @@ impl Collection {
             self.warn(Notice::new(&warnings::SKIPPED, label).with(record.scope()));
             return Ok(());
         };
+        if label.len() > IDENTIFIER_BYTES_MAX {
+            let message =
+                format!("an identifier has more than {IDENTIFIER_BYTES_MAX} bytes: {label}");
+            return Err(ParseError::new(None, message, "use a UUID as the fileIdentifier"));
+        }
         // An identifier that is not globally unique leaves a blank node, which is later named
         // after the agency and the identifier.
         let key = key(root);

@@ -264,7 +264,10 @@ impl Describer<'_> {
             if is_excluded || sides.iter().all(|side| side.is_empty()) {
                 continue;
             }
-            if let Some(polygon) = polygon(sides) {
+            if let Some((polygon, is_swapped)) = polygon(sides) {
+                if is_swapped {
+                    self.warn(&warnings::SWAPPED_SIDES, &sides.join(" "));
+                }
                 polygons.insert(polygon);
             } else {
                 self.warn(&warnings::INVALID_VALUE, &sides.join(" "));
@@ -412,23 +415,23 @@ impl Describer<'_> {
     }
 }
 
-/// Returns the WKT of a box given as west, south, east and north, if these are degrees. A box that
-/// crosses the antimeridian is split there.
-fn polygon(sides: [&str; 4]) -> Option<String> {
+/// Returns the WKT of a box given as west, south, east and north, if these are degrees, and
+/// whether opposite sides had to be swapped. A box that crosses the antimeridian is split there.
+fn polygon(sides: [&str; 4]) -> Option<(String, bool)> {
     let [west, south, east, north] = sides.map(|side| side.replace(',', ".").parse::<f64>().ok());
     let within = |side: Option<f64>, limit: f64| side.filter(|degrees| degrees.abs() <= limit);
     let (west, east) = (within(west, 180.0)?, within(east, 180.0)?);
     let (south, north) = (within(south, 90.0)?, within(north, 90.0)?);
+    let is_upside_down = south > north;
+    let (south, north) = (south.min(north), south.max(north));
     let ring = |west: f64, east: f64| {
         format!("(({west} {north},{east} {north},{east} {south},{west} {south},{west} {north}))")
     };
-    if south > north {
-        None
-    } else if west <= east {
-        Some(format!("POLYGON{}", ring(west, east)))
-    } else {
-        // Sides in the same hemisphere were most likely swapped.
-        (west > 0.0 && east < 0.0)
-            .then(|| format!("MULTIPOLYGON({},{})", ring(west, 180.0), ring(-180.0, east)))
+    // With a larger gap, the box across the antimeridian is the smaller of the two readings.
+    if west - east > 180.0 {
+        let halves = format!("MULTIPOLYGON({},{})", ring(west, 180.0), ring(-180.0, east));
+        return Some((halves, is_upside_down));
     }
+    let whole = format!("POLYGON{}", ring(west.min(east), west.max(east)));
+    Some((whole, is_upside_down || west > east))
 }

@@ -133,6 +133,15 @@ fn a_licence_is_stated_and_never_inferred() {
 }
 
 #[test]
+fn swapped_sides_are_told_apart_from_the_antimeridian() {
+    let swapped = DATASET.replace(">11.5<", ">13<");
+    assert_eq!(resource(&swapped).geometry, ["POLYGON((12 58,13 58,13 57,12 57,12 58))"]);
+    assert!(read(&swapped).unwrap().1.contains(&"geodata-swapped-sides"));
+    let pacific = DATASET.replace(">11.5<", ">170<").replace(">12<", ">-170<");
+    assert!(resource(&pacific).geometry[0].starts_with("MULTIPOLYGON(((170 58,180 58,"));
+}
+
+#[test]
 fn invalid_values_are_reported_and_left_out() {
     for (valid, invalid) in [
         (">57<", ">6400000<"),

@@ -95,6 +95,19 @@ pub(super) const INVALID_VALUE: NoticeKind = NoticeKind {
     remedy: words("rätta värdet i posten", "correct the value in the record"),
 };
 
+pub(super) const SWAPPED_SIDES: NoticeKind = NoticeKind {
+    rule: "geodata-swapped-sides",
+    message: words(
+        "utbredningens motsatta sidor ser förväxlade ut och har bytt plats",
+        "opposite sides of the bounding box appear to be mixed up, and were swapped",
+    ),
+    why: words(
+        "väst ligger öster om öst, eller syd norr om nord",
+        "its west side is east of its east side, or its south side is north of its north side",
+    ),
+    remedy: words("rätta utbredningen i posten", "correct the bounding box in the record"),
+};
+
 pub(super) const NOT_CARRIED: NoticeKind = NoticeKind {
     rule: "geodata-not-imported",
     message: words("dessa ISO-element läses inte in", "these ISO elements are not imported"),
