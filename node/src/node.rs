@@ -259,9 +259,7 @@ impl Node {
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
         let app = app.with_inbound_peers(caller).with_scheduler(keeper).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies);
-        let letters = Inbox::open(config.data.join(data_folder::INBOX));
-        let letters = letters.map_err(system("opening the inbox"))?;
-        tokio::spawn(letters.clone().tidy(stop.clone()));
+        let letters = open_inbox(&config, &stop)?;
         let app = app.with_inbox(letters).with_links(links).with_usage_counter(counting.clone());
         let app = app.with_site(config.site()?).with_data_folder(DataFolder::new(&config.data));
         tell(&config, &outbound, &app, &stop)?;
@@ -532,6 +530,14 @@ impl ReadSide {
         });
         Ok(Self { index, indexer, history, links })
     }
+}
+
+/// Opens the submissions from the public, and starts their periodic cleanup.
+fn open_inbox(config: &Config, stop: &CancellationToken) -> Result<Inbox, StartError> {
+    let inbox = Inbox::open(config.data.join(data_folder::INBOX));
+    let inbox = inbox.map_err(system("opening the inbox"))?;
+    tokio::spawn(inbox.clone().tidy(stop.clone()));
+    Ok(inbox)
 }
 
 /// Opens the withdrawals that wait, and begins to sign what becomes due.

@@ -71,12 +71,13 @@ impl Serialize for ProxyUrl {
     }
 }
 
-/// The validated settings, with their files read. The default connects directly.
+/// The validated settings, with their files read. The default connects directly. Cloning shares
+/// them.
 #[derive(Debug, Clone, Default)]
 pub struct Outbound {
-    pub(super) web: Policy,
+    pub(super) web: Arc<Policy>,
     pub(super) credentials: Arc<Vec<Credential>>,
-    peers: Policy,
+    peers: Arc<Policy>,
 }
 
 impl Outbound {
@@ -122,7 +123,7 @@ impl Outbound {
         }
         let credentials = settings.credentials.iter().map(|one| read_credential(one, data));
         let credentials = credentials.collect::<Result<Vec<_>, _>>().map_err(at("credentials"))?;
-        Ok(Self { web, credentials: Arc::new(credentials), peers })
+        Ok(Self { web: Arc::new(web), credentials: Arc::new(credentials), peers: Arc::new(peers) })
     }
 
     /// Returns the policy for connections to peers.

@@ -329,7 +329,7 @@ fn a_proxy_that_wants_a_password_is_named_with_its_setting() {
     let proxy = Server::start(|_| answer("407 Login", b""));
     let server = Server::start(|_| answer("200 OK", b"here"));
     let mut outbound = Outbound::default();
-    outbound.web.proxy = Some(dela_outbound::Proxy::parse(&proxy.url).unwrap());
+    Arc::make_mut(&mut outbound.web).proxy = Some(dela_outbound::Proxy::parse(&proxy.url).unwrap());
     let web = server.web(Limits::default()).with_outbound(&outbound);
     let error = get(&web, &server.url, None).unwrap_err();
     assert!(error.to_string().contains("`outbound.proxy_credentials_file`"), "{error}");
