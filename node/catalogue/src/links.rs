@@ -75,15 +75,50 @@ pub(crate) fn destination(distribution: &Distribution) -> Option<(String, LeadsT
     Some((address, leads_to))
 }
 
+/// Formats that are downloaded as files. JSON and XML are missing because APIs state them too.
+const FILE_FORMATS: [&str; 19] = [
+    "CSV",
+    "TSV",
+    "TXT",
+    "XLSX",
+    "XLS",
+    "ODS",
+    "Parquet",
+    "DBF",
+    "SQLite",
+    "SAV",
+    "GeoPackage",
+    "Shapefile",
+    "KMZ",
+    "ZIP",
+    "GZIP",
+    "7Z",
+    "PDF",
+    "DOCX",
+    "ODT",
+];
+
 fn leads_to(distribution: &Distribution, address: &str) -> LeadsTo {
-    const SERVICES: [&str; 4] = ["WMS", "WMTS", "WFS", "SPARQL"];
-    let mut formats = distribution.format.iter().chain(&distribution.media_type);
+    let states = |keys: &[&str]| {
+        let mut formats = distribution.format.iter().chain(&distribution.media_type);
+        formats.any(|raw| keys.contains(&&*vocabulary::format(raw).key))
+    };
+    let mut downloads = distribution.download_url.iter();
+    let is_download = downloads.any(|raw| vocabulary::web_address(raw).as_deref() == Some(address));
+    // Other APIs can have the same route as PxWeb.
+    let has_only_route = || {
+        let lower = address.to_lowercase();
+        ![".px", "pxweb", "/doris/", "/table/", "/v2/tables/"].iter().any(|it| lower.contains(it))
+    };
     match vocabulary::service(address) {
-        Some(Service::PxWeb) => LeadsTo::Table,
-        Some(_) => LeadsTo::Service,
-        None if formats.any(|raw| SERVICES.contains(&&*vocabulary::format(raw).key)) => {
-            LeadsTo::Service
+        Some(Service::PxWeb) if is_download && states(&FILE_FORMATS) && has_only_route() => {
+            LeadsTo::File
         }
+        Some(Service::PxWeb) => LeadsTo::Table,
+        _ if states(&["WMS", "WMTS", "WFS", "SPARQL"]) => LeadsTo::Service,
+        // `Api` is only a guess from a word in the URL, so the description takes precedence.
+        Some(Service::Api) if is_download || states(&FILE_FORMATS) => LeadsTo::File,
+        Some(_) => LeadsTo::Service,
         None => LeadsTo::File,
     }
 }
@@ -106,6 +141,7 @@ const ENDS: [(&str, &str); 11] = [
 /// Makes a name of the host and the last part of an address, with a mark where others at that
 /// host would have the same.
 fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
+    let is_table = leads_to(distribution, address) == LeadsTo::Table;
     let address = vocabulary::table_of_version_2(address).unwrap_or(address);
     let place = address.split(['?', '#']).next().unwrap_or_default();
     let place = place.split_once("://").map_or(place, |(_, place)| place).trim_end_matches('/');
@@ -117,7 +153,7 @@ fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
         |end: &&str| (1..=8).contains(&end.len()) && end.chars().all(char::is_alphanumeric);
     let (stem, end) = match last.rsplit_once('.').filter(|(_, end)| is_end(end)) {
         Some((stem, end)) => (stem, Some(end)),
-        None if vocabulary::service(address) == Some(Service::PxWeb) => (&*last, Some("px")),
+        None if is_table => (&*last, Some("px")),
         None => {
             let stated = distribution.format.iter().chain(&distribution.media_type);
             let end = |raw| ENDS.iter().find(|(key, _)| *key == vocabulary::format(raw).key);
@@ -226,6 +262,26 @@ mod tests {
             for name in names(&[(address, ""), (&format!("{address}?x"), "")]) {
                 assert!(is_file_name(&name), "{address}: {name:?}");
             }
+        }
+    }
+
+    #[test]
+    fn a_download_url_or_a_file_format_takes_precedence_over_the_guess_api() {
+        use LeadsTo::{File, Service, Table};
+        for (path, format, as_access, as_download) in [
+            ("/api/download/4711", "", Service, File),
+            ("/api/download/4711", "application/json", Service, File),
+            ("/api/explore/v2.1/catalog/datasets/x/exports/csv", "text/csv", File, File),
+            ("/api/karta", "WMS", Service, Service),
+            ("/api/sparql", "text/csv", Service, Service),
+            ("/api/v1/sv/export/12", "text/csv", Table, File),
+            ("/api/v1/sv/db/a.px", "text/csv", Table, Table),
+        ] {
+            let address = format!("https://a.example{path}");
+            let mut distribution = at(&address, format);
+            assert_eq!(leads_to(&distribution, &address), as_access, "{path} {format}");
+            distribution.download_url.push(address.clone());
+            assert_eq!(leads_to(&distribution, &address), as_download, "{path} {format}");
         }
     }
 

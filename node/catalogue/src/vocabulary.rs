@@ -48,7 +48,9 @@ pub use licences::{licence, licence_iri, licence_label};
 pub use permission::Permission;
 pub use places::{PLACES, place, place_iri};
 pub use publisher::publisher_beside;
-pub use services::{Service, TableAddresses, service, table_of_version_2};
+pub use services::{
+    PxWebRoute, Service, TableAddresses, pxweb_config_address, service, table_of_version_2,
+};
 pub use spellings::{format_spellings, licence_spellings, unknown_format, unknown_licence};
 
 /// The key of all that nobody here has heard of: what agencies make up would fill

@@ -4,6 +4,9 @@
 //!
 //! Invariant: the type is derived from the URL alone, without any request.
 
+mod pxweb;
+
+pub use self::pxweb::{PxWebRoute, pxweb_config_address};
 use super::web_address;
 
 /// A service with a language of its own.
@@ -77,6 +80,7 @@ pub fn service(address: &str) -> Option<Service> {
     if !is_pxweb_2 && has_tables && address.contains("/data?") {
         return None;
     }
+    let has_route = PxWebRoute::of(&address).is_some_and(|route| route.is_likely_table());
     let address = address.to_lowercase();
     let (_, rest) = address.split_once(':')?;
     let rest = rest.strip_prefix("//")?;
@@ -90,7 +94,7 @@ pub fn service(address: &str) -> Option<Service> {
     let is_file = last.contains('.');
     let is_pxweb =
         has("doris") || (has("pxweb") && has("api")) || (host == "data.ssb.no" && has("table"));
-    let is_pxweb = is_pxweb || is_pxweb_2;
+    let is_pxweb = is_pxweb || is_pxweb_2 || has_route;
     Some(match () {
         () if is_pxweb => Service::PxWeb,
         () if asks("service=wms") || ["wms", "wmsserver"].contains(&last) => Service::Wms,
@@ -125,6 +129,13 @@ mod tests {
                 "https://norrvik.example/api/v2/tables/TAB1/data?valueCodes[Tid]=top(1)&outputFormat=csv",
                 None,
             ),
+            ("https://norrvik.example/Halsodata/api/v1/sv/A_Data/halsa.px", Some(Service::PxWeb)),
+            ("https://norrvik.example/api/v1/xx/Bank/BE/T1.PX?x=1", Some(Service::PxWeb)),
+            ("https://norrvik.example/api/v1/en/stat/RV021", Some(Service::PxWeb)),
+            ("https://norrvik.example/api/v1/db/users/12", Some(Service::Api)),
+            ("https://norrvik.example/api/v1/sv/export/bad.csv", None),
+            ("https://norrvik.example/api/v1/sv/halsa.px", None),
+            ("https://norrvik.example/filer/sv/db/halsa.px", None),
             ("https://norrvik.example/api/v2/tables", Some(Service::Api)),
             (
                 "http://kartor.norrvik.example/wms?SERVICE=WMS&request=GetCapabilities",
