@@ -2,6 +2,7 @@
 
 use clap::{Args, Subcommand};
 use dela_protocol::api::{Link, LinkList, LinkState};
+use serde::Deserialize;
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
@@ -44,6 +45,20 @@ struct OffArgs {
     token: TokenArgs,
 }
 
+/// The fields that newer nodes add to the list of links.
+#[derive(Debug, Default, Deserialize)]
+struct LinkAdvice {
+    closed_pxweb_links: Vec<ClosedLink>,
+}
+
+/// A link to version 1 of a PxWeb API that does not work.
+#[derive(Debug, Deserialize)]
+struct ClosedLink {
+    address: String,
+    successor: Option<String>,
+    is_verified: bool,
+}
+
 impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = match &self.subcommand {
@@ -59,7 +74,10 @@ impl LinksArgs {
             return Ok(output.json(&answer.json)?);
         }
         match &self.subcommand {
-            None => show(&answer.value, self.broken, output)?,
+            None => {
+                show(&answer.value, self.broken, output)?;
+                show_closed(&answer.extension::<LinkAdvice>().closed_pxweb_links, output);
+            }
             Some(LinksSubcommand::On(_)) => {
                 output.done("Link checking is on")?;
                 output.suggest("`dela links` shows the results; the first arrive within minutes");
@@ -107,6 +125,26 @@ fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error>
     }
     warn(&list.links, output);
     Ok(())
+}
+
+/// Reports PxWeb version 1 links that do not work, with their version 2 URLs in full. They go to
+/// stderr, so that stdout remains one table.
+fn show_closed(links: &[ClosedLink], output: &mut Output) {
+    for link in links.iter().take(WARNINGS_MAX) {
+        let address = clean(&link.address);
+        output.warning(&format!("{address} uses PxWeb version 1, which may have closed"));
+        output.suggest(&match link.successor.as_deref().map(clean) {
+            Some(new) if link.is_verified => {
+                format!("replace it with {new}, which was verified to be the same table")
+            }
+            Some(new) => format!("{new} may be the same table, but is unverified; check it first"),
+            None => "the table was not found in version 2; ask the server's operator".to_owned(),
+        });
+    }
+    if links.len() > WARNINGS_MAX {
+        let all = links.len();
+        output.suggest(&format!("`dela links --json` lists all {all} in `closed_pxweb_links`"));
+    }
 }
 
 /// Says of the first links that need somebody why.

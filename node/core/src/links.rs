@@ -26,11 +26,14 @@ use tokio::sync::Notify;
 
 use crate::fetch::backoff;
 
+pub mod closed;
 pub(crate) mod entry;
+mod servers;
 #[cfg(test)]
 mod tests;
 
 use entry::{DeclaredLink, Entry};
+use servers::CachedServer;
 
 /// The most links that are read: five times those of Sweden's largest catalogue. Each has a
 /// file of half a kilobyte, and is asked once a day.
@@ -72,6 +75,8 @@ struct State {
     entries: BTreeMap<String, Entry>,
     /// Until when the hosts are left alone that were just asked.
     resting: BTreeMap<String, Timestamp>,
+    /// PxWeb servers, by the URL of their configuration.
+    servers: BTreeMap<String, CachedServer>,
 }
 
 /// Of how many distributions it is known whether their addresses answer.
@@ -136,6 +141,7 @@ impl Links {
         state.is_on = is_on;
         state.turns += 1;
         state.resting.clear();
+        state.servers.clear();
         state.entries.values_mut().for_each(|entry| entry.begin_anew(now));
         self.inner.changed.notify_one();
         Ok(())
@@ -251,9 +257,11 @@ impl Links {
         }
     }
 
-    /// Leaves a host alone for a while.
+    /// Leaves a host alone until that time at least.
     pub(crate) fn rest(&self, host: &str, until: Timestamp) {
-        self.state().resting.insert(host.to_owned(), until);
+        let mut state = self.state();
+        let rest = state.resting.entry(host.to_owned()).or_insert(until);
+        *rest = until.max(*rest);
     }
 
     /// Changes what is known of a link, if it still is one, and writes it down.

@@ -38,7 +38,8 @@ pub use dela_files::Contents;
 use frame::{FetchRequest, FetchResponse, FrameKind};
 pub use robots::serve_robots;
 pub use schemas::MISFIT;
-pub use statistics::{StatisticsTask, serve_statistics};
+pub use statistics::serve_statistics;
+pub(crate) use statistics::{StatisticsTask, TableHints, TableSelection};
 pub use worker::serve;
 
 /// The memory of a reader. A catalogue of 60 MB takes 300 to 750 MB, by its form,

@@ -334,6 +334,11 @@ impl Metrics {
         });
     }
 
+    /// Removes the result of a health check that is reported only while it has a problem.
+    pub fn remove_health(&self, part: &str) {
+        self.gauges.health.remove(&Part { part: part.to_owned() });
+    }
+
     /// Lets another part of the node register metrics of its own.
     pub fn register(&self, register: impl FnOnce(&mut Registry)) {
         register(&mut self.registry.lock().unwrap_or_else(PoisonError::into_inner));

@@ -1,6 +1,8 @@
 //! Link checking and fetching, from a distribution's URL to a table that every node serves. The
 //! tests cover how a web server's responses change from day to day, and how the node reports that.
 
+mod statistics;
+
 use core::time::Duration;
 
 use dela_node::links::LinkReader;
@@ -286,8 +288,8 @@ async fn a_table_of_statistics_is_read_as_far_as_its_server_gives_it_out() {
     publish(&node, &[format!("{}{TABLE}", server.url)]).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
-    // 4,000 numbers are too many for it; then the newest 125 years are asked for.
-    assert_eq!(server.questions().len(), 2, "{:?}", links(&node).await);
+    // Its configuration allows 1,000 of the 4,000 numbers: the newest 125 years.
+    assert_eq!(server.questions().len(), 1, "{:?}", links(&node).await);
     let view = dataset(&node).await;
     let file = &view.files[0];
     assert_eq!(file.name, "127.0.0.1_Folkmangd.px");
@@ -309,9 +311,9 @@ async fn a_table_of_statistics_is_read_as_far_as_its_server_gives_it_out() {
     // The same table is not asked for numbers again at once, and those are the same file.
     let signed = node.world.lock().unwrap().commands;
     read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(server.questions().len(), 2);
+    assert_eq!(server.questions().len(), 1);
     read(&node.link_reader, begin().after(DAY * 8)).await;
-    assert_eq!((server.questions().len(), node.world.lock().unwrap().commands), (4, signed));
+    assert_eq!((server.questions().len(), node.world.lock().unwrap().commands), (2, signed));
 
     // Its server wants to be left alone, which is no fault of the link.
     server.next_year();

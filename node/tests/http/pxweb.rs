@@ -1,5 +1,7 @@
-//! A mock `PxWeb` server for official statistics. It describes its tables, limits the number of
-//! cells per response, and puts a timestamp in every response.
+//! A mock PxWeb server with one table, in versions 1 and 2 of the API.
+//!
+//! It follows the real servers' source: `SSDHandler` in PxWeb, `TablesApiController` in PxWeb's
+//! version 2, and `PXFileSerializer`, which both use.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -8,10 +10,10 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-/// Where its table is, below its address.
+/// The table's path at Statistics Sweden. The server has it under any application name.
 pub(crate) const TABLE: &str = "/OV0104/v1/doris/sv/ssd/BE/Folkmangd";
 
-/// Where version 2 of its API has the same.
+/// The table's path in version 2.
 pub(crate) const TABLE_2: &str = "/api/v2/tables/TAB1";
 
 /// A server on loopback; it ends with the test.
@@ -20,146 +22,251 @@ pub(crate) struct PxWeb {
     state: Arc<Mutex<State>>,
 }
 
-struct State {
+/// The server's settings and its table.
+pub(crate) struct State {
+    pub(crate) regions: Vec<String>,
     periods: Vec<String>,
-    /// How many numbers it gives out at a time.
     cells_max: usize,
-    /// How many questions it answers before it wants to be left alone.
+    /// Version 1 omits the values of a variable that has more.
+    pub(crate) values_max: usize,
+    pub(crate) calls_per_second: usize,
+    /// Whether the configuration can be reached.
+    pub(crate) has_config: bool,
+    /// The status and body with which version 1 responds after it has closed.
+    pub(crate) closed: Option<(u16, &'static str)>,
+    pub(crate) has_version_2: bool,
+    /// Tables in a database have `TABLEID`, and those in files usually do not.
+    pub(crate) has_table_id: bool,
+    pub(crate) contents: &'static str,
+    /// How many requests it accepts before its rate limit is reached.
     patience: usize,
     questions: Vec<Value>,
+    /// The target of every request, in lower case.
+    pub(crate) requests: Vec<String>,
 }
+
+/// A variable's code, its Swedish and English names, and its values.
+type Variable = (&'static str, [&'static str; 2], Vec<String>);
+
+type Response = (u16, Vec<u8>);
 
 impl PxWeb {
     /// Starts a server with a table of four regions, two sexes and so many years.
     pub(crate) fn start(years: usize, cells_max: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let periods = (0..years).map(|year| (2_000 + year).to_string()).collect();
-        let state = State { periods, cells_max, patience: usize::MAX, questions: Vec::new() };
-        let state = Arc::new(Mutex::new(state));
+        let state = Arc::new(Mutex::new(State {
+            regions: ["00", "01", "0114", "0180"].map(str::to_owned).to_vec(),
+            periods: (0..years).map(|year| (2_000 + year).to_string()).collect(),
+            cells_max,
+            values_max: 1_000,
+            calls_per_second: 1_000,
+            has_config: true,
+            closed: None,
+            has_version_2: true,
+            has_table_id: true,
+            contents: "Folkmängd",
+            patience: usize::MAX,
+            questions: Vec::new(),
+            requests: Vec::new(),
+        }));
         let shared = Arc::clone(&state);
         thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
-                answer(stream, &mut shared.lock().unwrap());
+                serve(stream, &mut shared.lock().unwrap());
             }
         });
         Self { url, state }
     }
 
+    /// Reads or changes the server's state.
+    pub(crate) fn with<T>(&self, access: impl FnOnce(&mut State) -> T) -> T {
+        access(&mut self.state.lock().unwrap())
+    }
+
     /// Adds a year to the table.
     pub(crate) fn next_year(&self) {
-        let mut state = self.state.lock().unwrap();
-        let next = 2_000 + state.periods.len();
-        state.periods.push(next.to_string());
+        self.with(|state| state.periods.push((2_000 + state.periods.len()).to_string()));
     }
 
-    /// Lets it answer so many questions more.
-    pub(crate) fn set_patience(&self, questions: usize) {
-        self.state.lock().unwrap().patience = questions;
+    /// Accepts only so many more requests.
+    pub(crate) fn set_patience(&self, requests: usize) {
+        self.with(|state| state.patience = requests);
     }
 
-    /// Returns what it was asked for numbers.
+    /// Returns the queries for numbers that it has received.
     pub(crate) fn questions(&self) -> Vec<Value> {
-        self.state.lock().unwrap().questions.clone()
+        self.with(|state| state.questions.clone())
     }
 }
 
+fn reply(status: u16, body: &Value) -> Response {
+    (status, body.to_string().into_bytes())
+}
+
+fn problem(status: u16, title: &str) -> Response {
+    reply(status, &json!({ "type": "Parameter error", "title": title, "status": status }))
+}
+
 impl State {
-    fn variables(&self) -> [(&'static str, &'static str, Vec<String>); 3] {
-        let regions = ["00", "01", "0114", "0180"].map(str::to_owned).to_vec();
-        let sexes = ["1", "2"].map(str::to_owned).to_vec();
-        [("Region", "region", regions), ("Kon", "kön", sexes), ("Tid", "år", self.periods.clone())]
+    fn variables(&self) -> [Variable; 3] {
+        [
+            ("Region", ["region", "area"], self.regions.clone()),
+            ("Kon", ["kön", "sex"], ["1", "2"].map(str::to_owned).to_vec()),
+            ("Tid", ["år", "year"], self.periods.clone()),
+        ]
     }
 
-    fn metadata(&self) -> Value {
-        let variables = self.variables().map(|(code, text, values)| {
+    fn version_1(&mut self, path: &str, query: &str, body: Option<&Value>) -> Response {
+        if let Some((status, notice)) = self.closed {
+            return (status, notice.into());
+        }
+        if query == "config" && self.has_config {
+            let config = json!({ "maxValues": self.values_max, "maxCells": self.cells_max,
+                "maxCalls": self.calls_per_second, "timeWindow": 1, "CORS": true });
+            return reply(200, &config);
+        }
+        if path.ends_with('/') {
+            return reply(200, &json!([{ "id": "BE", "type": "l", "text": "Befolkning" }]));
+        }
+        if let Some(body) = body {
+            let refusal = reply(403, &json!({ "error": "Too many values selected" }));
+            return self.numbers(body).unwrap_or(refusal);
+        }
+        let variables = self.variables().map(|(code, names, values)| {
             let mut variable =
-                json!({ "code": code, "text": text, "values": values, "valueTexts": values });
+                json!({ "code": code, "text": names[usize::from(path.contains("/en/"))] });
+            if values.len() <= self.values_max {
+                variable["values"] = json!(values);
+                variable["valueTexts"] = json!(values);
+            }
             if code == "Tid" {
                 variable["time"] = true.into();
             }
             variable
         });
-        json!({ "title": "Folkmängd efter region, kön och år", "variables": variables })
+        reply(
+            200,
+            &json!({ "title": "Folkmängd efter region, kön och år", "variables": variables }),
+        )
     }
 
-    /// The same, as version 2 has it: a JSON-stat dataset without numbers.
-    fn metadata_2(&self) -> Value {
+    fn version_2(&mut self, path: &str, query: &str, body: Option<&Value>) -> Response {
+        match (path, body) {
+            _ if !self.has_version_2 => (404, Vec::new()),
+            ("config", None) if self.has_config => {
+                let config = json!({ "apiVersion": "2.0.0", "maxDataCells": self.cells_max,
+                    "maxCallsPerTimeWindow": self.calls_per_second, "timeWindow": 1 });
+                reply(200, &config)
+            }
+            ("tables", None) => {
+                let hits = query.contains("query=be0101n1&").then(|| json!({ "id": "TAB1" }));
+                reply(200, &json!({ "language": "sv", "tables": hits.as_slice() }))
+            }
+            ("tables/tab1/metadata", None) => reply(200, &self.description_2()),
+            ("tables/tab1/data", Some(body)) if query.contains("outputformat=px") => {
+                self.numbers(body).unwrap_or_else(|| problem(400, "Too many cells selected"))
+            }
+            _ => problem(404, "Non-existent table"),
+        }
+    }
+
+    /// A JSON-stat dataset without numbers.
+    fn description_2(&self) -> Value {
         let variables = self.variables();
-        let dimensions = variables.iter().map(|(code, text, values)| {
-            let label: serde_json::Map<_, _> =
-                values.iter().map(|value| (value.clone(), value.clone().into())).collect();
-            let category = json!({ "index": values, "label": label });
-            ((*code).to_owned(), json!({ "label": text, "category": category }))
+        let dimensions = variables.iter().map(|(code, [name, _], values)| {
+            let pairs = values.iter().cloned().zip(0_u32..);
+            let index: Value = pairs.collect();
+            let label: Value = values.iter().map(|value| (value.clone(), value.clone())).collect();
+            (*code, json!({ "label": name, "category": { "index": index, "label": label } }))
         });
-        let dimension: serde_json::Map<_, _> = dimensions.collect();
-        let id = variables.each_ref().map(|(code, ..)| *code);
-        json!({ "class": "dataset", "id": id, "dimension": dimension, "role": { "time": ["Tid"] } })
+        let px = json!({ "tableid": "TAB1", "matrix": "BE0101N1", "contents": self.contents });
+        json!({
+            "version": "2.0", "class": "dataset", "label": self.contents,
+            "id": variables.each_ref().map(|(code, ..)| *code), "role": { "time": ["Tid"] },
+            "dimension": dimensions.collect::<Value>(), "extension": { "px": px }, "value": [],
+        })
     }
 
-    /// Answers with the numbers that a question chooses; where those are too many, with none.
-    fn numbers(&mut self, question: &Value) -> (u16, Vec<u8>) {
+    /// Returns the numbers that a query selects, unless they are too many.
+    fn numbers(&mut self, question: &Value) -> Option<Response> {
         self.questions.push(question.clone());
-        let chosen = self.variables().map(|(code, text, all)| {
+        let chosen = self.variables().map(|(code, names, all)| {
             let is_asked = |one: &&Value| one["code"] == code || one["variableCode"] == code;
             let asked = question["query"].as_array().or(question["selection"].as_array());
             let asked = asked.unwrap().iter().find(is_asked).unwrap();
             let values = asked.get("valueCodes").unwrap_or(&asked["selection"]["values"]);
-            let values: Vec<String> = serde_json::from_value(values.clone()).unwrap();
-            (text, if values == ["*"] { all } else { values })
+            let mut values: Vec<String> = serde_json::from_value(values.clone()).unwrap();
+            if asked["selection"]["filter"] == "top" {
+                let count = all.len().min(values[0].parse().unwrap());
+                let skipped = if code == "Tid" { all.len() - count } else { 0 };
+                values = all[skipped..][..count].to_vec();
+            } else if values == ["*"] {
+                values = all;
+            }
+            (code, names, values)
         });
-        let cells: usize = chosen.iter().map(|(_, values)| values.len()).product();
-        if cells > self.cells_max {
-            return (403, br#"{"error":"Too many values selected"}"#.to_vec());
+        let cells: usize = chosen.iter().map(|(_, _, values)| values.len()).product();
+        (cells <= self.cells_max).then(|| (200, self.pc_axis(&chosen, cells)))
+    }
+
+    /// Writes Latin-1 with the time of the request, and Swedish first whatever was requested.
+    fn pc_axis(&self, chosen: &[Variable; 3], cells: usize) -> Vec<u8> {
+        let mut lines = vec![
+            "CHARSET=\"ANSI\";\r\nAXIS-VERSION=\"2010\";\r\nCODEPAGE=\"iso-8859-1\";".to_owned(),
+            "LANGUAGE=\"sv\";\r\nLANGUAGES=\"sv\",\"en\";\r\nMATRIX=\"BE0101N1\";".to_owned(),
+            format!("CREATION-DATE=\"20260103 08:{:02}\";", self.questions.len()),
+        ];
+        lines.extend(self.has_table_id.then(|| "TABLEID=\"TAB1\";".to_owned()));
+        for (at, tag, title, unit) in
+            [(0, "", self.contents, "antal"), (1, "[en]", "Population", "number")]
+        {
+            let [region, sex, year] = chosen.each_ref().map(|(_, names, _)| names[at]);
+            lines.push(format!("TITLE{tag}=\"{title}\";\r\nCONTENTS{tag}=\"{title}\";"));
+            lines.push(format!("STUB{tag}=\"{region}\",\"{sex}\";\r\nHEADING{tag}=\"{year}\";"));
+            for (code, names, values) in chosen {
+                let (name, values) = (names[at], values.join("\",\r\n\""));
+                lines.push(format!("VARIABLECODE{tag}(\"{name}\")=\"{code}\";"));
+                lines.push(format!("VALUES{tag}(\"{name}\")=\"{values}\";"));
+                lines.push(format!("CODES{tag}(\"{name}\")=\"{values}\";"));
+            }
+            lines.push(format!("UNITS{tag}=\"{unit}\";"));
         }
-        let values = chosen
-            .iter()
-            .map(|(text, values)| format!("VALUES(\"{text}\")=\"{}\";\r\n", values.join("\",\"")));
-        let moment = self.questions.len();
-        let text = format!(
-            "CHARSET=\"ANSI\";\r\nAXIS-VERSION=\"2010\";\r\nCODEPAGE=\"iso-8859-1\";\r\n\
-             LANGUAGE=\"sv\";\r\nCREATION-DATE=\"20260103 08:{moment:02}\";\r\n\
-             TITLE=\"Folkmängd\";\r\nCONTENTS=\"Folkmängd\";\r\nUNITS=\"antal\";\r\n\
-             STUB=\"region\",\"kön\";\r\nHEADING=\"år\";\r\n{}DATA=\r\n{};\r\n",
-            values.collect::<String>(),
-            (0..cells).map(|cell| (100 + cell).to_string()).collect::<Vec<_>>().join(" "),
-        );
-        (200, text.chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect())
+        let numbers: Vec<String> = (0..cells).map(|cell| (100 + cell).to_string()).collect();
+        lines.push(format!("DATA=\r\n{} \r\n;", numbers.join(" ")));
+        lines.join("\r\n").chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect()
+    }
+
+    fn respond(&mut self, target: &str, body: Option<&Value>) -> Response {
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        if path == "/robots.txt" {
+            return (404, Vec::new());
+        }
+        self.requests.push(target.to_owned());
+        let Some(patience) = self.patience.checked_sub(1) else {
+            return reply(429, &json!({ "error": "429 - Too many requests" }));
+        };
+        self.patience = patience;
+        match path.strip_prefix("/api/v2/") {
+            Some(path) => self.version_2(path, query, body),
+            None if path.contains("/api/v2/") => (404, Vec::new()),
+            None => self.version_1(path, query, body),
+        }
     }
 }
 
-fn answer(mut stream: TcpStream, state: &mut State) {
+fn serve(mut stream: TcpStream, state: &mut State) {
     let mut reader = BufReader::new(stream.try_clone().unwrap());
-    let mut head = Vec::new();
-    for line in reader.by_ref().lines().map_while(Result::ok) {
-        if line.is_empty() {
-            break;
-        }
-        head.push(line.to_ascii_lowercase());
-    }
+    let lines = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+    let head: Vec<String> = lines.map(|line| line.to_ascii_lowercase()).collect();
     let length = head.iter().find_map(|line| line.strip_prefix("content-length:"));
     let mut body = vec![0; length.map_or(0, |length| length.trim().parse().unwrap())];
     reader.read_exact(&mut body).unwrap();
-    let (status, body) = match head.first() {
-        None => return,
-        Some(_) if state.patience == 0 => (429, b"429 - Too many requests".to_vec()),
-        Some(line) if line.starts_with("post ") && !line.contains("/v2/") => {
-            state.numbers(&serde_json::from_slice(&body).unwrap())
-        }
-        Some(line)
-            if line.starts_with("post /api/v2/tables/tab1/data?lang=sv&outputformat=px ") =>
-        {
-            state.numbers(&serde_json::from_slice(&body).unwrap())
-        }
-        Some(line) if line.starts_with("get /api/v2/tables/tab1/metadata?lang=sv ") => {
-            (200, state.metadata_2().to_string().into_bytes())
-        }
-        Some(line) if line.contains("/v2/") => (404, Vec::new()),
-        Some(_) => (200, state.metadata().to_string().into_bytes()),
-    };
-    state.patience = state.patience.saturating_sub(1);
+    let Some(target) = head.first().and_then(|line| line.split(' ').nth(1)) else { return };
+    let (status, body) = state.respond(target, serde_json::from_slice(&body).ok().as_ref());
+    let retry = if status == 429 { "Retry-After: 10\r\n" } else { "" };
     let head = format!(
-        "HTTP/1.1 {status} X\r\nContent-Type: application/octet-stream\r\nRetry-After: 10\r\n\
+        "HTTP/1.1 {status} X\r\nContent-Type: application/octet-stream\r\n{retry}\
          Content-Length: {}\r\nConnection: close\r\n\r\n",
         body.len()
     );

@@ -239,6 +239,7 @@ impl LinkChecker {
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
             }
+            Ok(Ok(LinkContent::NoTable(reason))) => CheckOutcome::NoTable(reason),
             Ok(Ok(LinkContent::File(received, ..))) if received.bytes > room => {
                 CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
             }
@@ -291,8 +292,9 @@ impl LinkChecker {
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
-        let visit = LinkRequest { web, address, known, bytes_max, pause: *pause, files };
-        if is_table { visit.table(self.publisher.readers()).await } else { visit.file().await }
+        let (entry, links, pause) = (entry.clone(), self.links.clone(), *pause);
+        let visit = LinkRequest { web, address, known, bytes_max, pause, files, entry, links, now };
+        visit.fetch(self.publisher.readers()).await
     }
 
     fn robots_at(&self, now: Timestamp) -> Robots {
@@ -398,6 +400,7 @@ fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<DeclaredLink
             file_name: link.file_name,
             access,
             download,
+            identifiers: DeclaredLink::identifiers_of(resource),
         });
     }
 }

@@ -3,29 +3,27 @@
 //! Invariants: a download is complete and on disk before it is inspected. Responses from statistics
 //! servers are parsed in a sandboxed worker, like files.
 
-use std::fs::{self, File};
+mod pxweb;
+mod successor;
+
+use std::fs::File;
 use std::io::{self, Read as _};
 use std::sync::Arc;
 use std::time::Duration;
 
-use dela_catalogue::fetch::{Answer, FetchError, Request, Validators};
-use dela_catalogue::vocabulary::TableAddresses;
+use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
+use dela_catalogue::links::LeadsTo;
 use dela_files::{Draft, Files, Received};
-use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX};
+use dela_protocol::time::Timestamp;
 
+use self::pxweb::PxWebClient;
 use crate::fetch::Web;
-use crate::sandbox::{Sandbox, StatisticsTask, on_thread};
-
-/// How many numbers are asked of a table, and how many where its server finds that too many:
-/// Statistics Sweden gives out 100,000 at a time, and a server that was set up and left alone
-/// 10,000 or 1,000.
-const CELLS_MAX: [u64; 3] = [100_000, 10_000, 1_000];
+use crate::links::Links;
+use crate::links::entry::Entry;
+use crate::sandbox::{Sandbox, on_thread};
 
 /// How much of a file tells that it is a web page.
 const BEGINNING_BYTES: u64 = 1024;
-
-/// The media type of a table of statistics.
-const PC_AXIS: &str = "text/x-px";
 
 /// One visit to one link.
 #[derive(Debug)]
@@ -40,6 +38,10 @@ pub(crate) struct LinkRequest {
     pub(crate) pause: Duration,
     /// Where to put what is there.
     pub(crate) files: Files,
+    /// The link's state before this check.
+    pub(crate) entry: Entry,
+    pub(crate) links: Links,
+    pub(crate) now: Timestamp,
 }
 
 /// What is there.
@@ -51,6 +53,8 @@ pub(crate) enum LinkContent {
     File(Received, Option<String>, Validators),
     /// Something else, to be recognised by this.
     NoFile(Validators),
+    /// A PxWeb server did not return a table, for this reason.
+    NoTable(&'static str),
 }
 
 /// Does what waits for a server on a thread that nobody waits for: not the end of the process
@@ -63,123 +67,63 @@ async fn apart<T: Send + 'static>(
 }
 
 impl LinkRequest {
-    fn request(&self, accept: &'static str, bytes_max: usize) -> Request<'_> {
-        Request { address: &self.address, accept, bytes_max, known: None }
-    }
-
-    /// Gets a file.
-    pub(crate) async fn file(self) -> io::Result<Result<LinkContent, FetchError>> {
-        apart(move || self.save()).await
-    }
-
-    fn save(&self) -> io::Result<Result<LinkContent, FetchError>> {
-        let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
-        let request = Request { known: self.known.as_ref(), ..self.request("*/*", bytes_max) };
-        let draft = self.files.draft();
-        let document = match self.web.save(&request, None, &mut File::create(draft.path())?) {
-            Ok(Answer::Found(document)) => document,
-            Ok(Answer::NotModified) => return Ok(Ok(LinkContent::Same)),
-            Err(error) => return Ok(Err(error)),
-        };
-        if is_page(&draft)? {
-            return Ok(Ok(LinkContent::NoFile(document.validators)));
-        }
-        let media_type = document.media_type.as_deref().unwrap_or_default();
-        let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
-        let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
-        Ok(Ok(LinkContent::File(Files::received(draft)?, media_type, document.validators)))
-    }
-
-    /// Gets a table of statistics, or as much of it as its server gives out. It is asked for
-    /// numbers only where it tells something else of the table than what is known.
-    pub(crate) async fn table(
+    /// Fetches the link: a file, or a PxWeb table. If a version 1 table cannot be fetched, it also
+    /// looks for the table in version 2, and records the result in the link's state.
+    pub(crate) async fn fetch(
         self,
         readers: &Sandbox,
     ) -> io::Result<Result<LinkContent, FetchError>> {
         let visit = Arc::new(self);
-        let heard = visit.files.draft();
-        if let Err(error) = visit.hear(None, &heard).await? {
-            return Ok(Err(error));
+        let mut client = PxWebClient::new(Arc::clone(&visit), readers);
+        if visit.entry.wanted.leads_to == LeadsTo::Table {
+            let content = client.table().await?;
+            successor::record_if_closed(&mut client, &content).await?;
+            return Ok(content);
         }
-        let metadata = fs::read(heard.path())?;
-        let etag = Some(blake3::hash(&metadata).to_hex().to_string());
-        let validators = Validators { etag, last_modified: None };
-        if visit.known.as_ref() == Some(&validators) {
-            return Ok(Ok(LinkContent::Same));
+        let (draft, document) = match apart(move || visit.download()).await? {
+            Ok(Some(downloaded)) => downloaded,
+            Ok(None) => return Ok(Ok(LinkContent::Same)),
+            Err(error) => return Ok(Err(error)),
+        };
+        let beginning = beginning(&draft)?;
+        if is_page(&beginning) {
+            return Ok(Ok(LinkContent::NoFile(document.validators)));
         }
-        let mut refused: Option<(String, FetchError)> = None;
-        for cells_max in CELLS_MAX {
-            let said =
-                StatisticsTask { cells_max, address: visit.address.clone(), metadata_bytes: None };
-            let made = visit.files.draft();
-            if !made_of(readers, &heard, said.clone(), &made).await? {
-                return Ok(Ok(LinkContent::NoFile(validators)));
-            }
-            let question = fs::read_to_string(made.path())?;
-            if refused.as_ref().is_some_and(|(before, _)| *before == question) {
-                continue;
-            }
-            tokio::time::sleep(visit.pause).await;
-            match visit.hear(Some(question.clone()), &heard).await? {
-                Ok(()) => {}
-                // So it says that these are too many numbers.
-                Err(error @ FetchError::Status { status: 403, .. }) => {
-                    refused = Some((question, error));
-                    continue;
-                }
-                Err(error) => return Ok(Err(error)),
-            }
-            let said = StatisticsTask { metadata_bytes: Some(metadata.len()), ..said };
-            if !made_of(readers, &heard, said, &made).await? {
-                return Ok(Ok(LinkContent::NoFile(validators)));
-            }
-            let received = apart(move || Files::received(made)).await?;
-            return Ok(Ok(LinkContent::File(received, Some(PC_AXIS.to_owned()), validators)));
+        if client.is_description(&draft, &beginning).await? {
+            return client.unrecognised_table().await;
         }
-        Ok(refused.map_or(Ok(LinkContent::NoFile(validators)), |(_, error)| Err(error)))
+        let media_type = document.media_type.as_deref().unwrap_or_default();
+        let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
+        let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
+        let received = apart(move || Files::received(draft)).await?;
+        Ok(Ok(LinkContent::File(received, media_type, document.validators)))
     }
 
-    /// Asks the server of a table what it has, or for numbers, and adds what it says to what was
-    /// heard of it.
-    async fn hear(
-        self: &Arc<Self>,
-        question: Option<String>,
-        heard: &Draft,
-    ) -> io::Result<Result<(), FetchError>> {
-        let (visit, heard) = (Arc::clone(self), heard.path().to_owned());
-        apart(move || {
-            let TableAddresses { metadata, numbers } = TableAddresses::of(&visit.address);
-            let request = match question {
-                None => Request {
-                    address: &metadata,
-                    ..visit.request("application/json", METADATA_BYTES_MAX)
-                },
-                Some(_) => Request { address: &numbers, ..visit.request("*/*", ANSWER_BYTES_MAX) },
-            };
-            let mut to = File::options().create(true).append(true).open(heard)?;
-            Ok(visit.web.save(&request, question.as_deref(), &mut to).map(drop))
-        })
-        .await
+    /// Downloads the file, unless it has not changed.
+    fn download(&self) -> io::Result<Result<Option<(Draft, Document)>, FetchError>> {
+        let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
+        let known = self.known.as_ref();
+        let request = Request { address: &self.address, accept: "*/*", bytes_max, known };
+        let draft = self.files.draft();
+        let answer = self.web.save(&request, None, &mut File::create(draft.path())?);
+        Ok(answer.map(|answer| match answer {
+            Answer::Found(document) => Some((draft, document)),
+            Answer::NotModified => None,
+        }))
     }
 }
 
-/// Makes something of what was heard of a table; returns whether there is anything.
-async fn made_of(
-    readers: &Sandbox,
-    heard: &Draft,
-    said: StatisticsTask,
-    to: &Draft,
-) -> io::Result<bool> {
-    readers.statistics(heard.path(), said, to.path()).await.map_err(io::Error::other)
-}
-
-/// Returns whether a file is a web page, or nothing: servers call many things by wrong names.
-fn is_page(draft: &Draft) -> io::Result<bool> {
+/// Returns the beginning of a file, in lower case and without leading white space.
+fn beginning(draft: &Draft) -> io::Result<String> {
     let mut beginning = Vec::new();
     File::open(draft.path())?.take(BEGINNING_BYTES).read_to_end(&mut beginning)?;
     let text = String::from_utf8_lossy(&beginning).to_lowercase();
-    let text = text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
+    Ok(text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_owned())
+}
+
+/// Returns whether a file with this beginning is a web page or empty. Media types are unreliable.
+fn is_page(text: &str) -> bool {
     let is_html =
         text.starts_with('<') && ["<!doctype html", "<html"].iter().any(|tag| text.contains(tag));
-    Ok(text.is_empty() || is_html)
+    text.is_empty() || is_html
 }

@@ -8,11 +8,13 @@ use core::time::Duration;
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::LeadsTo;
 use dela_protocol::api::{Link, LinkState};
+use dela_protocol::dcat::Resource;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::EVERY;
+use super::closed::SuccessorSearch;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 
@@ -34,6 +36,12 @@ const LATER: Duration = Duration::from_secs(60 * 60);
 /// which the node did not live to see the end.
 const OURS_MAX: usize = 4;
 
+/// How many of a dataset's identifiers are tried as its table's identifier, at one request each.
+const IDENTIFIERS_MAX: usize = 2;
+
+/// The longest identifier that is kept. Those of tables have about ten characters.
+const IDENTIFIER_BYTES_MAX: usize = 64;
+
 /// What the description of a dataset says of a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct DeclaredLink {
@@ -47,6 +55,9 @@ pub(crate) struct DeclaredLink {
     pub(crate) access: u64,
     /// How many as their download address.
     pub(crate) download: u64,
+    /// The dataset's identifiers. Statistics Sweden uses those of its tables in PxWeb version 2.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) identifiers: Vec<String>,
 }
 
 /// A link, as it is written down.
@@ -69,6 +80,9 @@ pub(crate) struct Entry {
     pub(crate) shared_at: Option<Timestamp>,
     /// How many bytes it takes on the disk.
     pub(super) bytes: u64,
+    /// Present while a PxWeb version 1 link does not work.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) search: Option<SuccessorSearch>,
 }
 
 /// What came of asking a link.
@@ -84,6 +98,8 @@ pub(crate) enum CheckOutcome {
     Early,
     /// No answer.
     Failed(FetchError),
+    /// A PxWeb server did not return a table, for this reason.
+    NoTable(&'static str),
     /// The node itself could not, or its server asks for patience.
     NotNow(Duration),
 }
@@ -106,6 +122,13 @@ pub(super) fn id_of(dataset: &EntityId, address: &str) -> String {
 }
 
 impl DeclaredLink {
+    /// Returns the identifiers of a dataset that could be a table's, without any URL before them.
+    pub(crate) fn identifiers_of(resource: &Resource) -> Vec<String> {
+        let ends = resource.identifier.iter().filter_map(|id| id.trim().rsplit('/').next());
+        let ends = ends.filter(|id| (1..=IDENTIFIER_BYTES_MAX).contains(&id.len()));
+        ends.take(IDENTIFIERS_MAX).map(str::to_owned).collect()
+    }
+
     pub(super) fn id(&self) -> String {
         id_of(&self.dataset, &self.address)
     }
@@ -129,12 +152,16 @@ impl Entry {
             ours: Vec::new(),
             shared_at: None,
             bytes: 0,
+            search: None,
         }
     }
 
     /// Has it asked at once, and whatever kept its file from being shared looked at again.
     pub(super) fn begin_anew(&mut self, now: Timestamp) {
         self.next_at = now;
+        if let Some(search) = &mut self.search {
+            search.searched_at = None;
+        }
         if self.state != LinkState::Shared {
             self.known = None;
         }
@@ -184,21 +211,37 @@ impl Entry {
             return;
         }
         self.asked_at = Some(now);
-        if let CheckOutcome::Failed(error) = seen {
+        let failure = match &seen {
+            CheckOutcome::Failed(error) => {
+                Some((error.to_string(), error.may_pass(), error.retry_after()))
+            }
+            // A closed API often returns a notice where its tables were.
+            CheckOutcome::NoTable(reason) if self.shared_at.is_some() => {
+                Some(((*reason).to_owned(), false, None))
+            }
+            _ => None,
+        };
+        if let Some((error, may_pass, retry_after)) = failure {
             self.failures = self.failures.saturating_add(1);
             self.failing_since.get_or_insert(now);
-            self.error = Some(error.to_string());
-            let retry_after = error.retry_after().map(Duration::from_secs);
-            let (failures, may_pass) = (self.failures, error.may_pass());
-            let ended = RunResult::Badly { failures, may_pass, retry_after };
+            self.error = Some(error);
+            let retry_after = retry_after.map(Duration::from_secs);
+            let ended = RunResult::Badly { failures: self.failures, may_pass, retry_after };
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
+        }
+        if !matches!(seen, CheckOutcome::NoTable(_)) {
+            self.search = None;
         }
         (self.failures, self.failing_since, self.error) = (0, None, None);
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
         match seen {
             CheckOutcome::Other(state, reason, validators) => {
                 (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
+            }
+            CheckOutcome::NoTable(reason) => {
+                (self.state, self.reason, self.known) =
+                    (LinkState::Page, Some(reason.to_owned()), None);
             }
             CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }) => {
                 (self.state, self.reason, self.known) =
@@ -212,7 +255,11 @@ impl Entry {
         }
     }
 
-    fn is_gone(&self) -> bool {
+    pub(super) const fn is_failing(&self) -> bool {
+        self.failures > 0
+    }
+
+    pub(super) fn is_gone(&self) -> bool {
         let over = self.asked_at.zip(self.failing_since).map(|(last, since)| last.since(since));
         self.failures >= GONE_TRIES && over.is_some_and(|over| over >= GONE_AFTER)
     }
@@ -221,7 +268,7 @@ impl Entry {
     pub(super) fn answers(&self) -> Option<bool> {
         match self.state {
             _ if self.is_gone() => Some(false),
-            _ if self.failures > 0 => None,
+            _ if self.is_failing() => None,
             LinkState::New | LinkState::Service | LinkState::Refused => None,
             _ => Some(true),
         }
@@ -236,7 +283,7 @@ impl Entry {
             title: self.wanted.title.clone(),
             state: match self.state {
                 _ if self.is_gone() => LinkState::Gone,
-                _ if self.failures > 0 => LinkState::Failing,
+                _ if self.is_failing() => LinkState::Failing,
                 state => state,
             },
             failing_since: self.failing_since,

@@ -18,6 +18,7 @@ fn wanted(address: &str) -> DeclaredLink {
         file_name: "a.example_a.csv".to_owned(),
         access: 1,
         download: 0,
+        identifiers: Vec::new(),
     }
 }
 

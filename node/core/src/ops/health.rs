@@ -19,6 +19,7 @@ use crate::identity;
 use crate::identity::key_file;
 
 pub mod files;
+pub(crate) mod links;
 
 /// After so long, what was changed since the last backup would be missed: sources, files,
 /// settings. Keys seldom change.

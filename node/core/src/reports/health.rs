@@ -9,7 +9,7 @@ use dela_protocol::time::Timestamp;
 
 use crate::federation::council::Council;
 use crate::harvest::source::Scheduler;
-use crate::ops::health::{DataFolder, Examined, files};
+use crate::ops::health::{DataFolder, Examined, files, links};
 use crate::publish::Publisher;
 use crate::publish::inbox::{Inbox, Received};
 use crate::publish::own_files::Depth;
@@ -113,8 +113,9 @@ impl HealthReporter<'_> {
             asked: self.unanswered_since(SEES_SUBMISSIONS),
         };
         let is_recovering = self.index.live().borrow().is_recovering();
-        let checks =
+        let mut checks =
             files::checks(&self.publisher.own_files().check(depth), is_recovering, language);
+        checks.extend(links::check(self.index.links(), language));
         Extended { base: examined.report(now(), language), more: checks.into() }
     }
 }

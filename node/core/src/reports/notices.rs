@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::health::HealthReporter;
+use crate::ops::health::links;
 use crate::ops::webhook::Notice;
 use crate::query::IndexError;
 
@@ -75,7 +76,9 @@ impl HealthReporter<'_> {
     /// Fails if the node's status cannot be read.
     pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
         let health = self.health_with(&self.status()?, language);
-        let bad = health.all().filter(|part| part.state == HealthState::Bad);
+        // Closed links are not urgent for the node, but only the publisher can replace them.
+        let bad =
+            health.all().filter(|part| part.state == HealthState::Bad || part.part == links::NAME);
         let of_node = bad.map(|part| Notice {
             id: format!("health-{}", part.part),
             kind: "health",

@@ -1,5 +1,5 @@
-//! Parses responses from servers of official statistics in a sandboxed worker. The worker receives
-//! a response on stdin, and writes either the next request for the server or the resulting file.
+//! Parses the responses of PxWeb servers in a sandboxed worker. The worker receives its task as an
+//! argument and one or two documents on stdin. It writes a file, or else a result in JSON.
 //!
 //! Invariant: a response that crashes the worker is treated as empty.
 
@@ -10,64 +10,102 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use dela_os::subprocess::Role;
-use dela_tables::pxweb::Plan;
+use dela_tables::pxweb::{self, Identity, Plan, ServerLimits};
+use serde::{Deserialize, Serialize};
 
 use super::contents::{made_by, serve_file};
 use super::{ReadError, Sandbox, on_thread};
 
-/// What is to be made of the words of a server.
-#[derive(Debug, Clone)]
-pub struct StatisticsTask {
-    /// How many numbers may be asked for.
+/// The worker's task. Each variant names its documents and its result.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) enum StatisticsTask {
+    /// A configuration gives its [`ServerLimits`].
+    Limits,
+    /// Any file gives whether it only describes a table.
+    IsDescription,
+    /// A table's description gives its counting queries. Anything else gives nothing.
+    CountingQueries,
+    /// A description and the response to the counting query with this index give the count.
+    Count(usize),
+    /// A description gives the query for the numbers.
+    Query(TableSelection),
+    /// A description and the response to that query give the file for the table at this URL.
+    File(TableSelection, String),
+    /// The last file of a table gives its [`pxweb::Leads`].
+    Leads(TableHints),
+    /// A search result gives the identifiers of its tables.
+    SearchHits,
+    /// The last file and the description of the table with this identifier give their
+    /// [`pxweb::Likeness`].
+    Compare(TableHints, String),
+}
+
+/// The arguments of [`Plan::with_counts`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct TableSelection {
     pub(crate) cells_max: u64,
-    /// Where the table is.
-    pub(crate) address: String,
-    /// How many bytes it said of the table, before it answered; all of them, where it was not
-    /// asked for numbers yet.
-    pub(crate) metadata_bytes: Option<usize>,
+    pub(crate) counts: Vec<Option<usize>>,
+}
+
+/// The arguments of [`Identity::new`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct TableHints {
+    pub(crate) title: String,
+    pub(crate) ids: Vec<String>,
 }
 
 impl StatisticsTask {
-    fn read(&self, said: &[u8], to: &mut dyn Write) -> io::Result<()> {
-        let length = self.metadata_bytes.unwrap_or(said.len());
-        let Some((metadata, answer)) = said.split_at_checked(length) else { return Ok(()) };
-        let Some(plan) = Plan::new(metadata, self.cells_max) else { return Ok(()) };
-        if self.metadata_bytes.is_none() {
-            return to.write_all(plan.question().as_bytes());
+    /// Runs the task on `input`, of which `first_bytes` are the first document.
+    fn run(&self, input: &[u8], first_bytes: usize, to: &mut dyn Write) -> io::Result<()> {
+        let Some((first, second)) = input.split_at_checked(first_bytes) else { return Ok(()) };
+        let plan = |of: &TableSelection| Plan::with_counts(first, of.cells_max, &of.counts);
+        let identity = |hints: &TableHints| Identity::new(first, &hints.title, &hints.ids);
+        match self {
+            Self::Limits => reply(to, Some(ServerLimits::parse(first))),
+            Self::IsDescription => reply(to, Some(pxweb::is_description(first))),
+            Self::CountingQueries => {
+                reply(to, Plan::with_counts(first, 1, &[]).map(|_| pxweb::counting_queries(first)))
+            }
+            Self::Count(query) => reply(to, pxweb::count_values(first, *query, second)),
+            Self::Query(selection) => reply(to, plan(selection).map(|plan| plan.question())),
+            Self::File(selection, address) => {
+                let file = plan(selection).and_then(|plan| plan.file(second, address));
+                to.write_all(&file.unwrap_or_default())
+            }
+            Self::Leads(hints) => reply(to, Some(identity(hints).leads())),
+            Self::SearchHits => reply(to, Some(pxweb::search_hits(first))),
+            Self::Compare(hints, id) => reply(to, Some(identity(hints).compare(id, second))),
         }
-        to.write_all(&plan.file(answer, &self.address).unwrap_or_default())
-    }
-
-    fn arguments(&self) -> [String; 3] {
-        let metadata_bytes = self.metadata_bytes.map(|bytes| bytes.to_string());
-        [self.cells_max.to_string(), self.address.clone(), metadata_bytes.unwrap_or_default()]
     }
 }
 
-/// Does what a reader of statistics is started for.
+fn reply(to: &mut dyn Write, result: Option<impl Serialize>) -> io::Result<()> {
+    result.map_or(Ok(()), |result| serde_json::to_writer(to, &result).map_err(io::Error::other))
+}
+
+/// Runs the worker that parses the responses of PxWeb servers.
 pub fn serve_statistics(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
-    let (cells_max, address, metadata_bytes) = (argument(), argument(), argument());
-    let Ok(cells_max) = cells_max.parse() else { return ExitCode::FAILURE };
-    let said = StatisticsTask { cells_max, address, metadata_bytes: metadata_bytes.parse().ok() };
-    serve_file(|file, to| said.read(file, to))
+    let argument = arguments.next().unwrap_or_default();
+    let parsed = serde_json::from_str::<(StatisticsTask, usize)>(&argument.to_string_lossy());
+    let Ok((task, first_bytes)) = parsed else { return ExitCode::FAILURE };
+    serve_file(|input, to| task.run(input, first_bytes, to))
 }
 
 impl Sandbox {
-    /// Writes to `to` what to ask a server of statistics, or the file that comes of its answer.
-    /// Returns whether there is anything.
+    /// Runs a task on `file`, of which `first_bytes` are the first document, and writes the result
+    /// to `to`. Returns whether there is a result.
     pub(crate) async fn statistics(
         &self,
-        file: &Path,
-        said: StatisticsTask,
+        (file, first_bytes): (&Path, usize),
+        task: StatisticsTask,
         to: &Path,
     ) -> Result<bool, ReadError> {
         let not_started = ReadError::NotStarted;
         let open = || Ok((File::open(file)?, File::create(to)?));
         let (mut input, mut output) = open().map_err(not_started)?;
         if let Some(program) = self.program {
-            let arguments = said.arguments();
-            let arguments = arguments.each_ref().map(String::as_str);
+            let argument = serde_json::to_string(&(task, first_bytes));
+            let arguments = [argument.map_err(io::Error::other).map_err(not_started)?];
             let role = Role::StatisticsReader;
             if made_by(program, role, &arguments, (input, output)).await?.is_some() {
                 return Ok(false);
@@ -76,7 +114,7 @@ impl Sandbox {
             let work = on_thread(move || {
                 let mut bytes = Vec::new();
                 input.read_to_end(&mut bytes)?;
-                said.read(&bytes, &mut output)
+                task.run(&bytes, first_bytes, &mut output)
             });
             work.await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
         }

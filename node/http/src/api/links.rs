@@ -7,13 +7,54 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_core::links::Links;
+use dela_core::links::closed::ClosedLink;
 use dela_core::publish::ImportOutcome;
 use dela_os::clock::now;
-use dela_protocol::api::{LinkList, LinkState, LinksChange};
+use dela_protocol::api::{Extended, LinkList, LinkState, LinksChange};
+use dela_protocol::id::EntityId;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::request::{Parameters, blocking, sent};
+
+/// The fields that were added to the list of links after its release.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct LinkAdvice {
+    /// The listed links to version 1 of a PxWeb API that do not work.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    closed_pxweb_links: Vec<ClosedPxWebLink>,
+}
+
+/// A link to version 1 of a PxWeb API that does not work.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ClosedPxWebLink {
+    /// The version 1 URL.
+    address: String,
+    /// The dataset that the link belongs to.
+    dataset: EntityId,
+    /// The suggested URL in version 2, if one was found.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    successor: Option<String>,
+    /// Whether the table at `successor` has the identifier and the variables of the link's last
+    /// edition. If not, it may be another table.
+    is_verified: bool,
+}
+
+/// Lists all links, or only the broken ones.
+fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
+    let mut base = links.list();
+    base.links.retain(|link| !only_gone || link.state == LinkState::Gone);
+    let closed = links.closed().into_iter().filter(|link| !only_gone || link.is_gone);
+    let closed = closed.map(|ClosedLink { address, dataset, successor, .. }| ClosedPxWebLink {
+        address,
+        dataset,
+        is_verified: successor.as_ref().is_some_and(|found| found.is_verified),
+        successor: successor.map(|found| found.address),
+    });
+    Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect() } }
+}
 
 impl App {
     /// Returns what is known of the links.
@@ -51,12 +92,10 @@ impl App {
 pub(crate) async fn links(
     State(app): State<App>,
     mut parameters: Parameters,
-) -> Result<Json<LinkList>, ApiError> {
+) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
     let gone = parameters.flag("gone")?;
     parameters.finish()?;
-    let mut list = app.links()?.list();
-    list.links.retain(|link| !gone || link.state == LinkState::Gone);
-    Ok(Json(list))
+    Ok(Json(listed(app.links()?, gone)))
 }
 
 /// Turn link checking on or off
@@ -77,12 +116,12 @@ pub(crate) async fn set_link_checking(
     headers: HeaderMap,
     parameters: Parameters,
     stream: Body,
-) -> Result<Json<LinkList>, ApiError> {
+) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
     let change: LinksChange = sent(parameters, &headers, stream).await?;
     let links = app.links()?.clone();
     blocking(move || {
         links.turn(change.is_on, now()).map_err(|error| ApiError::internal(&error))?;
-        Ok::<_, ApiError>(links.list())
+        Ok::<_, ApiError>(listed(&links, false))
     })
     .await
     .map(Json)

@@ -64,6 +64,9 @@ pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError
         let sources = app.scheduler.as_ref().map(|keeper| keeper.sources().list());
         let sources = sources.unwrap_or_default();
         let health = app.reporter().health_with(&status, Language::English);
+        if !health.more.checks.iter().any(|check| check.part == "links") {
+            app.metrics.remove_health("links");
+        }
         for check in &health.more.checks {
             app.metrics.set_health(&check.part, check.state);
         }

@@ -3,13 +3,14 @@
 
 use dela_protocol::api::{
     EditionReport, Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport,
-    NoteReport, NoteWarnings, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
-    UploadNotices,
+    LinkList, NoteReport, NoteWarnings, PublishReport, SearchPage, Source, SourceFiles,
+    SourceReport, UploadNotices,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, RefOr, Schema};
 
 use crate::api::datasets::FilterNotices;
+use crate::api::links::LinkAdvice;
 use crate::api::schemas::TableNotices;
 
 /// Extends every schema that has gained fields since its release.
@@ -22,6 +23,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<NoteReport, NoteWarnings>(components);
     extend::<HealthReport, HealthChecks>(components);
     extend::<ImportReport, ImportFiles>(components);
+    extend::<LinkList, LinkAdvice>(components);
     extend::<Source, SourceFiles>(components);
     extend::<SourceReport, ImportFiles>(components);
 }

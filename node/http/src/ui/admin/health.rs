@@ -69,6 +69,7 @@ fn title<'a>(sheet: &FormPage<'_>, check: &'a str) -> &'a str {
         Some(part) => sheet.text(name(part)),
         None if check == "files" => sheet.text(words("Delade filer", "Shared files")),
         None if check == "trash" => sheet.text(super::trash::NAME),
+        None if check == "links" => sheet.text(crate::ui::i18n::links::LINKS),
         None => check,
     }
 }

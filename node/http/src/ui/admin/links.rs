@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use axum::response::Response;
+use dela_core::links::closed::ClosedLink;
 use dela_core::links::{Links, needs_somebody};
 use dela_os::clock::now;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
@@ -18,6 +19,7 @@ use crate::ui::components::layout::sentence;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::links as say;
 use crate::ui::public::dataset::{date, size};
+use crate::url;
 
 pub(super) const PATH: &str = "/share/links";
 
@@ -27,7 +29,8 @@ const LISTED: usize = 100;
 /// The links.
 pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
     let listed = app.links().map(Links::list).unwrap_or_default();
-    signed.show(app, move |_, sheet| Ok(page(sheet, &listed))).await
+    let closed = app.links().map(Links::closed).unwrap_or_default();
+    signed.show(app, move |_, sheet| Ok(page(sheet, &listed, &closed))).await
 }
 
 /// Has them read, or not.
@@ -43,14 +46,19 @@ pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitt
     }
 }
 
-fn page(sheet: &FormPage<'_>, list: &LinkList) -> Markup {
+fn page(sheet: &FormPage<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
     let text = |words| sheet.text(words);
     let mut counts: BTreeMap<LinkState, u64> = BTreeMap::new();
     for link in &list.links {
         *counts.entry(link.state).or_default() += 1;
     }
-    let troubled: Vec<&Link> =
-        list.links.iter().filter(|link| needs_somebody(link.state)).collect();
+    let closed: BTreeMap<_, _> =
+        closed.iter().map(|link| ((link.dataset, link.address.as_str()), link)).collect();
+    let troubled = list.links.iter().filter_map(|link| {
+        let closed = closed.get(&(link.dataset, link.address.as_str())).copied();
+        (needs_somebody(link.state) || closed.is_some()).then_some((link, closed))
+    });
+    let troubled: Vec<_> = troubled.collect();
     let bytes =
         |bytes: u64| size(sheet.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {
@@ -94,7 +102,7 @@ fn button(sheet: &FormPage<'_>, is_on: bool, class: &str, text: &str) -> Markup 
 }
 
 /// Lists links of which the publisher should know.
-fn table(sheet: &FormPage<'_>, links: &[&Link]) -> Markup {
+fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
     let text = |words| sheet.text(words);
     html! {
         h2 { (text(say::LOOK)) }
@@ -108,7 +116,7 @@ fn table(sheet: &FormPage<'_>, links: &[&Link]) -> Markup {
                     }
                 }
                 tbody {
-                    @for link in links.iter().take(LISTED) {
+                    @for (link, closed) in links.iter().take(LISTED) {
                         tr {
                             th scope="row" { (link.address) }
                             td { a href=(sheet.path(&format!("/dataset/{}", link.dataset))) { (link.title) } }
@@ -120,6 +128,7 @@ fn table(sheet: &FormPage<'_>, links: &[&Link]) -> Markup {
                                 @if let Some(reason) = &link.reason {
                                     div.quiet lang="en" { (sentence(reason)) }
                                 }
+                                @if let Some(closed) = closed { (successor(sheet, closed)) }
                             }
                         }
                     }
@@ -128,6 +137,21 @@ fn table(sheet: &FormPage<'_>, links: &[&Link]) -> Markup {
         }
         @if links.len() > LISTED {
             p { (links.len() - LISTED) " " (text(say::MORE)) " " code { "dela links" } }
+        }
+    }
+}
+
+/// Explains that a PxWeb version 1 link does not work, and offers its version 2 URL.
+fn successor(sheet: &FormPage<'_>, link: &ClosedLink) -> Markup {
+    html! {
+        p {
+            (sheet.text(say::VERSION_1)) " "
+            @if let Some(found) = &link.successor {
+                (sheet.text(if found.is_verified { say::VERIFIED } else { say::UNVERIFIED })) " "
+                (url::address(&found.address))
+            } @else {
+                (sheet.text(say::NO_SUCCESSOR))
+            }
         }
     }
 }

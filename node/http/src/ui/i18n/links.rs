@@ -38,6 +38,24 @@ pub(crate) const DATASET: Words = words("Datamängd", "Dataset");
 pub(crate) const FOUND: Words = words("Det noden fann", "Result");
 pub(crate) const SINCE: Words = words("sedan", "since");
 pub(crate) const MORE: Words = words("till; alla visar", "more. To see them all, run");
+pub(crate) const VERSION_1: Words = words(
+    "Adressen hör till version 1 av PxWebs API, som kan ha stängts.",
+    "This URL uses version 1 of the PxWeb API, which may have closed.",
+);
+pub(crate) const VERIFIED: Words = words(
+    "Noden har kontrollerat att samma tabell finns i version 2. Byt adressen till",
+    "The node has verified that version 2 has the same table. Replace the URL with",
+);
+pub(crate) const UNVERIFIED: Words = words(
+    "Version 2 har en liknande tabell, men noden har inte kunnat bekräfta att det är samma. \
+     Kontrollera den innan ni byter:",
+    "Version 2 has a similar table, but the node could not verify that it is the same one. Check it \
+     before you use it:",
+);
+pub(crate) const NO_SUCCESSOR: Words = words(
+    "Noden har inte hittat tabellen i version 2. Fråga den som driver servern.",
+    "The node has not found the table in version 2. Ask the server's operator.",
+);
 pub(crate) const ONE_SUGGESTED: Words = words(
     "länk i katalogen leder till en fil eller tabell. Noden kan läsa den och visa vad som står i \
      den.",

@@ -1,0 +1,35 @@
+//! The health check `links`, which reports PxWeb version 1 links that have stopped working.
+
+use dela_catalogue::language::Language;
+use dela_protocol::api::{HealthCheck, HealthState};
+
+use super::Localiser;
+use crate::links::Links;
+
+/// The name of the check.
+pub(crate) const NAME: &str = "links";
+
+/// Returns a warning if there are such links. A recent failure without a successor is not reported,
+/// because it may be an ordinary outage.
+pub(crate) fn check(links: &Links, language: Language) -> Option<HealthCheck> {
+    let mut closed = links.closed();
+    closed.retain(|link| link.is_gone || link.successor.is_some());
+    let (all, found) = (closed.len(), closed.iter().filter(|it| it.successor.is_some()).count());
+    let say = Localiser(language);
+    let text = say.of(
+        format!(
+            "Länkar till PxWeb version 1 som inte fungerar: {all}. Det finns förslag på en länk i \
+             version 2 för {found} av dem."
+        ),
+        format!(
+            "PxWeb version 1 links that do not work: {all}. A version 2 URL is suggested for {found} \
+             of them."
+        ),
+    );
+    let hint = say.of(
+        "Se förslagen med `dela links` eller på sidan Länkar, och byt adresserna i katalogen.",
+        "See the suggestions with `dela links` or on the Links page, and replace the URLs in your \
+         catalogue.",
+    );
+    (all > 0).then(|| HealthCheck::new(NAME, HealthState::Warning, text, Some(hint)))
+}
