@@ -57,6 +57,8 @@ struct TableFields {
     warnings: Vec<Warning>,
     hidden: Vec<Hidden>,
     head: Vec<HeadRow>,
+    #[serde(skip)]
+    row_numbers: Vec<usize>,
 }
 
 #[derive(Serialize)]

@@ -79,6 +79,15 @@ pub fn read_with(
     Ok(apply::all(tables, schemas))
 }
 
+/// Reads sheets and delimited text for a caller that finds the header itself. Every non-blank row
+/// is data, [`Table::row_numbers`] has its number, and empty columns keep their places.
+pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err(too_large().into());
+    }
+    Ok(file(bytes, Hint::default(), false, &Room::of(bytes.len()), &Dialects::without_layout())?)
+}
+
 /// Reads a file of any form. What was packed has no packed files but workbooks.
 fn file(
     bytes: &[u8],

@@ -84,6 +84,9 @@ pub struct Dialect {
     /// How many non-blank rows at the end are notes, not data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub footer_rows: Option<usize>,
+    /// Whether the table keeps its empty columns and its row numbers. No schema can ask for that.
+    #[serde(skip)]
+    pub(crate) keeps_places: bool,
 }
 
 /// One column of a table.
@@ -253,25 +256,42 @@ pub enum Operation {
 
 /// The dialects of the tables in a file, or in one member of an archive, by source.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Dialects(BTreeMap<String, Dialect>);
+pub(crate) struct Dialects {
+    by_source: BTreeMap<String, Dialect>,
+    /// The dialect of every other table.
+    fallback: Dialect,
+}
 
 impl Dialects {
     pub(crate) fn new(schemas: &[TableSchema]) -> Self {
-        Self(schemas.iter().map(|one| (one.source.clone(), one.dialect.clone())).collect())
+        let by_source = schemas.iter().map(|one| (one.source.clone(), one.dialect.clone()));
+        Self { by_source: by_source.collect(), ..Self::default() }
+    }
+
+    /// Returns dialects by which every row of every sheet is data, and keeps its number.
+    pub(crate) fn without_layout() -> Self {
+        let fallback = Dialect {
+            backslash_escapes: Some(false),
+            header_rows: Some(Vec::new()),
+            footer_rows: Some(0),
+            keeps_places: true,
+            ..Dialect::default()
+        };
+        Self { fallback, ..Self::default() }
     }
 
     /// Returns the dialect of a sheet or list, or with `""` that of a file that is one table.
     pub(crate) fn of(&self, source: &str) -> Dialect {
-        self.0.get(source).cloned().unwrap_or_default()
+        self.by_source.get(source).unwrap_or(&self.fallback).clone()
     }
 
     /// Returns the dialects of the tables in one member of an archive.
     pub(crate) fn within(&self, member: &str) -> Self {
-        let inner = self.0.iter().filter_map(|(source, dialect)| {
+        let inner = self.by_source.iter().filter_map(|(source, dialect)| {
             let rest = source.strip_prefix(member)?;
             let rest = if rest.is_empty() { rest } else { rest.strip_prefix('/')? };
             Some((rest.to_owned(), dialect.clone()))
         });
-        Self(inner.collect())
+        Self { by_source: inner.collect(), fallback: self.fallback.clone() }
     }
 }

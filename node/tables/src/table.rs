@@ -37,6 +37,7 @@ pub struct Table {
     pub(crate) warnings: Vec<Warning>,
     pub(crate) hidden: Vec<Hidden>,
     pub(crate) head: Vec<HeadRow>,
+    pub(crate) row_numbers: Vec<usize>,
 }
 
 /// One of the first rows of a file or sheet, before it was taken as title, header or data.
@@ -145,6 +146,12 @@ impl Table {
         &self.head
     }
 
+    /// Returns the number of each row as a spreadsheet shows it. Empty unless the table is a sheet
+    /// or delimited text from [`read_cells`](crate::read_cells).
+    pub fn row_numbers(&self) -> &[usize] {
+        &self.row_numbers
+    }
+
     /// Returns whether it has all rows of its file, so that they can be counted.
     pub const fn is_whole(&self) -> bool {
         !self.is_cut
@@ -201,6 +208,7 @@ impl Table {
             warnings: Vec::new(),
             hidden: Vec::new(),
             head: Vec::new(),
+            row_numbers: Vec::new(),
         };
         if grid.is_cut {
             table.warn(Warning::new("rows-left-out", cut()));

@@ -228,6 +228,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         unit_row: object.row("unitRow")?,
         first_row: object.row("firstRow")?,
         footer_rows: object.count("footerRows")?,
+        keeps_places: false,
     };
     if dialect.first_row.is_some_and(|first| first <= last_row_above(&dialect)) {
         return Err(object.expected(

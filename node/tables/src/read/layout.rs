@@ -80,12 +80,21 @@ pub(crate) fn table(grid: Grid, around: Surroundings) -> Option<Table> {
     let (rows, repeated) = checks::data_rows(&sheet, &layout);
     doubts.extend(checks::doubts(&sheet, &layout, &around, &repeated));
     let warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
-    let headings = names::headings(&grid, &layout);
+    let mut headings = names::headings(&grid, &layout);
+    if around.dialect.keeps_places {
+        // An empty column is kept only if it has a name.
+        for (number, heading) in (1_usize..).zip(&mut headings) {
+            heading.name = format!("column_{number}");
+        }
+    }
     let (title, notes) = title_and_notes(&grid, &layout, around.name, &around.above);
     let (dialect, head) = (layout.dialect(&grid), head(&grid));
+    let numbered = rows.iter().filter(|_| around.dialect.keeps_places);
+    let row_numbers = numbered.map(|row| grid.row_number(*row)).collect();
 
     let mut table = Table::new(grid, headings, &rows, around.marks);
     (table.title, table.dialect, table.head) = (title, dialect, head);
+    table.row_numbers = row_numbers;
     for note in notes {
         table.note(note);
     }
