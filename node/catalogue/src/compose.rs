@@ -123,7 +123,7 @@ fn made_up(titles: Vec<Text>, agency: &AgencyId) -> String {
 
 /// Names a distribution from what it offers (its address, that of the file, the
 /// format), so that it keeps its name when others come and go.
-fn distribution_name(offered: [&str; 3]) -> String {
+pub(crate) fn distribution_name(offered: [&str; 3]) -> String {
     let hash = blake3::hash(offered.map(str::trim).join("\0").as_bytes()).to_hex();
     format!("distribution-{}", hash.get(..8).unwrap_or_default())
 }

@@ -26,6 +26,7 @@ pub const TARGETS: &[Target] = &[
     ("data_json", data_json),
     ("dataset", dataset),
     ("feed", feed),
+    ("inventory", inventory),
     ("iso", iso),
     ("json_ld", json_ld),
     ("n_quads", n_quads),
@@ -38,6 +39,29 @@ pub const TARGETS: &[Target] = &[
 
 /// A name and its function.
 pub type Target = (&'static str, fn(&[u8]));
+
+/// A spreadsheet. If it is an inventory, exporting its datasets and importing them changes nothing.
+pub fn inventory(data: &[u8]) {
+    use crate::inventory::{Published, export, has_rows, is_inventory, merge, to_csv};
+    use crate::reading::{self, Place, Task};
+
+    let agency = AgencyId::from_bytes([1; 32]);
+    let Ok(imported) = import::read(data, &ImportOptions::default(), &agency) else { return };
+    if !is_inventory(data) {
+        return;
+    }
+    let CheckOptions { language, .. } = CheckOptions::default();
+    let rows = imported.entries.iter().map(|entry| export(&entry.description, language));
+    let csv = to_csv(&rows.collect::<Vec<_>>(), language);
+    let place = Place::File { form: None, base: None, is_whole: true };
+    let task = Task { agency, place, language, check: None, is_wanted: true };
+    let read = reading::read(&task, csv.as_bytes(), &crate::fetch::NoWeb);
+    let rows = read.ok().flatten().filter(has_rows).expect("an export is an inventory");
+    let published = Published::new(agency, None, imported.entries);
+    let merged = merge(&rows, &published, CheckOptions::default()).expect("an export is valid");
+    let bodies = published.entries.iter().map(|entry| entry.description.encode());
+    assert!(bodies.eq(merged.statements.into_iter().map(|statement| statement.body)));
+}
 
 /// A catalogue in Turtle.
 pub fn turtle(data: &[u8]) {

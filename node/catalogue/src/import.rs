@@ -188,7 +188,7 @@ pub fn read(
     options: &ImportOptions,
     agency: &AgencyId,
 ) -> Result<Imported, ImportError> {
-    Ok(read_keeping(bytes, options, agency, |entry| entry)?.0)
+    crate::inventory::as_new(read_keeping(bytes, options, agency, |entry| entry)?.0, agency)
 }
 
 /// Reads a file, and keeps of each entry only what `keep` makes of it, as soon as it is there.

@@ -43,6 +43,7 @@ pub mod fetch;
 pub mod fuzz;
 pub mod geometry;
 pub mod import;
+pub mod inventory;
 pub mod language;
 pub mod links;
 pub mod prose;

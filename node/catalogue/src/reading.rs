@@ -15,6 +15,7 @@ use crate::fetch::{Fetch, FetchError, NoWeb, Validators};
 use crate::import::{
     self, Entry, Form, HarvestError, HarvestOptions, ImportError, ImportOptions, Imported,
 };
+use crate::inventory;
 use crate::language::Language;
 use crate::links::{self, LeadsTo};
 use crate::rdf::Annotations;
@@ -178,7 +179,20 @@ pub fn check(
 ///
 /// Blocks until all is read: seconds for the largest files, much longer where many
 /// documents are asked for.
+///
+/// The statements of an inventory are its rows, which [`inventory::merge`] turns into datasets.
 pub fn read(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Reading>, Unreadable> {
+    match (read_place(task, file, fetch)?, task.check) {
+        (Some(reading), profile) if !task.is_wanted && inventory::has_rows(&reading) => {
+            let profile = profile.unwrap_or(CheckOptions::default().profile);
+            let options = CheckOptions { profile, language: task.language };
+            inventory::check_alone(&reading, options).map(Some)
+        }
+        (reading, _) => Ok(reading),
+    }
+}
+
+fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Reading>, Unreadable> {
     match &task.place {
         Place::File { form, base, is_whole } => {
             let options = ImportOptions { format: *form, base: base.clone(), is_whole: *is_whole };
@@ -236,14 +250,18 @@ impl Task {
     }
 
     fn keep(&self, entry: &Entry) -> Kept {
-        let statement = self.is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
+        let is_wanted = self.is_wanted || inventory::is_row(entry);
+        let statement = is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
         Kept { kind: entry.kind, readable_links: readable_links(entry), statement }
     }
 
     /// Says what was read in `source`, and what a check finds where one is asked for.
     fn check_and_tell(&self, imported: Imported, source: &[u8], validators: Validators) -> Reading {
         let options = |profile| CheckOptions { profile, language: self.language };
-        let check = self.check.map(|profile| check::report(&imported, source, options(profile)));
+        // Rows are checked when they have become datasets.
+        let has_rows = imported.entries.iter().any(inventory::is_row);
+        let report = |profile| check::report(&imported, source, options(profile));
+        let check = self.check.map(|it| if has_rows { CheckReport::default() } else { report(it) });
         self.tell(imported.keeping(|entry| self.keep(&entry)), check, validators)
     }
 
@@ -260,7 +278,7 @@ impl Task {
 }
 
 /// Returns how many links of an entry lead to files or tables.
-fn readable_links(entry: &Entry) -> usize {
+pub(crate) fn readable_links(entry: &Entry) -> usize {
     if entry.kind != RecordKind::Dataset {
         return 0;
     }

@@ -16,7 +16,7 @@ use dela_protocol::id::AgencyId;
 mod existing;
 mod issuer;
 mod read;
-pub(super) mod values;
+pub(crate) mod values;
 mod write;
 
 pub use existing::{EditError, Existing, Kept};

@@ -71,6 +71,10 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         Some(Form::Rdf(format)) => format,
         None => looks,
     };
+    if let Some(graph) = crate::inventory::parse(bytes) {
+        let (left_out, paging) = (NotCarried::default(), Paging::default());
+        return Ok(Page { form: format.into(), graph: graph?, left_out, paging });
+    }
     if looks == Format::JsonLd {
         match json::shape(bytes) {
             json::Shape::DcatUs => return Ok(dcat_us::read(bytes, base)?),

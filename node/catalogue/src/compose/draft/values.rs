@@ -42,13 +42,13 @@ fn bounded(text: &str, chars_max: usize) -> Result<&str, Fault> {
 }
 
 /// Reads an address of the web.
-pub(super) fn address(text: &str) -> Result<Object, Fault> {
+pub(crate) fn address(text: &str) -> Result<Object, Fault> {
     let text = bounded(text, ADDRESS_CHARS_MAX)?;
     web("address", &address_meant(text)).map(Object::Iri).map_err(|_| Fault::WebAddress)
 }
 
 /// Reads an e-mail address.
-pub(super) fn email(text: &str) -> Result<Object, Fault> {
+pub(crate) fn email(text: &str) -> Result<Object, Fault> {
     mailto(bounded(text, ADDRESS_CHARS_MAX)?).map(Object::Iri).map_err(|_| Fault::Email)
 }
 
@@ -82,7 +82,7 @@ pub(super) fn given(text: &str) -> Option<&str> {
 }
 
 /// Reads a year, a month, a day or a moment, typed by the kind it is.
-pub(super) fn date(text: &str) -> Result<Object, Fault> {
+pub(crate) fn date(text: &str) -> Result<Object, Fault> {
     let kind = match text.split_once('T') {
         Some((day, time)) if is_day(day) && is_time(time) => "dateTime",
         None if is_year(text) => "gYear",
@@ -94,7 +94,7 @@ pub(super) fn date(text: &str) -> Result<Object, Fault> {
 }
 
 /// Returns whether a period that begins and ends so is none.
-pub(super) fn ends_before_it_begins(start: &str, end: &str) -> bool {
+pub(crate) fn ends_before_it_begins(start: &str, end: &str) -> bool {
     // As much as both say: what begins in 2024 may end in 2024-03.
     let shared = start.len().min(end.len());
     match (start.get(..shared), end.get(..shared)) {
@@ -155,7 +155,7 @@ fn is_time(text: &str) -> bool {
 
 /// Reads a telephone number as an IRI. One that begins with a single zero is
 /// Swedish.
-pub(super) fn telephone(text: &str) -> Result<Object, Fault> {
+pub(crate) fn telephone(text: &str) -> Result<Object, Fault> {
     /// What numbers of the world have at most (ITU-T E.164).
     const DIGITS: core::ops::RangeInclusive<usize> = 5..=15;
     // The zero that is dialled at home only, as in +46 (0)8.
@@ -198,7 +198,7 @@ pub(super) fn is_typed_as_one(word: &str) -> bool {
 
 /// Writes a format: the media type where it has one, as DCAT-AP-SE does, else
 /// what was typed; an IRI stays one.
-pub(in crate::compose) fn format(text: &str) -> Object {
+pub(crate) fn format(text: &str) -> Object {
     if text.contains("://") && oxiri::Iri::parse(text).is_ok() {
         return Object::Iri(text.to_owned());
     }

@@ -1,0 +1,98 @@
+//! Reads dates as people type them and as spreadsheets save them.
+//!
+//! Invariant: a date that has two readings is rejected.
+
+use dela_protocol::description::Object;
+use time::Date;
+
+use crate::compose::draft::values::date;
+
+const MONTHS: [[&str; 2]; 12] = [
+    ["januari", "january"],
+    ["februari", "february"],
+    ["mars", "march"],
+    ["april", "april"],
+    ["maj", "may"],
+    ["juni", "june"],
+    ["juli", "july"],
+    ["augusti", "august"],
+    ["september", "september"],
+    ["oktober", "october"],
+    ["november", "november"],
+    ["december", "december"],
+];
+
+/// The Julian day of 1899-12-30, from which spreadsheets count days.
+const SERIAL_EPOCH: i32 = 2_415_019;
+
+/// The serial numbers that are read as dates: the years 1954 to 2099.
+const SERIALS: core::ops::Range<i32> = 20_000..73_051;
+
+const INVALID: &str = "is not a date; write it as 2025-03-14, 2025-03 or 2025";
+const AMBIGUOUS: &str = "can be read with the day or the month first; write it as year-month-day";
+
+/// Reads a year, a month, a day or a time. The error completes a sentence about the text.
+pub(super) fn parse(text: &str) -> Result<Object, &'static str> {
+    if let Ok(object) = date(text) {
+        return Ok(object);
+    }
+    let timed = text.rsplit_once([' ', 'T']).filter(|(_, time)| time.contains(':'));
+    let (day, time) = timed.unwrap_or((text, ""));
+    let day = iso_day(day.trim())?;
+    let full = match time {
+        "" | "00:00" | "0:00" | "00:00:00" => day,
+        _ => {
+            let hour = if time.find(':') == Some(1) { "0" } else { "" };
+            let seconds = if time.len() <= 5 { ":00" } else { "" };
+            format!("{day}T{hour}{time}{seconds}")
+        }
+    };
+    date(&full).map_err(|_| INVALID)
+}
+
+fn month_named(name: &str) -> Option<u32> {
+    let name = name.to_lowercase();
+    let is_it = |names: &[&str; 2]| name.len() > 2 && names.iter().any(|it| it.starts_with(&name));
+    (1..).zip(&MONTHS).find(|(_, names)| is_it(names)).map(|(number, _)| number)
+}
+
+fn iso_day(text: &str) -> Result<String, &'static str> {
+    let parts: Vec<&str> =
+        text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();
+    let number = |part: &str| part.parse::<u32>().map_err(|_| INVALID);
+    let month = |part: &str| month_named(part).map_or_else(|| number(part), Ok);
+    let (year, month, day) = match *parts.as_slice() {
+        [serial] if serial.len() == 5 => {
+            let days = serial.parse().ok().filter(|days| SERIALS.contains(days)).ok_or(INVALID)?;
+            let day = Date::from_julian_day(SERIAL_EPOCH + days).map_err(|_| INVALID)?;
+            return Ok(format!("{}-{:02}-{:02}", day.year(), u8::from(day.month()), day.day()));
+        }
+        [digits] if digits.len() == 8 => {
+            let all = number(digits)?;
+            (all / 10_000, all / 100 % 100, all % 100)
+        }
+        // 2011/12 may be two years.
+        [year, name] if year.len() == 4 && month_named(name).is_some() => {
+            return Ok(format!("{}-{:02}", number(year)?, month(name)?));
+        }
+        [name, year] if year.len() == 4 => {
+            return Ok(format!("{}-{:02}", number(year)?, month(name)?));
+        }
+        [year, name, day] if year.len() == 4 && number(year).is_ok() => {
+            (number(year)?, month(name)?, number(day)?)
+        }
+        [first, second, year] if year.len() == 4 => {
+            let (one, other) = (month(first)?, month(second)?);
+            let is_day_first = match (month_named(first), month_named(second)) {
+                (Some(_), _) => false,
+                (None, Some(_)) => true,
+                _ if one > 12 || one == other || (text.contains('.') && other <= 12) => true,
+                _ if other > 12 => false,
+                _ => return Err(AMBIGUOUS),
+            };
+            if is_day_first { (number(year)?, other, one) } else { (number(year)?, one, other) }
+        }
+        _ => return Err(INVALID),
+    };
+    Ok(format!("{year:04}-{month:02}-{day:02}"))
+}

@@ -1,0 +1,173 @@
+//! Finds the dataset that each row describes: by its IRI, else by its identifier, else by its title.
+//!
+//! Invariant: no two rows get the same dataset, and the same file finds the same datasets again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::dcat::term;
+use dela_protocol::description::{Description, Node};
+use dela_protocol::record::RecordKind;
+
+use super::Published;
+use super::cells::tidy;
+use super::columns::Field;
+use super::problems::{Problems, excerpt};
+use super::row::{Row, is_row};
+use crate::compose::draft::{Draft, iri_for};
+use crate::import::Entry;
+
+/// The dataset of a row.
+pub(super) struct Target<'a> {
+    pub(super) iri: String,
+    pub(super) published: Option<&'a Description>,
+}
+
+/// Titles that differ only in case and spacing are the same. Identifiers must be equal.
+fn key(field: Field, text: &str) -> (Field, String) {
+    if field == Field::Identifier {
+        return (field, tidy(text));
+    }
+    (Field::Title, tidy(text).split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase())
+}
+
+fn title(row: &Row) -> Option<(Field, &str)> {
+    [Field::Title, Field::TitleEn].into_iter().find_map(|field| Some((field, row.value(field)?)))
+}
+
+/// Returns the cell that identifies a row.
+fn identity(row: &Row) -> Option<(Field, &str)> {
+    let stated = |field| Some((field, row.value(field)?));
+    stated(Field::Iri).or_else(|| stated(Field::Identifier)).or_else(|| title(row))
+}
+
+struct Register<'a> {
+    published: &'a Published,
+    by_iri: BTreeMap<&'a str, &'a Entry>,
+    by_key: BTreeMap<(Field, String), BTreeSet<&'a str>>,
+    /// The row of each dataset so far.
+    claimed: BTreeMap<String, usize>,
+    /// The first row with each identifier and title so far.
+    seen: BTreeMap<(Field, String), usize>,
+}
+
+impl<'a> Register<'a> {
+    fn new(published: &'a Published) -> Self {
+        let by_iri =
+            published.entries.iter().map(|entry| (entry.description.iri(), entry)).collect();
+        let mut by_key: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
+            let Some(dataset) = entry.description.subjects().first() else { continue };
+            let keys = [
+                (Field::Identifier, term::DCTERMS_IDENTIFIER),
+                (Field::Title, term::DCTERMS_TITLE),
+            ];
+            for (field, predicate) in keys {
+                for text in dataset.objects(predicate).iter().filter_map(|object| object.text()) {
+                    by_key.entry(key(field, text)).or_default().insert(entry.description.iri());
+                }
+            }
+        }
+        Self { published, by_iri, by_key, claimed: BTreeMap::new(), seen: BTreeMap::new() }
+    }
+
+    /// Returns the published datasets with this identifier or title that have no row yet.
+    fn matches(&self, field: Field, text: &str) -> Vec<&'a str> {
+        let all = self.by_key.get(&key(field, text)).into_iter().flatten().copied();
+        all.filter(|iri| !self.claimed.contains_key(*iri)).collect()
+    }
+
+    fn has_identifier(&self, iri: &str) -> bool {
+        let node = Node::Iri(iri.to_owned());
+        let has = |it: &&Entry| !it.description.objects(&node, term::DCTERMS_IDENTIFIER).is_empty();
+        self.by_iri.get(iri).is_some_and(has)
+    }
+
+    /// Makes the IRI of a new dataset. A title gives the same IRI as in the dataset form.
+    fn mint(&self, field: Field, text: &str) -> String {
+        let mut draft = Draft::default();
+        match field {
+            Field::TitleEn => text.clone_into(&mut draft.title_en),
+            Field::Identifier => draft.title_sv = format!("identifier\0{text}"),
+            _ => text.clone_into(&mut draft.title_sv),
+        }
+        let first = iri_for(&draft, &self.published.agency);
+        let (mut iri, mut number) = (first.clone(), 1_u64);
+        // A dataset that has been renamed keeps the IRI of its first title.
+        while self.claimed.contains_key(&iri) {
+            number += 1;
+            iri = format!("{first}-{number}");
+        }
+        iri
+    }
+
+    fn find(&self, row: &Row, field: Field, text: &str) -> Result<String, String> {
+        if field == Field::Iri {
+            let is_valid = oxiri::Iri::parse(text).is_ok() && !is_row(text);
+            let hint = "is not an IRI; leave the cell empty for a new dataset";
+            return if is_valid { Ok(text.to_owned()) } else { Err(hint.to_owned()) };
+        }
+        if let Some(other) = self.seen.get(&key(field, text)) {
+            return Err(format!("is also in row {other}; each dataset needs one row of its own"));
+        }
+        let mut found = self.matches(field, text);
+        if field == Field::Identifier && found.is_empty() {
+            // The dataset may have been published before it was given an identifier.
+            found = title(row).map(|(field, text)| self.matches(field, text)).unwrap_or_default();
+            found.retain(|iri| !self.has_identifier(iri));
+        }
+        let is_url = field == Field::Identifier && text.contains("://");
+        match found.as_slice() {
+            [] if is_url && oxiri::Iri::parse(text).is_ok() => Ok(text.to_owned()),
+            [] => Ok(self.mint(field, text)),
+            [only] => Ok((*only).to_owned()),
+            all => Err(format!(
+                "matches {} published datasets; use the IRI column of an export to choose one",
+                all.len()
+            )),
+        }
+    }
+
+    fn claim(&mut self, row: &Row, field: Field, text: &str) -> Result<Target<'a>, String> {
+        let iri = self.find(row, field, text)?;
+        if let Some(other) = self.claimed.get(&iri) {
+            return Err(format!("is also in row {other}; empty the cell if this is a new dataset"));
+        }
+        let entry = self.by_iri.get(iri.as_str()).copied();
+        if entry.is_some_and(|entry| entry.kind != RecordKind::Dataset) {
+            return Err("is a catalogue, a service or a series, and not a dataset".to_owned());
+        }
+        self.claimed.insert(iri.clone(), row.number);
+        let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
+        for (field, text) in identifier.into_iter().chain(title(row)) {
+            self.seen.entry(key(field, text)).or_insert(row.number);
+        }
+        Ok(Target { iri, published: entry.map(|entry| &entry.description) })
+    }
+}
+
+/// Returns the dataset of each row. A row without one is an error, and gets a stand-in so that its
+/// other errors are found too.
+pub(super) fn assign<'a>(
+    rows: &'a [Row],
+    published: &'a Published,
+    problems: &mut Problems,
+) -> Vec<(&'a Row, Target<'a>)> {
+    let mut register = Register::new(published);
+    let mut ordered: Vec<_> = rows.iter().map(|row| (identity(row), row)).collect();
+    // The surest identities choose first.
+    ordered.sort_by_key(|(identity, _)| identity.map(|(field, _)| field.min(Field::Title)));
+    let mut targets = Vec::new();
+    for (identity, row) in ordered {
+        let claimed = identity.and_then(|(field, text)| {
+            let report = |why| {
+                let message = format!("\"{}\" {why}", excerpt(text));
+                problems.error(row.number, row.column(field), message);
+            };
+            register.claim(row, field, text).map_err(report).ok()
+        });
+        let stand_in = || Target { iri: "urn:dela:invalid".to_owned(), published: None };
+        targets.push((row, claimed.unwrap_or_else(stand_in)));
+    }
+    targets.sort_by_key(|(row, _)| row.number);
+    targets
+}

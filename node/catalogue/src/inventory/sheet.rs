@@ -1,0 +1,380 @@
+//! Parses a workbook or a CSV file, finds the header of the inventory, and returns its rows.
+//!
+//! Invariants: a table that was not read in full is rejected. Every column and sheet that is not
+//! imported is reported.
+
+use std::collections::BTreeMap;
+
+use dela_tables::{Hidden, Table, read_cells};
+
+use super::cells::{self, CELL_CHARS_MAX};
+use super::columns::{Field, Heading, INSTRUCTIONS_SHEET, LISTS_SHEET, TRANSLATED, recognise};
+use super::problems::{self, Problems, excerpt};
+use super::row::Row;
+use super::{FORMAT, ROWS_MAX};
+use crate::import::count;
+use crate::language::Language;
+use crate::rdf::{Annotations, Builder, Graph, Notice, ParseError};
+
+/// How many rows may stand above the header: a title, instructions and a legend.
+const HEAD_ROWS_MAX: usize = 40;
+
+/// How many columns are searched for headers. The template has 28.
+const HEAD_COLUMNS_MAX: usize = 200;
+
+/// How much of a file tells whether it is RDF or JSON.
+const SNIFFED_BYTES: usize = 16 * 1024;
+
+/// The warnings of the table reader which mean that cells are missing or may be wrong.
+const DOUBTS: [&str; 9] = [
+    "rows-left-out",
+    "columns-left-out",
+    "tables-left-out",
+    "sheet-cut-off",
+    "formulas-without-result",
+    "quote-unclosed",
+    "quotes-irregular",
+    "encoding-mixed",
+    "schema-misfit",
+];
+
+/// The fields that few other tables have.
+const TELLING: [Field; 9] = [
+    Field::Licence,
+    Field::Access,
+    Field::Frequency,
+    Field::DownloadUrl,
+    Field::Keywords,
+    Field::KeywordsEn,
+    Field::Theme,
+    Field::LandingPage,
+    Field::HighValue,
+];
+
+/// Returns whether a text fits in a cell of a spreadsheet.
+pub(super) fn fits(text: &str) -> bool {
+    text.len() <= CELL_CHARS_MAX || text.encode_utf16().count() <= CELL_CHARS_MAX
+}
+
+fn is_workbook(bytes: &[u8]) -> bool {
+    let has = |mark: &[u8]| bytes.windows(mark.len()).any(|window| window == mark);
+    bytes.starts_with(b"\xd0\xcf\x11\xe0")
+        || (bytes.starts_with(b"PK\x03\x04") && (has(b"xl/") || has(b"opendocument.spreadsheet")))
+}
+
+/// Returns whether a file may be delimited text, and does not begin like RDF, JSON or an archive.
+fn may_be_delimited(bytes: &[u8]) -> bool {
+    let start = bytes.iter().take(SNIFFED_BYTES).filter(|byte| (1..128).contains(*byte));
+    let start: String = start.map(|byte| char::from(*byte).to_ascii_lowercase()).collect();
+    let mut lines = start.split(['\n', '\r']).map(str::trim);
+    let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
+    let marks = ["<", "{", "[", "@", "_:", "prefix ", "base ", "pk\x03", "\x1f"];
+    first.is_some_and(|line| !marks.iter().any(|mark| line.starts_with(mark)))
+        && !start.contains("@prefix")
+}
+
+/// A table with the header of an inventory.
+struct Sheet<'a> {
+    table: &'a Table,
+    /// The index of the header among the table's rows.
+    header: usize,
+    /// The recognised headers, by the index of their column.
+    headings: Vec<(usize, Heading)>,
+}
+
+/// Returns whether headers are those of an inventory, beside `unknown` others.
+fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
+    let of = |fields: &'static [Field]| {
+        headings.iter().map(|(_, it)| it).filter(move |it| fields.contains(&it.field))
+    };
+    let has = |fields| of(fields).next().is_some();
+    let titles = &[Field::Title, Field::TitleEn];
+    let has_description = has(&[Field::Description, Field::DescriptionEn]);
+    let has_address = has(&[Field::AccessUrl, Field::DownloadUrl]);
+    let is_mostly_known = headings.len() > unknown.max(1);
+    match of(&TELLING).filter(|it| !it.is_vague).count() {
+        _ if !has(titles) => has(&[Field::Iri]) && headings.len() > 1 && unknown == 0,
+        0 if of(titles).any(|it| !it.is_vague) => {
+            is_mostly_known && (has_description || has_address)
+        }
+        0 => is_mostly_known && has_address && has(&[Field::Format]),
+        1 => is_mostly_known || (has_description && of(titles).any(|it| !it.is_vague)),
+        _ => true,
+    }
+}
+
+impl<'a> Sheet<'a> {
+    fn find(table: &'a Table) -> Option<Self> {
+        (0..table.row_numbers().len().min(HEAD_ROWS_MAX)).find_map(|header| {
+            let cells = table.row(header).take(HEAD_COLUMNS_MAX).enumerate();
+            let cells = cells.filter(|(_, text)| !text.trim().is_empty());
+            let named: Vec<_> = cells.map(|(at, text)| Some((at, recognise(text)?))).collect();
+            let headings: Vec<_> = named.iter().flatten().copied().collect();
+            is_inventory(&headings, named.len() - headings.len()).then_some(Self {
+                table,
+                header,
+                headings,
+            })
+        })
+    }
+
+    fn cell(&self, row: usize, column: usize) -> &'a str {
+        self.table.columns().get(column).map_or("", |cells| cells.value(row).trim())
+    }
+
+    fn number(&self, row: usize) -> usize {
+        self.table.row_numbers().get(row).copied().unwrap_or_default()
+    }
+
+    /// Returns the rows below the header, without repetitions of it.
+    fn rows(&self) -> impl Iterator<Item = usize> {
+        let differs = |row: &usize| {
+            self.headings.iter().any(|(at, _)| self.cell(*row, *at) != self.cell(self.header, *at))
+        };
+        (self.header + 1..self.table.rows()).filter(differs)
+    }
+
+    /// Names a column by its letters and its header, such as `C (Licence)`.
+    fn name(&self, column: usize) -> String {
+        let mut place = column + 1;
+        let mut letters = String::new();
+        while let Some(rest) = place.checked_sub(1) {
+            letters.insert(0, ('A'..='Z').nth(rest % 26).unwrap_or('A'));
+            place = rest / 26;
+        }
+        match self.cell(self.header, column) {
+            "" => letters,
+            header => format!("{letters} ({})", excerpt(header)),
+        }
+    }
+
+    /// Chooses the column of each field.
+    fn fields(&self, problems: &mut Problems) -> BTreeMap<Field, usize> {
+        let mut headings = self.headings.clone();
+        headings.sort_by_key(|(_, heading)| (heading.is_vague, !heading.has_language));
+        let has_email = headings.iter().any(|(_, it)| it.field == Field::ContactEmail);
+        let mut chosen: BTreeMap<Field, (usize, Heading)> = BTreeMap::new();
+        for (column, heading) in headings {
+            let mut field = heading.field;
+            let is_stated = |field| chosen.get(&field).is_some_and(|(_, it)| it.has_language);
+            let main = TRANSLATED.iter().find(|(_, english)| *english == field);
+            if let Some((main, _)) = main.filter(|_| !heading.has_language && is_stated(field)) {
+                field = *main;
+            }
+            if field == Field::ContactName && !has_email && self.has_only_emails(column) {
+                field = Field::ContactEmail;
+            }
+            match chosen.get(&field) {
+                None => drop(chosen.insert(field, (column, heading))),
+                Some((_, first)) if heading.is_vague && !first.is_vague => {}
+                Some((first, _)) => {
+                    let message = format!(
+                        "means the same as column {}; merge the two, or rename one",
+                        self.name(*first)
+                    );
+                    problems.error(self.number(self.header), Some(&self.name(column)), message);
+                }
+            }
+        }
+        chosen.into_iter().map(|(field, (column, _))| (field, column)).collect()
+    }
+
+    fn has_only_emails(&self, column: usize) -> bool {
+        let values = || self.rows().map(|row| self.cell(row, column)).filter(|it| !it.is_empty());
+        values().next().is_some() && values().all(|it| it.contains('@') && !it.contains(' '))
+    }
+
+    /// Reports the other columns. In delimited text, a cell beyond the header is a split value.
+    fn report_columns(
+        &self,
+        fields: &BTreeMap<Field, usize>,
+        annotations: &mut Annotations,
+        problems: &mut Problems,
+    ) {
+        let columns = 0..self.table.columns().len();
+        let last = columns.clone().rfind(|column| !self.cell(self.header, *column).is_empty());
+        for column in columns.filter(|column| !fields.values().any(|known| known == column)) {
+            let mut filled = self.rows().filter(|row| !self.cell(*row, column).is_empty());
+            if self.table.source().is_empty() && Some(column) > last {
+                let message = "has a value but no header; put quotation marks around values that \
+                               contain the delimiter";
+                for row in filled {
+                    problems.error(self.number(row), Some(&self.name(column)), message);
+                }
+            } else if !self.cell(self.header, column).is_empty() || filled.next().is_some() {
+                let notice = Notice::new(&problems::UNKNOWN_COLUMN, "").with(self.name(column));
+                annotations.notice(notice.at_line(count(self.number(self.header))));
+            }
+        }
+    }
+
+    fn read(&self, builder: &mut Builder) -> Result<(), ParseError> {
+        let mut problems = Problems::default();
+        let fields = self.fields(&mut problems);
+        self.report_columns(&fields, &mut builder.annotations, &mut problems);
+        let columns: Vec<_> =
+            fields.iter().map(|(field, at)| (*field, *at, self.name(*at))).collect();
+        let (mut imported, mut left_out) = (0, 0_usize);
+        for index in self.rows() {
+            let mut row = Row::new(self.number(index));
+            for (field, column, name) in &columns {
+                let text = cells::tidy(cells::unescape(self.cell(index, *column)));
+                if !fits(&text) {
+                    let message = format!("is longer than {CELL_CHARS_MAX} characters");
+                    problems.error(row.number, Some(name), message);
+                }
+                row.insert(*field, name.clone(), text);
+            }
+            let is_published = take_marks(&mut row, &mut problems);
+            if row.is_empty() {
+                continue;
+            }
+            if !is_published {
+                left_out += 1;
+            } else if imported == ROWS_MAX {
+                let message = format!("the inventory has more than the limit of {ROWS_MAX} rows");
+                return Err(ParseError::new(
+                    None,
+                    message,
+                    "import a catalogue of this size as RDF",
+                ));
+            } else {
+                imported += 1;
+                row.write(builder)?;
+            }
+        }
+        problems.refuse()?;
+        if left_out > 0 {
+            let notice = Notice::new(&problems::LEFT_OUT, "").with(left_out.to_string());
+            builder.annotations.notice(notice);
+        }
+        if imported == 0 {
+            let message = "the inventory has no rows to publish";
+            return Err(ParseError::new(None, message, "add one row per dataset below the header"));
+        }
+        Ok(())
+    }
+
+    fn refuse_doubts(&self, tables: &[Table]) -> Result<(), ParseError> {
+        // Rows are measured against the first one, which means something only for the header.
+        let is_uneven = |code: &str| code == "rows-uneven" && self.header == 0;
+        let own = self.table.warnings().iter();
+        let own = own.filter(|it| DOUBTS.contains(&it.code.as_str()) || is_uneven(&it.code));
+        let of_file = tables.iter().flat_map(Table::warnings);
+        let Some(doubt) = own.chain(of_file.filter(|it| it.code == "tables-left-out")).next()
+        else {
+            return Ok(());
+        };
+        let message = format!("the inventory cannot be read in full. {}", doubt.message.english);
+        let hint =
+            "nothing was changed; check the file in a spreadsheet program, and save it again";
+        Err(ParseError::new(None, message.trim_end_matches('.'), hint))
+    }
+
+    fn report_surroundings(&self, tables: &[Table], annotations: &mut Annotations) {
+        let is_template = |name: &str| {
+            let has = |language| [INSTRUCTIONS_SHEET, LISTS_SHEET].map(|it| it.text(language));
+            has(Language::Swedish).contains(&name) || has(Language::English).contains(&name)
+        };
+        let hidden = tables.iter().flat_map(Table::hidden).filter_map(|hidden| match hidden {
+            Hidden::Sheet(name) => Some(name.as_str()),
+            Hidden::Rows(_) | Hidden::Columns(_) | Hidden::Comments(_) => None,
+        });
+        for name in tables.iter().map(Table::source).chain(hidden) {
+            if name != self.table.source() && !is_template(name) {
+                annotations.notice(Notice::new(&problems::OTHER_SHEET, "").with(excerpt(name)));
+            }
+        }
+        if self.table.hidden().iter().any(|it| matches!(it, Hidden::Rows(_) | Hidden::Columns(_))) {
+            annotations.notice(Notice::new(&problems::HIDDEN, ""));
+        }
+        if self.table.warnings().iter().any(|warning| warning.code == "encoding-guessed") {
+            annotations.notice(Notice::new(&problems::ENCODING, ""));
+        }
+    }
+}
+
+/// Applies and removes the yes-or-no columns. Returns whether the row is to be published.
+fn take_marks(row: &mut Row, problems: &mut Problems) -> bool {
+    let [publish, confidential] = [Field::Publish, Field::Confidential].map(|field| {
+        let text = row.text(field)?;
+        let answer = if cells::is_none(text) { Some(false) } else { cells::yes_or_no(text) };
+        if answer.is_none() {
+            problems.value(row, field, text, "is neither yes nor no");
+        }
+        answer
+    });
+    let is_published = publish != Some(false);
+    if confidential == Some(true) && is_published {
+        let column = row.column(Field::Confidential).unwrap_or_default().to_owned();
+        match row.value(Field::Access) {
+            None => row.insert(Field::Access, column, "NON_PUBLIC".to_owned()),
+            Some(access) if super::values::is_public(access) => {
+                problems.value(row, Field::Access, access, &format!("contradicts column {column}"));
+            }
+            Some(_) => {}
+        }
+    }
+    row.remove(Field::Publish);
+    row.remove(Field::Confidential);
+    is_published
+}
+
+/// Returns whether a file has the header of an inventory.
+pub(super) fn has_header(bytes: &[u8]) -> bool {
+    (is_workbook(bytes) || may_be_delimited(bytes))
+        && read_cells(bytes).is_ok_and(|all| all.iter().any(|table| Sheet::find(table).is_some()))
+}
+
+/// Parses an inventory into provisional statements. Returns `None` if the file is not a table.
+pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
+    let is_workbook = is_workbook(bytes);
+    if !is_workbook && !may_be_delimited(bytes) {
+        return None;
+    }
+    let tables = match read_cells(bytes) {
+        Ok(tables) => tables,
+        Err(error) => {
+            let hint = "open it in a spreadsheet program, and save it as xlsx without a password";
+            return is_workbook.then(|| Err(ParseError::new(None, error.0.message.english, hint)));
+        }
+    };
+    let mut sheets: Vec<Sheet<'_>> = tables.iter().filter_map(Sheet::find).collect();
+    sheets.sort_by_key(|sheet| sheet.rows().next().is_none());
+    match sheets.as_slice() {
+        [] => (is_workbook || tables.iter().any(is_data)).then(|| Err(not_an_inventory())),
+        [first, second, ..] if second.rows().next().is_some() => {
+            let [first, second] = [first, second].map(|sheet| excerpt(sheet.table.source()));
+            let message = format!("the sheets \"{first}\" and \"{second}\" both list datasets");
+            Some(Err(ParseError::new(None, message, "move all rows to one sheet, or hide one")))
+        }
+        [sheet, ..] => Some(graph(sheet, &tables)),
+    }
+}
+
+/// Returns whether delimited text is a table, and not prose or broken Turtle.
+fn is_data(table: &Table) -> bool {
+    let is_split = |row: &usize| table.row(*row).filter(|cell| !cell.is_empty()).count() > 1;
+    let rows = table.rows().min(HEAD_ROWS_MAX);
+    let is_turtle =
+        |row| table.row(row).any(|cell| cell.contains("<http") || cell.contains("dcat:"));
+    rows > 1 && (0..rows).filter(is_split).count() * 2 > rows && !(0..rows).any(is_turtle)
+}
+
+fn not_an_inventory() -> ParseError {
+    ParseError::new(
+        None,
+        "the file is a table, but not an inventory of datasets",
+        "to share it as data, use `dela put`; an inventory has one dataset per row and columns \
+         such as Title, Description and Licence, as in `dela export --template -o inventory.xlsx`",
+    )
+}
+
+fn graph(sheet: &Sheet<'_>, tables: &[Table]) -> Result<Graph, ParseError> {
+    sheet.refuse_doubts(tables)?;
+    let mut builder = Builder::new(None)?;
+    builder.annotations.format = Some(FORMAT);
+    sheet.read(&mut builder)?;
+    sheet.report_surroundings(tables, &mut builder.annotations);
+    Ok(builder.finish())
+}

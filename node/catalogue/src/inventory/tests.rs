@@ -1,0 +1,311 @@
+use std::collections::BTreeSet;
+
+use dela_protocol::dcat::Text;
+
+use super::*;
+use crate::fetch::NoWeb;
+use crate::import::{self, ImportOptions};
+use crate::reading::{self, Place, Task};
+
+const AGENCY: AgencyId = AgencyId::from_bytes([1; 32]);
+
+const CATALOGUE: &str = r#"
+@prefix dcat: <http://www.w3.org/ns/dcat#> .
+@prefix dct: <http://purl.org/dc/terms/> .
+@prefix vcard: <http://www.w3.org/2006/vcard/ns#> .
+@prefix : <https://aby.example/> .
+:catalogue a dcat:Catalog ; dcat:dataset :bad, :skolor .
+:api a dcat:DataService ; dct:title "API"@sv .
+:desk a vcard:Organization ; vcard:fn "Kundtjänst" ; vcard:hasEmail <mailto:info@aby.example> .
+:bad a dcat:Dataset ; dct:title "Bad"@sv, "Baths"@en, "Bäder"@de ;
+  dct:description "=1+1; \"så\"\r\nrad två "@sv, "'=quoted"@en ;
+  dcat:keyword "sjö, hav"@sv, "bad"@sv ; dct:issued "i fjol" ; dcat:contactPoint :desk ;
+  dcat:theme <http://publications.europa.eu/resource/authority/data-theme/EDUC>, :theme ;
+  dct:spatial [ dcat:bbox "POLYGON((1 1,2 2,1 2,1 1))" ] ; dcat:distribution :a, :b .
+:a a dcat:Distribution ; dcat:accessURL :a.csv ; dct:format "text/csv" ; dcat:byteSize 12 ;
+  dct:license <https://creativecommons.org/licenses/by/4.0/deed.sv> .
+:b a dcat:Distribution ; dcat:accessURL :b.json ; dct:title "Som JSON"@sv ;
+  dct:format <http://publications.europa.eu/resource/authority/file-type/JSON> .
+:skolor a dcat:Dataset ; dct:title "Skolor" ; dcat:contactPoint :desk .
+"#;
+
+fn published(entries: Vec<Entry>) -> Published {
+    let name = vec![Text { text: "Åby kommun".to_owned(), language: None }];
+    let publisher = Publisher { iri: "https://aby.example/".to_owned(), name, kind: None };
+    Published::new(AGENCY, Some(publisher), entries)
+}
+
+fn catalogue() -> Vec<Entry> {
+    import::read(CATALOGUE.as_bytes(), &ImportOptions::default(), &AGENCY).unwrap().entries
+}
+
+fn import(file: impl AsRef<[u8]>, entries: &[Entry]) -> Result<Reading, Unreadable> {
+    let place = Place::File { form: None, base: None, is_whole: false };
+    let language = Language::English;
+    let task = Task { agency: AGENCY, place, language, check: None, is_wanted: true };
+    let rows = reading::read(&task, file.as_ref(), &NoWeb)?.unwrap();
+    merge(&rows, &published(entries.to_vec()), CheckOptions { language, ..CheckOptions::default() })
+}
+
+fn entries(reading: &Reading) -> Vec<Entry> {
+    let entry = |it: &Statement| Entry {
+        kind: it.kind,
+        description: Description::decode(&it.body).unwrap(),
+    };
+    reading.statements.iter().map(entry).collect()
+}
+
+/// Imports a file, and asserts that importing it again changes nothing.
+fn datasets(file: impl AsRef<[u8]>, before: &[Entry]) -> Vec<Entry> {
+    let after = entries(&import(&file, before).unwrap());
+    assert_eq!(entries(&import(&file, &after).unwrap()), after, "a second import differs");
+    after
+}
+
+/// Returns the local name of each predicate, with its value.
+fn facts(entries: &[Entry], iri: &str) -> BTreeSet<String> {
+    let entries = entries.iter().filter(|entry| entry.description.iri().ends_with(iri));
+    let fact = |(_, predicate, object): (_, &str, &dela_protocol::description::Object)| {
+        format!("{} {}", predicate.rsplit(['/', '#']).next().unwrap(), object.text().unwrap_or("_"))
+    };
+    entries.flat_map(|entry| entry.description.triples().map(fact)).collect()
+}
+
+fn exported(language: Language) -> Vec<Vec<String>> {
+    let all = catalogue().into_iter().filter(|entry| entry.kind == RecordKind::Dataset);
+    all.map(|entry| export(&entry.description, language)).collect()
+}
+
+/// Edits cells of the first exported row, and returns the removed and the added facts.
+fn edit(cells: &[(&str, &str)]) -> String {
+    let mut rows = exported(Language::English);
+    for (name, text) in cells {
+        let at = template(Language::English).iter().position(|it| it.name == *name).unwrap();
+        rows[0][at] = (*text).to_owned();
+    }
+    let (before, file) = (catalogue(), to_csv(&rows, Language::English));
+    let after = datasets(file, &before);
+    assert_eq!(facts(&after, "skolor"), facts(&before, "skolor"));
+    let (before, after) = (facts(&before, "bad"), facts(&after, "bad"));
+    let removed = before.difference(&after).map(|fact| format!("-{fact}"));
+    let added = after.difference(&before).map(|fact| format!("+{fact}"));
+    removed.chain(added).collect::<Vec<_>>().join(" | ").replace("https://aby.example/", "")
+}
+
+fn rules(reading: &Reading) -> Vec<&str> {
+    reading.account.report.warnings.iter().map(|finding| finding.rule.as_str()).collect()
+}
+
+#[test]
+fn rows_become_datasets_with_values_in_words() {
+    let file = "Förteckning 2025\n\nTITEL *;Beskrivning (kort);Licens;Länk;Format;Tema;\
+        Uppdateringsfrekvens;Senast ändrad;Kontakt;Sökord;Omrade;Handläggare\n\
+        Bad;Prover.;CC BY 4.0;www.aby.example/a.csv, https://aby.example/b?x=1,2;csv, JSON;\
+        Miljö, Utbildning, kultur och sport;Varje år;14 mars 2025;a@aby.example;sjö, hav;Åby;Bo\n";
+    let found = facts(&datasets(file, &[]), "");
+    for fact in [
+        "title Bad",
+        "license http://creativecommons.org/licenses/by/4.0/",
+        "accessURL https://www.aby.example/a.csv",
+        "accessURL https://aby.example/b?x=1,2",
+        "format text/csv",
+        "format application/json",
+        "theme http://publications.europa.eu/resource/authority/data-theme/EDUC",
+        "theme http://publications.europa.eu/resource/authority/data-theme/ENVI",
+        "accrualPeriodicity http://publications.europa.eu/resource/authority/frequency/ANNUAL",
+        "modified 2025-03-14",
+        "hasEmail mailto:a@aby.example",
+        "keyword hav",
+        "prefLabel Åby",
+        "name Åby kommun",
+    ] {
+        assert!(found.contains(fact), "{fact} in {found:#?}");
+    }
+    let warnings = import(file, &[]).unwrap().account.report.warnings;
+    assert_eq!(warnings.len(), 1);
+    assert_eq!(warnings[0].message, "The column is not imported: L (Handläggare)");
+}
+
+#[test]
+fn encodings_and_delimiters_give_the_same_datasets() {
+    let file = "Titel;Beskrivning;Licens\nÅar och sjöar;Prover från sjöar.;CC0\n";
+    let latin: Vec<u8> = file.chars().map(|c| u8::try_from(c).unwrap()).collect();
+    let wide = format!("\u{feff}{}", file.replace(';', "\t"));
+    let wide: Vec<u8> = wide.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for other in [latin, wide, file.replace(';', ",").replace('\n', "\r\n").into_bytes()] {
+        assert_eq!(datasets(other, &[]), datasets(file, &[]));
+    }
+}
+
+#[test]
+fn headers_are_recognised_as_people_write_them() {
+    use columns::Field::{AccessUrl, Description, Title, TitleEn};
+    for (header, field) in [
+        ("Titel (engelska)", Some(TitleEn)),
+        ("title_sv", Some(Title)),
+        ("Titel på engelska*", Some(TitleEn)),
+        ("Beskrivning\nmax 500 tecken", Some(Description)),
+        ("dcat:accessURL", Some(AccessUrl)),
+        ("Title (de)", None),
+        ("Titel (finska)", None),
+    ] {
+        assert_eq!(columns::recognise(header).map(|it| it.field), field, "{header}");
+    }
+    for language in edit::LANGUAGES {
+        for (column, field) in template(language).iter().zip(columns::exported()) {
+            assert_eq!(columns::recognise(column.name).unwrap().field, field, "{}", column.name);
+            assert!(column.choices.iter().all(|choice| {
+                values::parse(field, choice, &dela_protocol::description::LiteralKind::Plain)
+                    .is_ok()
+            }));
+        }
+    }
+}
+
+#[test]
+fn dates_are_read_unless_they_are_ambiguous() {
+    let day = |text| dates::parse(text).ok().map(|date| date.text().unwrap().to_owned());
+    for text in ["45730", "20250314", "2025/3/14", "14.3.2025", "3/14/2025", "March 14, 2025"] {
+        assert_eq!(day(text).as_deref(), Some("2025-03-14"), "{text}");
+    }
+    assert_eq!(day("2025-03-14 00:00:00").as_deref(), Some("2025-03-14"));
+    assert_eq!(day("2025-03-14 8:30").as_deref(), Some("2025-03-14T08:30:00"));
+    for text in ["3/4/2025", "2025-02-30", "2011/12", "2019-2024", "14/3/25", "i fjol"] {
+        assert_eq!(day(text), None, "{text}");
+    }
+}
+
+#[test]
+fn all_errors_are_listed_with_row_and_column() {
+    let file = "Lista\nTitel;Beskrivning;;Licens;Utgiven\nBad;Prover.;;Fri;3/4/2025\n\n\
+                ;Utan titel.;;;\nbad;Igen.;;;\nSumma;;;;\n";
+    let message = import(file, &[]).unwrap_err().message;
+    let places: Vec<_> = message.lines().map(|line| line.split(':').next().unwrap()).collect();
+    let expected = [
+        "the inventory has 5 errors",
+        "row 3, column E (Utgiven)",
+        "row 3, column D (Licens)",
+        "row 5, column A (Titel)",
+        "row 6, column A (Titel)",
+        "row 7, column B (Beskrivning)",
+    ];
+    assert_eq!(places, expected, "{message}");
+    let rows: Vec<_> = (0..200).map(|number| format!("D{number};Text;Fri\n\n")).collect();
+    let message = import(format!("Titel;Beskrivning;Licens\n{}", rows.concat()), &[]);
+    let message = message.unwrap_err().message;
+    assert!(message.contains("\nrow 100, column C") && message.ends_with("and 150 more"));
+}
+
+#[test]
+fn other_tables_and_doubtful_files_are_refused() {
+    for file in ["Namn;Beskrivning;Adress\nÅviken;Strand;Åvägen 1\n", "År,Antal\n2024,5\n"] {
+        assert!(!is_inventory(file.as_bytes()));
+        assert!(import(file, &[]).unwrap_err().hint.contains("dela put"));
+    }
+    for (file, cause) in [
+        ("Titel;Beskrivning\nBad;\"Prover\nSkolor;Alla\n", "never closed"),
+        ("Lista\nTitel,Beskrivning\nA,Text\nB,Text\nBad,Sjö, hav\n", "row 5, column C"),
+        ("Titel;Beskrivning;Licens;License\nBad;Prover;CC0;CC0\n", "means the same as column C"),
+        ("Titel;Beskrivning;Licens\n", "no rows"),
+    ] {
+        let message = import(file, &[]).unwrap_err().message;
+        assert!(message.contains(cause), "{message}");
+    }
+}
+
+#[test]
+fn identity_follows_the_identifier_or_else_the_title() {
+    let iri = |file: &str, before: &[Entry]| datasets(file, before)[0].description.iri().to_owned();
+    let first = datasets("Titel;Beskrivning\nBad;Prover.\n", &[]);
+    let original = first[0].description.iri();
+    assert_ne!(iri("Titel;Beskrivning\nBadplatser;Prover.\n", &first), original);
+    let numbered = datasets("ID;Titel;Beskrivning\n7;Bad;Prover.\n", &first);
+    assert_eq!(iri("ID;Titel;Beskrivning\n7;Badplatser;Prover.\n", &numbered), original);
+    assert_eq!(iri("Titel;Beskrivning\nbad;Prover.\n", &catalogue()), "https://aby.example/bad");
+    let service = import("IRI;Titel;Beskrivning\nhttps://aby.example/api;A;B\n", &catalogue());
+    assert!(service.unwrap_err().message.contains("not a dataset"));
+}
+
+#[test]
+fn rows_that_are_not_public_are_restricted_or_left_out() {
+    let file = "Titel;Beskrivning;Öppna data;Sekretess;Publicera\n\
+                A;Text;Nej;;ja\nB;Text;;Ja;x\nHemlig;Text;;;nej\nD;Text;Ja;Nej;Ja\n";
+    let reading = import(file, &[]).unwrap();
+    let all = entries(&reading);
+    let restricted = all.iter().filter(|it| crate::vocabulary::is_restricted(&it.description));
+    assert_eq!((all.len(), restricted.count()), (3, 2));
+    assert!(
+        !format!("{reading:?}").contains("Hemlig") && !facts(&all, "").contains("title Hemlig")
+    );
+    assert_eq!(
+        rules(&reading),
+        ["inventory-left-out", "inventory-not-public", "inventory-not-public"]
+    );
+    assert!(import("Titel;Beskrivning;Åtkomst\nA;Text;Delvis\n", &[]).is_err());
+}
+
+#[test]
+fn an_unedited_export_changes_nothing_and_has_no_formulas() {
+    let before = catalogue();
+    let expected: Vec<_> = before.iter().filter(|it| it.kind == RecordKind::Dataset).collect();
+    for language in edit::LANGUAGES {
+        let file = to_csv(&exported(language), language);
+        assert!(file.contains("\"'=1+1") && file.contains("''=quoted"), "{file}");
+        assert_eq!(datasets(&file, &before).iter().collect::<Vec<_>>(), expected);
+        let report = reading::check(file.as_bytes(), None, None, CheckOptions::default()).unwrap();
+        assert_eq!((report.format.as_str(), report.datasets), (FORMAT, 2));
+    }
+}
+
+#[test]
+fn an_edited_cell_changes_only_its_property() {
+    assert_eq!(edit(&[("Title (Swedish)", "=Badplatser")]), "-title Bad | +title =Badplatser");
+    assert_eq!(edit(&[("Title (English)", "")]), "-title Baths");
+    assert_eq!(edit(&[("Keywords (Swedish)", "sjö, hav; å")]), "-keyword bad | +keyword å");
+    assert_eq!(edit(&[("Theme", "utbildning, kultur och sport")]), "-theme theme");
+    assert_eq!(edit(&[("Issued", "2024")]), "-issued i fjol | +issued 2024");
+    assert_eq!(edit(&[("Format", "csv; json")]), "");
+    assert_eq!(edit(&[("Format", "XML\nJSON")]), "-format text/csv | +format application/xml");
+    assert_eq!(
+        edit(&[("Licence", "CC BY 4.0")]),
+        "+license http://creativecommons.org/licenses/by/4.0/"
+    );
+    assert_eq!(
+        edit(&[("Contact name", "Bo")]),
+        "-contactPoint desk | -fn Kundtjänst | +contactPoint bad#contact | +fn Bo"
+    );
+}
+
+#[test]
+fn distributions_keep_their_other_properties() {
+    let urls = "https://aby.example/new.csv\nhttps://aby.example/b.json";
+    assert_eq!(edit(&[("Access URL", urls)]), "-accessURL a.csv | +accessURL new.csv");
+    let urls = "https://aby.example/b.json\nhttps://aby.example/a.csv";
+    assert_eq!(
+        edit(&[("Access URL", urls), ("Format", "JSON\nCSV"), ("Licence", "-\nCC BY 4.0")]),
+        ""
+    );
+    let one = [("Access URL", "https://aby.example/b.json"), ("Format", "JSON"), ("Licence", "")];
+    assert_eq!(
+        edit(&one),
+        "-accessURL a.csv | -byteSize 12 | -distribution a | -format text/csv | \
+         -license https://creativecommons.org/licenses/by/4.0/deed.sv"
+    );
+    for file in [
+        "Titel;Beskrivning;URL;Format\nA;B;https://aby.example/api;CSV, JSON\n",
+        "Titel;Beskrivning;URL;Download\nA;B;;https://aby.example/a https://aby.example/b\n",
+        "Titel;Beskrivning;URL;Download\nA;B;aby.example;https://aby.example/a, aby.example/b\n",
+    ] {
+        assert_eq!(import(file, &[]).unwrap().account.report.distributions, 2, "{file}");
+        datasets(file, &[]);
+    }
+}
+
+#[test]
+fn absent_columns_leave_their_properties_alone() {
+    let before = catalogue();
+    let after = datasets("IRI;Nyckelord\nhttps://aby.example/bad;\n", &before);
+    let (before, after) = (facts(&before, "bad"), facts(&after, "bad"));
+    assert!(after.is_subset(&before));
+    assert_eq!(Vec::from_iter(before.difference(&after)), ["keyword bad", "keyword sjö, hav"]);
+}

@@ -1,0 +1,236 @@
+//! Converts single values between the words in a cell and RDF terms.
+//!
+//! Invariant: a word that is not recognised is an error, except for formats and places, whose
+//! vocabularies are open.
+
+use dela_protocol::dcat::term;
+use dela_protocol::description::{LiteralKind, Node, Object};
+
+use super::cells::{fold, tidy, yes_or_no};
+use super::columns::Field;
+use super::dates;
+use super::graph::Graph;
+use crate::compose::draft::{LICENCES_OFFERED, LINE_CHARS_MAX, values as form};
+use crate::language::Language;
+use crate::vocabulary::{self, Concept};
+
+const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/language/";
+
+/// The formats that the template suggests.
+const FORMATS: [&str; 9] = ["CSV", "JSON", "XLSX", "XML", "GeoJSON", "WMS", "WFS", "HTML", "PDF"];
+
+/// Words for access rights, in the form of [`fold`]. None of the labels is among them.
+const ACCESS_WORDS: [(&str, &str); 3] = [
+    ("PUBLIC", "publik oppen oppna oppet oppnadata oppendata allman offentliga offentligt open"),
+    ("RESTRICTED", "begransad begransat begransadatkomst limited restrictedaccess"),
+    (
+        "NON_PUBLIC",
+        "ejoffentlig inteoffentlig ejpublik ickepublik intepublik ejoppen intern internt privat \
+         stangd sekretess sekretessbelagd notpublic internal private closed",
+    ),
+];
+
+/// Returns the predicates of a field. New values get the first.
+pub(super) const fn predicates(field: Field) -> &'static [&'static str] {
+    match field {
+        Field::Identifier => &[term::DCTERMS_IDENTIFIER],
+        Field::Title | Field::TitleEn => &[term::DCTERMS_TITLE],
+        Field::Description | Field::DescriptionEn => &[term::DCTERMS_DESCRIPTION],
+        Field::Keywords | Field::KeywordsEn => &[term::DCAT_KEYWORD],
+        Field::Theme => &[term::DCAT_THEME],
+        Field::Access => &[term::DCTERMS_ACCESS_RIGHTS],
+        Field::Licence => &[term::DCTERMS_LICENSE],
+        Field::AccessUrl => &[term::DCAT_ACCESS_URL],
+        Field::DownloadUrl => &[term::DCAT_DOWNLOAD_URL],
+        Field::Format => &[term::DCTERMS_FORMAT, term::DCAT_MEDIA_TYPE],
+        Field::Frequency => &[term::DCTERMS_ACCRUAL_PERIODICITY],
+        Field::Issued => &[term::DCTERMS_ISSUED],
+        Field::Modified => &[term::DCTERMS_MODIFIED],
+        Field::Start => &[term::DCAT_START_DATE, term::SCHEMA_START_DATE],
+        Field::End => &[term::DCAT_END_DATE, term::SCHEMA_END_DATE],
+        Field::Place => &[term::DCTERMS_SPATIAL],
+        Field::Languages => &[term::DCTERMS_LANGUAGE],
+        Field::LandingPage => &[term::DCAT_LANDING_PAGE],
+        Field::ConformsTo => &[term::DCTERMS_CONFORMS_TO],
+        Field::HighValue => &[term::DCATAP_HVD_CATEGORY],
+        Field::Publisher => &[term::DCTERMS_PUBLISHER],
+        Field::ContactName => &[term::VCARD_FN],
+        Field::ContactEmail => &[term::VCARD_HAS_EMAIL],
+        Field::ContactPhone => &[term::VCARD_HAS_TELEPHONE],
+        Field::Iri | Field::Publish | Field::Confidential => &[],
+    }
+}
+
+/// The controlled vocabulary of a field.
+struct Vocabulary {
+    concepts: &'static [Concept],
+    find: fn(&str) -> Option<&'static Concept>,
+    iri: fn(&str) -> Option<String>,
+}
+
+impl Vocabulary {
+    fn of(field: Field) -> Option<Self> {
+        use vocabulary as v;
+        let new = |concepts: &'static v::Concepts, find, iri| Self { concepts, find, iri };
+        Some(match field {
+            Field::Theme => new(&v::THEMES, v::theme, v::theme_iri),
+            Field::Access => new(&v::ACCESS_RIGHTS, v::access_right, v::access_right_iri),
+            Field::Frequency => new(&v::FREQUENCIES, v::frequency, v::frequency_iri),
+            Field::Place => new(&v::PLACES, v::place, v::place_iri),
+            Field::Languages => {
+                new(&v::LANGUAGES, v::language, |it| Some(format!("{LANGUAGE}{it}")))
+            }
+            Field::HighValue => {
+                new(&v::HIGH_VALUE_CATEGORIES, v::high_value_category, v::high_value_iri)
+            }
+            _ => return None,
+        })
+    }
+
+    fn named(&self, text: &str) -> Option<&'static Concept> {
+        let name = fold(text);
+        let is_it =
+            |concept: &&Concept| fold(concept.swedish) == name || fold(concept.english) == name;
+        self.concepts.iter().find(is_it)
+    }
+}
+
+/// Returns whether a text is the label of one of a field's concepts.
+pub(super) fn is_label(field: Field, text: &str) -> bool {
+    text.len() < LINE_CHARS_MAX && Vocabulary::of(field).is_some_and(|it| it.named(text).is_some())
+}
+
+/// Returns the values that the template suggests.
+pub(super) fn choices(field: Field, language: Language) -> Vec<String> {
+    match (field, Vocabulary::of(field)) {
+        (Field::Licence, _) => LICENCES_OFFERED.map(|key| vocabulary::licence(key).label).to_vec(),
+        (Field::Format, _) => FORMATS.map(str::to_owned).to_vec(),
+        (_, Some(all)) => all.concepts.iter().map(|it| it.label(language.tag()).into()).collect(),
+        (_, None) => Vec::new(),
+    }
+}
+
+pub(super) fn is_public(access: &str) -> bool {
+    concept(Field::Access, access) == vocabulary::access_right_iri("PUBLIC")
+}
+
+fn concept(field: Field, text: &str) -> Option<String> {
+    let vocabulary = Vocabulary::of(field)?;
+    let found = vocabulary.named(text).or_else(|| (vocabulary.find)(text));
+    let access = || {
+        let word = fold(text);
+        let known = ACCESS_WORDS.iter().find(|(_, words)| words.split(' ').any(|it| it == word));
+        let answer = yes_or_no(text).map(|yes| if yes { "PUBLIC" } else { "NON_PUBLIC" });
+        known.map(|(code, _)| *code).or(answer).filter(|_| field == Field::Access)
+    };
+    (vocabulary.iri)(found.map(|concept| concept.code).or_else(access)?)
+}
+
+fn address(text: &str) -> Option<Object> {
+    // Spaces are part of a URL only in the name of a file. Others separate it from a remark.
+    let extension = text.rsplit_once('.').map_or("", |(_, extension)| extension);
+    let is_file = text.contains('/') && extension.chars().all(|c| c.is_ascii_alphanumeric());
+    let text = if is_file { text.replace(' ', "%20") } else { text.to_owned() };
+    let escape = |text: String, c: char| text.replace(c, &format!("%{:02X}", u32::from(c)));
+    let text = ['|', '{', '}', '^'].into_iter().fold(text, escape);
+    let is_ftp = text.starts_with("ftp://") && oxiri::Iri::parse(text.as_str()).is_ok();
+    if is_ftp { Some(Object::Iri(text)) } else { form::address(&text).ok() }
+}
+
+/// Reads one value. `tag` is the language of a text, and the error completes a sentence about it.
+/// A place that is not in the vocabulary is returned as its name.
+pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Object, &'static str> {
+    let known = || concept(field, text).map(Object::Iri);
+    let url = || text.contains("://").then(|| address(text)).flatten();
+    let literal = |kind: &LiteralKind| {
+        let mut object = Object::plain(text);
+        if let Object::Literal(literal) = &mut object {
+            literal.kind = kind.clone();
+        }
+        Ok(object)
+    };
+    let is_text = matches!(field, Field::Description | Field::DescriptionEn);
+    if !is_text && text.chars().count() > crate::compose::draft::ADDRESS_CHARS_MAX {
+        return Err("is too long");
+    }
+    match field {
+        Field::Title | Field::Description | Field::Keywords => literal(tag),
+        Field::TitleEn | Field::DescriptionEn | Field::KeywordsEn => {
+            Ok(Object::in_language(text, "en"))
+        }
+        Field::Theme => known()
+            .or_else(url)
+            .ok_or("is not a theme; use one from the template, such as Environment, or an IRI"),
+        Field::Access => {
+            known().ok_or("is not an access right; use Public, Restricted or Non-public")
+        }
+        Field::Frequency => known()
+            .ok_or("is not a frequency; use one from the template, such as Monthly or Annual"),
+        Field::Languages => known().or_else(url).ok_or("is not a language, such as Swedish or sv"),
+        Field::HighValue => known().ok_or("is not a high-value category, such as Statistics"),
+        Field::Place => Ok(known().or_else(url).unwrap_or_else(|| Object::plain(text))),
+        Field::Licence => vocabulary::licence_iri(text)
+            .map(Object::Iri)
+            .or_else(url)
+            .ok_or("is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
+        Field::Format => {
+            let format = vocabulary::format(text);
+            let is_known = !["", vocabulary::OTHER].contains(&format.key.as_str());
+            Ok(form::format(if is_known { &format.key } else { text }))
+        }
+        Field::AccessUrl | Field::DownloadUrl | Field::LandingPage | Field::ConformsTo => {
+            address(text).ok_or("is not a URL that begins with https:// or http://")
+        }
+        Field::Issued | Field::Modified | Field::Start | Field::End => dates::parse(text),
+        Field::ContactEmail => form::email(text).map_err(|_| "is not one email address"),
+        Field::ContactPhone => form::telephone(text).map_err(|_| "is not a phone number"),
+        _ => literal(&LiteralKind::Plain),
+    }
+}
+
+/// Returns the name of a resource, preferably in Swedish.
+pub(super) fn name_of<'a>(graph: &'a Graph, node: &Node) -> Option<&'a str> {
+    let predicates = [
+        term::FOAF_NAME,
+        term::SKOS_PREF_LABEL,
+        term::RDFS_LABEL,
+        term::DCTERMS_TITLE,
+        term::RDF_VALUE,
+    ];
+    let names = predicates.into_iter().flat_map(|predicate| graph.objects(node, predicate));
+    let is_other = |name: &&Object| match name {
+        Object::Literal(literal) => literal.kind != LiteralKind::Language("sv".to_owned()),
+        Object::Iri(_) | Object::Blank(_) => true,
+    };
+    names.min_by_key(is_other)?.text()
+}
+
+/// Returns a value in words, or `None` if it has none, as for a place that is only a geometry.
+pub(super) fn show(
+    graph: &Graph,
+    field: Field,
+    value: &Object,
+    language: Language,
+) -> Option<String> {
+    let node = value.as_node();
+    let name = || name_of(graph, node.as_ref()?);
+    let number = || graph.objects(node.as_ref()?, term::VCARD_HAS_VALUE).first()?.text();
+    let raw = match field {
+        Field::Publisher => name().or_else(|| value.text()),
+        Field::ContactPhone | Field::ContactEmail => number().or_else(|| value.text()),
+        _ => value.text().or_else(name),
+    }?;
+    let words = match (field, Vocabulary::of(field)) {
+        (Field::Licence, _) => {
+            let (iri, label) = (vocabulary::licence_iri(raw), vocabulary::licence(raw).label);
+            Some(label).filter(|label| iri.is_some() && vocabulary::licence_iri(label) == iri)
+        }
+        (Field::Format, _) => Some(vocabulary::format(raw).key)
+            .filter(|key| !["", vocabulary::OTHER].contains(&&**key)),
+        (Field::ContactEmail, _) => raw.strip_prefix("mailto:").map(str::to_owned),
+        (Field::ContactPhone, _) => raw.strip_prefix("tel:").map(str::to_owned),
+        (_, Some(all)) => (all.find)(raw).map(|concept| concept.label(language.tag()).to_owned()),
+        (_, None) => None,
+    };
+    Some(tidy(words.as_deref().unwrap_or(raw))).filter(|text| !text.is_empty())
+}
