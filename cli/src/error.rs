@@ -98,7 +98,12 @@ impl Error {
         if self.kind == ErrorKind::ClosedPipe {
             return;
         }
-        output.error(&self.message);
+        // An inventory's errors follow a summary, one on each line.
+        let (summary, errors) = self.message.split_once(":\n").unwrap_or((&self.message, ""));
+        output.error(summary);
+        for error in errors.lines() {
+            output.detail(error);
+        }
         if let Some(place) = &self.place {
             let place = if place.contains(':') { place.clone() } else { format!("line {place}") };
             output.detail(&format!("at {place}"));

@@ -34,6 +34,7 @@ mod health;
 mod hiding;
 mod identity_numbers;
 mod insight;
+mod inventory;
 mod links;
 mod notes;
 mod notices;
@@ -630,10 +631,10 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("POST", "/api/v1/imports", TURTLE, "<urn:x:a> <urn:x:b> <urn:x:c> ."),
     ("POST", "/api/v1/imports", "application/rdf+xml", "<rdf:RDF>"),
     ("POST", "/api/v1/imports", "application/ld+json", "[1"),
-    ("POST", "/api/v1/imports?format=csv", NO_TYPE, "a;b"),
+    ("POST", "/api/v1/imports?format=pdf", NO_TYPE, "a;b"),
     ("POST", "/api/v1/imports?base=hit", TURTLE, TWO),
     ("POST", "/api/v1/imports?dry_run=maybe", TURTLE, TWO),
-    ("POST", "/api/v1/imports", "text/csv", "a;b"),
+    ("POST", "/api/v1/imports", "image/png", "a;b"),
     ("POST", "/api/v1/check", TURTLE, "<urn:x:a> a ."),
     ("POST", "/api/v1/check?rules=all", TURTLE, TWO),
     ("GET", "/api/v1/events?after=igår", NO_TYPE, ""),

@@ -106,6 +106,26 @@ impl Client {
         self.rdf(&self.node.url(&path, &query))
     }
 
+    /// `GET /api/v1/inventory`: downloads the agency's datasets as `xlsx` or `csv`, or only the
+    /// template.
+    pub fn inventory(
+        &self,
+        format: &str,
+        language: &str,
+        is_template: bool,
+    ) -> Result<Box<dyn Read + Send>, ClientError> {
+        let token = self.token.find(self)?;
+        let template = if is_template { "true" } else { "false" };
+        let query = [("format", format), ("language", language), ("template", template)];
+        let request = Request::get(self.node.url(&["api", "v1", "inventory"], &query));
+        let mut response = self.send(request, (), Some(&token))?;
+        if response.status() != StatusCode::OK || media_type(&response) == "text/html" {
+            return Err(self.refusal(&mut response, Some(&token)));
+        }
+        let body = response.into_body().into_reader();
+        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
+    }
+
     fn rdf(&self, url: &str) -> Result<Rdf, ClientError> {
         let mut response = self.send(Request::get(url), (), None)?;
         if response.status() != StatusCode::OK || media_type(&response) == "text/html" {

@@ -23,9 +23,9 @@ use table::DataFile;
 /// there are errors, and with 0 if there are only warnings. A file is checked locally, without a
 /// node. A URL is fetched by the node, which requires a token.
 ///
-/// Any other file gets the privacy check that `dela put` runs, and its tables and columns are
-/// listed. Exits with 1 if the file has personal identity numbers or hidden sheets, or could only
-/// be partly checked.
+/// A spreadsheet with one dataset per row is checked as a catalogue. Any other file gets the
+/// privacy check that `dela put` runs, and its tables and columns are listed. Exits with 1 if the
+/// file has personal identity numbers or hidden sheets, or could only be partly checked.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
     /// A file, an http or https URL, or - for stdin
@@ -66,6 +66,7 @@ impl CheckArgs {
             (address.to_owned(), answer.value, answer.json)
         } else {
             let data = self.format.is_none().then(|| DataFile::read(&self.file)).flatten();
+            let data = data.filter(|data| !data.is_inventory());
             if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
                 return data.check(output);
             }

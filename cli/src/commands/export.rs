@@ -1,21 +1,42 @@
-//! `dela export`: exports a dataset or a catalogue as RDF, or a signed record with its proof.
+//! `dela export`: exports a dataset or a catalogue as RDF, the agency's datasets as a spreadsheet,
+//! or a signed record with its proof.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
-use crate::args::Global;
+use crate::args::{Global, TokenArgs};
 use crate::client::{Client, ClientError, Rdf};
 use crate::error::Error;
 use crate::format::{OutputFormat, Profile};
 use crate::lookup::{self, DatasetName};
 use crate::output::{Output, count, write_file};
 
-/// Export a dataset or a whole catalogue as RDF
+/// The values of `--format`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum ExportFormat {
+    /// Turtle
+    Turtle,
+    /// RDF/XML
+    RdfXml,
+    /// JSON-LD
+    JsonLd,
+    /// N-Triples
+    NTriples,
+    /// An Excel workbook with one dataset per row
+    Xlsx,
+    /// CSV with one dataset per row
+    Csv,
+}
+
+/// Export a dataset or a whole catalogue as RDF, or your datasets as a spreadsheet
 ///
 /// Without DATASET or --agency, exports your agency's catalogue. The output of --signed and --proof
 /// can be verified without Dela.
+///
+/// A spreadsheet has one row for each of your agency's datasets, and requires a token. You can edit
+/// it and pass it to `dela import`, which keeps the properties that it has no column for.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
@@ -24,9 +45,15 @@ pub(crate) struct ExportArgs {
     /// Export the catalogue of this agency: its name, id or id prefix
     #[arg(long)]
     agency: Option<String>,
-    /// Use this RDF format
-    #[arg(long, default_value_t, value_enum)]
-    format: OutputFormat,
+    /// Use this format instead of Turtle; an output file named .xlsx or .csv implies its format
+    #[arg(long, value_enum)]
+    format: Option<ExportFormat>,
+    /// Export an empty spreadsheet to fill in
+    #[arg(long, conflicts_with_all = ["dataset", "agency", "profile"])]
+    template: bool,
+    /// Write a spreadsheet's headers and labels in this language instead of the locale's
+    #[arg(long, value_parser = ["sv", "en"])]
+    language: Option<String>,
     /// Use the vocabulary of this DCAT profile
     #[arg(long, default_value_t, value_enum)]
     profile: Profile,
@@ -39,6 +66,8 @@ pub(crate) struct ExportArgs {
     /// Write to this file instead of stdout; a failed export leaves no partial file
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
+    #[command(flatten)]
+    token: TokenArgs,
 }
 
 impl ExportArgs {
@@ -58,16 +87,23 @@ impl ExportArgs {
             )
             .hint("write it to a file with `-o record.cose`"));
         }
-        let body = self.body(&client)?;
+        let body = match self.format() {
+            ExportFormat::Turtle => self.body(&client, OutputFormat::Turtle),
+            ExportFormat::RdfXml => self.body(&client, OutputFormat::RdfXml),
+            ExportFormat::JsonLd => self.body(&client, OutputFormat::JsonLd),
+            ExportFormat::NTriples => self.body(&client, OutputFormat::NTriples),
+            ExportFormat::Xlsx => self.inventory("xlsx", global, output),
+            ExportFormat::Csv => self.inventory("csv", global, output),
+        }?;
         let Some(path) = &self.output else {
             return match body {
-                ExportBody::Rdf(rdf) => Ok(output.stream(rdf.body)?),
+                ExportBody::Download(rdf) => Ok(output.stream(rdf.body)?),
                 ExportBody::Record(bytes) => Ok(output.stream(bytes.as_slice())?),
                 ExportBody::Proof(json) => Ok(output.json(&json)?),
             };
         };
         let written = match body {
-            ExportBody::Rdf(rdf) => {
+            ExportBody::Download(rdf) => {
                 let bar = match rdf.bytes {
                     Some(bytes) => output.progress(bytes, "Exporting", true),
                     None => output.spinner("Exporting"),
@@ -81,15 +117,51 @@ impl ExportArgs {
         Ok(())
     }
 
-    fn body(&self, client: &Client) -> Result<ExportBody, Error> {
+    fn format(&self) -> ExportFormat {
+        let extension = self.output.as_deref().and_then(Path::extension);
+        let is_named = |name: &str| extension.is_some_and(|it| it.eq_ignore_ascii_case(name));
+        let is_own = self.dataset.is_none() && self.agency.is_none();
+        match self.format {
+            Some(format) => format,
+            None if is_own && is_named("csv") => ExportFormat::Csv,
+            None if self.template || (is_own && is_named("xlsx")) => ExportFormat::Xlsx,
+            None => ExportFormat::Turtle,
+        }
+    }
+
+    fn inventory(
+        &self,
+        format: &str,
+        global: &Global,
+        output: &mut Output,
+    ) -> Result<ExportBody, Error> {
+        if self.dataset.is_some() || self.agency.is_some() {
+            return Err(Error::usage("a spreadsheet always has all datasets of your own agency")
+                .hint("omit DATASET and --agency, or choose an RDF format"));
+        }
+        if format == "xlsx" && self.output.is_none() && output.is_terminal() {
+            return Err(Error::usage("a workbook is binary and cannot be printed to a terminal")
+                .hint("write it to a file with `-o inventory.xlsx`"));
+        }
+        let client = global.writing_client(&self.token, output);
+        let language = self.language.as_deref().unwrap_or(output.language());
+        let body = client.inventory(format, language, self.template)?;
+        Ok(ExportBody::Download(Rdf { body, bytes: None }))
+    }
+
+    fn body(&self, client: &Client, format: OutputFormat) -> Result<ExportBody, Error> {
+        if self.template {
+            return Err(Error::usage("the template is a spreadsheet, and has no RDF form")
+                .hint("use `--format xlsx` or `--format csv`"));
+        }
         let Some(dataset) = &self.dataset else {
             let agency = match &self.agency {
                 Some(name) => lookup::agency(client, name)?,
                 None => client.status()?.value.agency,
             };
-            return Ok(ExportBody::Rdf(client.catalogue_rdf(
+            return Ok(ExportBody::Download(client.catalogue_rdf(
                 &agency.to_string(),
-                self.format,
+                format,
                 self.profile,
             )?));
         };
@@ -100,12 +172,12 @@ impl ExportArgs {
             return Ok(ExportBody::Proof(client.proof(&dataset.resolve(client)?)?.json));
         }
         let id = dataset.resolve_whole(client)?;
-        Ok(ExportBody::Rdf(client.dataset_rdf(&id, self.format, self.profile)?))
+        Ok(ExportBody::Download(client.dataset_rdf(&id, format, self.profile)?))
     }
 }
 
 enum ExportBody {
-    Rdf(Rdf),
+    Download(Rdf),
     Record(Vec<u8>),
     Proof(String),
 }

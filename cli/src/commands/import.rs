@@ -25,6 +25,9 @@ const WARNINGS_SHOWN_MAX: usize = 5;
 /// catalogue is refused unless you pass --allow-shrink. Entries that come from a harvest source are
 /// not changed. The node fetches a URL only once; use `dela sources add` to harvest it regularly.
 ///
+/// A spreadsheet (xlsx, ods, xls or CSV) has one dataset per row. It changes only the properties
+/// that it has columns for. `dela export --template -o inventory.xlsx` writes one to fill in.
+///
 /// A dataset that has uploaded files stays published even if the file lacks it, unless you pass
 /// --withdraw-files.
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
@@ -162,8 +165,11 @@ fn show(
         output.line("")?;
         let warnings = u64::try_from(report.warnings.len()).unwrap_or(u64::MAX);
         output.heading(&format!("{} to fix", count(warnings, "finding", "findings")))?;
-        source::findings(output, name, &report.warnings, WARNINGS_SHOWN_MAX)?;
-        if report.warnings.len() > WARNINGS_SHOWN_MAX {
+        // Each column that is not imported is named.
+        let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
+        let shown = WARNINGS_SHOWN_MAX + columns.count();
+        source::findings(output, name, &report.warnings, shown)?;
+        if report.warnings.len() > shown {
             output.suggest(&format!("`dela check {name}` lists all findings"));
         }
     }

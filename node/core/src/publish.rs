@@ -16,6 +16,7 @@ use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::compose::{self, ComposeError};
 use dela_catalogue::export::Profile;
 use dela_catalogue::import::Form;
+use dela_catalogue::inventory::has_rows;
 use dela_catalogue::language::Language;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_files::Files;
@@ -42,6 +43,7 @@ mod file_upkeep;
 mod file_warnings;
 pub mod identity_numbers;
 pub mod inbox;
+mod inventory;
 mod linked;
 mod messages;
 mod notes;
@@ -331,8 +333,18 @@ impl Publisher {
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
         let held = Arc::new(turn.held().await?);
-        let withdraw =
-            if request.adds_only { Withdraw::These(BTreeSet::new()) } else { Withdraw::Missing };
+        let withdraw = if request.adds_only {
+            Withdraw::These(BTreeSet::new())
+        } else if has_rows(&reading) {
+            // An inventory has no rows for catalogues, services and series.
+            Withdraw::These(held.datasets())
+        } else {
+            Withdraw::Missing
+        };
+        let reading = self.merge_inventory(reading, request.check).await?;
+        if request.strict {
+            refuse_errors(reading.account.findings(), request.check.profile)?;
+        }
         let part = Part { left: self.shares.all(), withdraw, hold_new: false, uploads };
         let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
         let private =
@@ -384,7 +396,16 @@ impl Publisher {
     ) -> Result<PublishReport, PublishError> {
         let check = Some(options.profile).filter(|_| strict);
         let task = self.task(place, options.language, check);
-        let Reading { statements, account } = self.readers.file(task, bytes).await?;
+        let reading = self.readers.file(task, bytes).await?;
+        if has_rows(&reading) {
+            return Err(PublishError::Dataset {
+                message: "the file is an inventory, and not the description of one entry"
+                    .to_owned(),
+                hint: "use `dela import --add-only` (POST /api/v1/imports?add_only=true)"
+                    .to_owned(),
+            });
+        }
+        let Reading { statements, account } = reading;
         refuse_errors(account.findings(), options.profile)?;
         let [only] = statements.as_slice() else {
             return Err(PublishError::NotOne { found: statements.len() });
@@ -511,8 +532,9 @@ fn description_of(statement: &Statement) -> Description {
     Description::decode(&statement.body).expect("a reading has only descriptions that are some")
 }
 
-/// Makes the description of a dataset that the own agency publishes.
-fn compose(dataset: &NewDataset, index: &Index) -> Result<Description, PublishError> {
+/// Returns the agency as the publisher of its datasets. An agency without a profile has no name
+/// to give.
+fn default_publisher(index: &Index) -> Result<Option<compose::Publisher>, IndexError> {
     let own = index.own();
     let profile = index.profile(&own)?;
     let publisher = compose::Publisher {
@@ -520,9 +542,14 @@ fn compose(dataset: &NewDataset, index: &Index) -> Result<Description, PublishEr
         name: profile.names,
         kind: profile.agent_type,
     };
-    // An agency without a profile has no name to give.
-    let publisher = Some(&publisher).filter(|publisher| !publisher.name.is_empty());
-    compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
+    Ok(Some(publisher).filter(|publisher| !publisher.name.is_empty()))
+}
+
+/// Makes the description of a dataset that the own agency publishes.
+fn compose(dataset: &NewDataset, index: &Index) -> Result<Description, PublishError> {
+    let publisher = default_publisher(index)?;
+    compose::description(dataset, &index.own(), publisher.as_ref())
+        .map_err(|error| refused_form(&error))
 }
 
 /// Says which field of a form cannot be used.

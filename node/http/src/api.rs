@@ -13,6 +13,7 @@ pub(crate) mod files;
 pub(crate) mod health;
 pub(crate) mod hidden;
 pub(crate) mod imports;
+pub(crate) mod inventory;
 pub(crate) mod links;
 pub(crate) mod nodes;
 pub(crate) mod notes;

@@ -16,8 +16,9 @@ use utoipa_axum::routes;
 
 use crate::api::{
     agencies, check, council, dataset_table, datasets, editions, events, federation, files, health,
-    hidden, imports, links, nodes, notes, openapi, operations, own_records, peers, publish,
-    quality, rdf, rows, schemas, sources, statistics, status, tokens, trash, uploads, usage,
+    hidden, imports, inventory, links, nodes, notes, openapi, operations, own_records, peers,
+    publish, quality, rdf, rows, schemas, sources, statistics, status, tokens, trash, uploads,
+    usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -41,6 +42,7 @@ fn api_routes() -> OpenApiRouter<App> {
     let slow = OpenApiRouter::new()
         .routes(routes!(imports::import))
         .routes(routes!(check::check))
+        .routes(routes!(inventory::export_inventory))
         .merge(shared_files())
         .routes(routes!(sources::run, sources::cancel))
         .routes(routes!(sources::accept))

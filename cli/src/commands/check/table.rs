@@ -62,6 +62,10 @@ impl<'a> DataFile<'a> {
         (!bytes.trim_ascii().is_empty()).then_some(Self { path, bytes })
     }
 
+    pub(super) fn is_inventory(&self) -> bool {
+        dela_catalogue::inventory::is_inventory(&self.bytes)
+    }
+
     pub(super) fn is_named_table(&self) -> bool {
         has_extension(self.path, &TABLE_EXTENSIONS)
     }

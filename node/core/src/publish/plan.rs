@@ -48,6 +48,12 @@ impl Held {
         self.0.get(entity).map(|(kind, _)| *kind)
     }
 
+    /// Returns the entries that are datasets.
+    pub(super) fn datasets(&self) -> BTreeSet<EntityId> {
+        let datasets = self.0.iter().filter(|(_, (kind, _))| *kind == RecordKind::Dataset);
+        datasets.map(|(id, _)| *id).collect()
+    }
+
     /// Reads what the own agency offers; its profile is not an entry, and what it knows about
     /// data is in no file that lists them.
     pub(super) fn of(index: &Index) -> Result<Self, IndexError> {

@@ -11,6 +11,7 @@ use dela_protocol::api::{ImportReport, Problem};
 use dela_protocol::limits::FILE_BYTES_MAX;
 
 use super::check::check_options;
+use super::inventory;
 use crate::app::App;
 use crate::error::{ApiError, HINT_FORMATS, Kind, Problems};
 use crate::limits::IMPORT_TIMEOUT;
@@ -28,6 +29,9 @@ use crate::request::{Parameters, body, in_time, media_type, shown, to_the_end};
 ///
 /// A dataset that has uploaded files stays published and is listed in `kept_for_files`, unless
 /// `withdraw_files` is set. `trashed_files` lists the files that move to the trash.
+///
+/// A spreadsheet (xlsx, ods, xls or CSV) with one dataset per row changes only the properties that
+/// it has columns for, and withdraws only datasets. `GET /api/v1/inventory` returns such a file.
 ///
 /// With `address`, the node fetches the file itself and the request has no body.
 #[utoipa::path(
@@ -142,6 +146,9 @@ pub(crate) fn format_and_base(
         ));
     }
     if let Some(name) = parameters.one("format")? {
+        if inventory::FORMAT_NAMES.contains(&name.as_str()) {
+            return Ok((None, base));
+        }
         return Ok((Some(form_named(&name)?), base));
     }
     match media_type(headers) {
@@ -150,6 +157,9 @@ pub(crate) fn format_and_base(
             Ok((None, base))
         }
         Some(text) if text.eq_ignore_ascii_case("text/plain") => Ok((None, base)),
+        Some(text) if inventory::MEDIA_TYPES.iter().any(|it| it.eq_ignore_ascii_case(text)) => {
+            Ok((None, base))
+        }
         Some(media_type) => match Format::from_media_type(media_type) {
             Some(format) => Ok((Some(format.into()), base)),
             None => Err(ApiError::new(

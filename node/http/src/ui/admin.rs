@@ -143,6 +143,7 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/trash/delete", post(trash::delete))
         .route("/share/import", get(import::form))
         .route("/share/import/difference", get(import::difference))
+        .route(import::INVENTORY_PATH, get(import::download_inventory))
         .route("/share/import/report", get(import::report))
         .route("/share/sources", get(sources::list).post(sources::add))
         .route("/share/sources/run", post(sources::run))

@@ -7,6 +7,7 @@ pub(super) mod dataset;
 pub(super) mod federation;
 pub(super) mod files;
 pub(super) mod insight;
+pub(super) mod inventory;
 pub(crate) mod language;
 pub(super) mod links;
 pub(super) mod notes;

@@ -78,6 +78,7 @@ impl From<PublishError> for RunFailure {
                 "fix the errors in the source, or accept them with `dela sources set SOURCE \
                  --lenient`"
             }
+            PublishError::Import { .. } => "correct the inventory at the source's URL",
             _ => "see the node's log",
         };
         let reason = error.to_string();
@@ -216,10 +217,7 @@ impl Attempt<'_> {
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
                 ..AppliedRun::default()
             }),
-            Some(reading) => {
-                refuse_errors(reading.account.findings(), profile)?;
-                self.take_in(reading).await
-            }
+            Some(reading) => self.take_in(reading).await,
         }
     }
 
@@ -228,6 +226,9 @@ impl Attempt<'_> {
         let turn = self.publisher.turn().await?;
         let id = &self.begun.entry.id;
         let held = Arc::new(turn.held().await?);
+        let options = CheckOptions::default();
+        let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
+        refuse_errors(reading.account.findings(), options.profile)?;
         let entries = self.entries(&reading);
         let is_incomplete = reading.account.is_incomplete();
         let mut verdict =
@@ -245,10 +246,9 @@ impl Attempt<'_> {
         if verdict.hold_new {
             share.retain(|entity| !is_new(entity));
         }
-        let reading = Arc::new(reading);
         let mut planned =
             turn.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
-        let language = CheckOptions::default().language;
+        let language = options.language;
         let private =
             apart(move || Ok(identity_numbers::warnings(&reading.statements, language))).await?;
         for warning in

@@ -26,11 +26,13 @@ use super::dataset::wait_until_searchable;
 use super::files::by_dataset;
 use super::layout::{go, refuse};
 use super::{FormPage, TYPED_CHARS_MAX, Typed, Workspace, findings, links};
+use crate::api::inventory::{Download, download};
 use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::components::layout::sentence;
 use crate::ui::i18n::admin as say;
-use crate::ui::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES};
+use crate::ui::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES, ROW};
+use crate::ui::i18n::inventory;
 use crate::ui::i18n::language::{Language, Localised as _};
 
 /// For how long what was read is remembered: long enough to look through the
@@ -43,6 +45,12 @@ const REMEMBERED_MAX: usize = 2;
 
 /// How many changes of a kind are shown; the counts are of all.
 const CHANGES_SHOWN: usize = 100;
+
+/// How many warnings about an inventory stand out. The list of findings has them all.
+const INVENTORY_WARNINGS_SHOWN: usize = 20;
+
+/// Where the template and the export are downloaded.
+pub(super) const INVENTORY_PATH: &str = "/share/import/inventory";
 
 /// What was read, and the difference it would make.
 #[derive(Debug, Clone)]
@@ -112,7 +120,12 @@ fn form_page(
         @if let Some((name, (message, hint))) = told {
             div.errors role="alert" {
                 h2 { (text(say::UNREADABLE)) ": " (name) }
-                p lang="en" { (sentence(&message)) }
+                @if let Some((summary, errors)) = message.split_once(":\n") {
+                    p lang="en" { (sentence(summary)) }
+                    ul lang="en" { @for error in errors.lines() { li { (sentence(error)) } } }
+                } @else {
+                    p lang="en" { (sentence(&message)) }
+                }
                 @if let Some(hint) = hint { p lang="en" { (sentence(&hint)) } }
             }
         }
@@ -145,8 +158,33 @@ fn form_page(
                 p { button.button type="submit" { (text(say::COMPARE)) } }
             }
         }
+        (inventory_links(sheet))
     };
     sheet.around(text(say::IMPORT), "/share/import", &main)
+}
+
+fn inventory_links(sheet: &FormPage<'_>) -> Markup {
+    let files =
+        [("template", inventory::TEMPLATE), ("xlsx", inventory::WORKBOOK), ("csv", inventory::CSV)];
+    html! {
+        section {
+            h2 { (sheet.text(inventory::HEADING)) }
+            p { (sheet.text(inventory::LEAD)) }
+            ul {
+                @for (file, name) in files {
+                    @let path = sheet.path_with(INVENTORY_PATH, [("file", file)]);
+                    li { p { a href=(path) download { (sheet.text(name)) } } }
+                }
+            }
+        }
+    }
+}
+
+/// Downloads the template, or the agency's datasets as a spreadsheet.
+pub(super) async fn download_inventory(State(app): State<App>, signed: SignedIn) -> Response {
+    let (file, language) = (signed.asked("file"), signed.language());
+    let wanted = Download { is_csv: file == "csv", is_template: file == "template", language };
+    download(&app, wanted).await.unwrap_or_else(|refusal| refused(refusal, language))
 }
 
 /// Reads a file that is sent.
@@ -225,7 +263,12 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, refusal: &ApiError) ->
 /// Finds what would change, and keeps it with what was read.
 async fn lay(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>) -> Response {
     let language = signed.language();
-    let findings = Found::of(&reading.account);
+    // The rows of an inventory are kept, and are merged again when they are published.
+    let merged = app.publisher.merge_inventory(Arc::clone(&reading), findings::options(language));
+    let findings = match merged.await {
+        Ok(merged) => Found::of(&merged.account),
+        Err(error) => return unreadable(app, signed, name, &error.into()),
+    };
     let request = ImportRequest {
         dry_run: true,
         check: findings::options(language),
@@ -415,7 +458,15 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
         .filter(|found| found.rule == dela_core::publish::identity_numbers::RULE);
     let warning = sheet.text(crate::ui::i18n::admin::IDENTITY_NUMBER);
     let left_out = report.warnings.iter().filter(|found| found.rule == "ckan-not-public");
+    let of_inventory = report.warnings.iter().filter(|found| found.rule.starts_with("inventory-"));
     html! {
+        @for found in of_inventory.take(INVENTORY_WARNINGS_SHOWN) {
+            p.warning {
+                (found.message)
+                @if let Some(row) = found.line { " (" (sheet.text(ROW)) " " (row) ")" }
+                ". " (found.remedy)
+            }
+        }
         @for found in private { p.warning { (found.subject) ": " (warning) } }
         @for found in left_out { p.warning { (found.message) } }
         @for found in kept { p.warning lang="en" { (found.message) ". " (found.remedy) } }

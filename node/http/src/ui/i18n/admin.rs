@@ -204,8 +204,10 @@ pub(crate) const IMPORT_LEAD: Words = words(
 pub(crate) const FROM_FILE: Words = words("Från en fil", "From a file");
 pub(crate) const FILE: Words = words("Fil", "File");
 pub(crate) const FILE_HINT: Words = words(
-    "DCAT som Turtle, RDF/XML eller JSON-LD, eller en export från CKAN. Högst 64 MiB.",
-    "DCAT as Turtle, RDF/XML or JSON-LD, or a CKAN export. Maximum 64 MiB.",
+    "DCAT som Turtle, RDF/XML eller JSON-LD, en export från CKAN, eller ett kalkylblad med en \
+     datamängd per rad. Högst 64 MiB.",
+    "DCAT as Turtle, RDF/XML or JSON-LD, a CKAN export, or a spreadsheet with one dataset per \
+     row. Maximum 64 MiB.",
 );
 pub(crate) const FROM_ADDRESS: Words = words("Från en webbadress", "From a web address");
 pub(crate) const ADDRESS: Words = words("Webbadress", "Web address");

@@ -1,0 +1,71 @@
+//! The node's side of an inventory: merges its rows with the published datasets, and exports them.
+//!
+//! Invariant: rows are merged under the publishing lock before they are planned, so a property
+//! that has no column keeps its newest value, however long ago the file was parsed.
+
+use std::sync::Arc;
+
+use dela_catalogue::check::CheckOptions;
+use dela_catalogue::import::Entry;
+use dela_catalogue::inventory::{self, Published, ROWS_MAX};
+use dela_catalogue::language::Language;
+use dela_catalogue::reading::Reading;
+use dela_protocol::api::DatasetKind;
+use dela_protocol::record::RecordKind;
+
+use super::{PublishError, Publisher, blocking, default_publisher, title_of};
+use crate::query::{Index, IndexError, dataset_kind};
+use crate::sandbox::ReadError;
+
+/// Returns the agency's datasets, services, series and catalogues, hidden ones included.
+fn entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
+    let mut entries = Vec::new();
+    for record in index.reader().records(&index.own()) {
+        let record = record?;
+        let (kind, entity) = (record.kind(), record.entity());
+        if dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note) {
+            let description =
+                record.description().map_err(|source| IndexError::Unreadable { entity, source })?;
+            entries.extend(description.map(|description| Entry { kind, description }));
+        }
+    }
+    Ok(entries)
+}
+
+impl Publisher {
+    /// Turns the rows of an inventory into datasets, by the catalogue as it is now. Returns any
+    /// other reading as it is.
+    pub async fn merge_inventory(
+        &self,
+        reading: Arc<Reading>,
+        options: CheckOptions,
+    ) -> Result<Arc<Reading>, PublishError> {
+        if !inventory::has_rows(&reading) {
+            return Ok(reading);
+        }
+        let index = self.index.clone();
+        blocking(move || {
+            let published =
+                Published::new(index.own(), default_publisher(&index)?, entries(&index)?);
+            let merged = inventory::merge(&reading, &published, options);
+            Ok(Arc::new(merged.map_err(ReadError::Unreadable)?))
+        })
+        .await
+    }
+
+    /// Returns the agency's datasets as the rows of an inventory, sorted by title. Reads the disk.
+    pub fn inventory_rows(&self, language: Language) -> Result<Vec<Vec<String>>, PublishError> {
+        // An export of a partial catalogue would withdraw the rest when it is imported.
+        self.refuse_while_recovering()?;
+        let mut datasets = entries(&self.index)?;
+        datasets.retain(|entry| entry.kind == RecordKind::Dataset);
+        if datasets.len() > ROWS_MAX {
+            return Err(PublishError::Dataset {
+                message: format!("an inventory can have at most {ROWS_MAX} datasets"),
+                hint: "export the catalogue as RDF instead".to_owned(),
+            });
+        }
+        datasets.sort_by_cached_key(|entry| title_of(&entry.description).to_lowercase());
+        Ok(datasets.iter().map(|entry| inventory::export(&entry.description, language)).collect())
+    }
+}
