@@ -45,10 +45,23 @@ impl Page {
 
 /// Reads a document in any encoding.
 pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
+    if let Some(page) = inventory_page(bytes, options)? {
+        return Ok(page);
+    }
     let Decoded { text, notice } = decode(bytes, None)?;
     let mut page = text_page(&text, options)?;
     page.graph.annotations.extend(notice);
     Ok(page)
+}
+
+/// Reads a spreadsheet, whose encoding the table reader detects. Returns `None` for other files.
+fn inventory_page(bytes: &[u8], options: &ImportOptions) -> Result<Option<Page>, ImportError> {
+    let form @ Form::Rdf(_) = options.format.unwrap_or(Form::Rdf(Format::Turtle)) else {
+        return Ok(None);
+    };
+    let (left_out, paging) = (NotCarried::default(), Paging::default());
+    let graph = crate::inventory::parse(bytes).transpose()?;
+    Ok(graph.map(|graph| Page { form, graph, left_out, paging }))
 }
 
 /// Reads a decoded document.
@@ -71,10 +84,6 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         Some(Form::Rdf(format)) => format,
         None => looks,
     };
-    if let Some(graph) = crate::inventory::parse(bytes) {
-        let (left_out, paging) = (NotCarried::default(), Paging::default());
-        return Ok(Page { form: format.into(), graph: graph?, left_out, paging });
-    }
     if looks == Format::JsonLd {
         match json::shape(bytes) {
             json::Shape::DcatUs => return Ok(dcat_us::read(bytes, base)?),

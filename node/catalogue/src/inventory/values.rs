@@ -10,6 +10,7 @@ use super::cells::{fold, tidy, yes_or_no};
 use super::columns::Field;
 use super::dates;
 use super::graph::Graph;
+use crate::compose;
 use crate::compose::draft::{LICENCES_OFFERED, LINE_CHARS_MAX, values as form};
 use crate::language::Language;
 use crate::vocabulary::{self, Concept};
@@ -19,15 +20,18 @@ const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/languag
 /// The formats that the template suggests.
 const FORMATS: [&str; 9] = ["CSV", "JSON", "XLSX", "XML", "GeoJSON", "WMS", "WFS", "HTML", "PDF"];
 
-/// Words for access rights, in the form of [`fold`]. None of the labels is among them.
-const ACCESS_WORDS: [(&str, &str); 3] = [
-    ("PUBLIC", "publik oppen oppna oppet oppnadata oppendata allman offentliga offentligt open"),
-    ("RESTRICTED", "begransad begransat begransadatkomst limited restrictedaccess"),
-    (
-        "NON_PUBLIC",
-        "ejoffentlig inteoffentlig ejpublik ickepublik intepublik ejoppen intern internt privat \
-         stangd sekretess sekretessbelagd notpublic internal private closed",
-    ),
+/// Words that an inventory uses for non-public data, besides the vocabulary's, in the form of [`fold`].
+const NON_PUBLIC: [&str; 10] = [
+    "ejoppen",
+    "intern",
+    "internt",
+    "privat",
+    "stangd",
+    "sekretess",
+    "sekretessbelagd",
+    "internal",
+    "private",
+    "closed",
 ];
 
 /// Returns the predicates of a field. New values get the first.
@@ -64,7 +68,9 @@ pub(super) const fn predicates(field: Field) -> &'static [&'static str] {
 /// The controlled vocabulary of a field.
 struct Vocabulary {
     concepts: &'static [Concept],
+    /// Finds the concept of a published value.
     find: fn(&str) -> Option<&'static Concept>,
+    /// Finds the IRI for a typed value.
     iri: fn(&str) -> Option<String>,
 }
 
@@ -72,16 +78,17 @@ impl Vocabulary {
     fn of(field: Field) -> Option<Self> {
         use vocabulary as v;
         let new = |concepts: &'static v::Concepts, find, iri| Self { concepts, find, iri };
+        let language = |text: &str| Some(format!("{LANGUAGE}{}", v::language(text)?.code));
         Some(match field {
-            Field::Theme => new(&v::THEMES, v::theme, v::theme_iri),
-            Field::Access => new(&v::ACCESS_RIGHTS, v::access_right, v::access_right_iri),
-            Field::Frequency => new(&v::FREQUENCIES, v::frequency, v::frequency_iri),
-            Field::Place => new(&v::PLACES, v::place, v::place_iri),
-            Field::Languages => {
-                new(&v::LANGUAGES, v::language, |it| Some(format!("{LANGUAGE}{it}")))
+            Field::Theme => new(&v::THEMES, v::published::theme, v::theme_iri),
+            Field::Access => {
+                new(&v::ACCESS_RIGHTS, v::published::access_right, v::access_right_iri)
             }
+            Field::Frequency => new(&v::FREQUENCIES, v::published::frequency, v::frequency_iri),
+            Field::Place => new(&v::PLACES, v::place, v::place_iri),
+            Field::Languages => new(&v::LANGUAGES, v::published::language, language),
             Field::HighValue => {
-                new(&v::HIGH_VALUE_CATEGORIES, v::high_value_category, v::high_value_iri)
+                new(&v::HIGH_VALUE_CATEGORIES, v::published::high_value_category, v::high_value_iri)
             }
             _ => return None,
         })
@@ -116,25 +123,24 @@ pub(super) fn is_public(access: &str) -> bool {
 
 fn concept(field: Field, text: &str) -> Option<String> {
     let vocabulary = Vocabulary::of(field)?;
-    let found = vocabulary.named(text).or_else(|| (vocabulary.find)(text));
-    let access = || {
-        let word = fold(text);
-        let known = ACCESS_WORDS.iter().find(|(_, words)| words.split(' ').any(|it| it == word));
-        let answer = yes_or_no(text).map(|yes| if yes { "PUBLIC" } else { "NON_PUBLIC" });
-        known.map(|(code, _)| *code).or(answer).filter(|_| field == Field::Access)
-    };
-    (vocabulary.iri)(found.map(|concept| concept.code).or_else(access)?)
+    if field == Field::Access {
+        let is_closed = NON_PUBLIC.contains(&fold(text).as_str());
+        if let Some(is_open) = yes_or_no(text).or(is_closed.then_some(false)) {
+            return (vocabulary.iri)(if is_open { "PUBLIC" } else { "NON_PUBLIC" });
+        }
+    }
+    (vocabulary.iri)(vocabulary.named(text).map_or(text, |concept| concept.code))
 }
 
 fn address(text: &str) -> Option<Object> {
     // Spaces are part of a URL only in the name of a file. Others separate it from a remark.
     let extension = text.rsplit_once('.').map_or("", |(_, extension)| extension);
     let is_file = text.contains('/') && extension.chars().all(|c| c.is_ascii_alphanumeric());
-    let text = if is_file { text.replace(' ', "%20") } else { text.to_owned() };
-    let escape = |text: String, c: char| text.replace(c, &format!("%{:02X}", u32::from(c)));
-    let text = ['|', '{', '}', '^'].into_iter().fold(text, escape);
-    let is_ftp = text.starts_with("ftp://") && oxiri::Iri::parse(text.as_str()).is_ok();
-    if is_ftp { Some(Object::Iri(text)) } else { form::address(&text).ok() }
+    if text.contains(char::is_whitespace) && !is_file {
+        return None;
+    }
+    let is_ftp = text.starts_with("ftp://") && oxiri::Iri::parse(text).is_ok();
+    if is_ftp { Some(Object::Iri(text.to_owned())) } else { form::address(text).ok() }
 }
 
 /// Reads one value. `tag` is the language of a text, and the error completes a sentence about it.
@@ -150,7 +156,7 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         Ok(object)
     };
     let is_text = matches!(field, Field::Description | Field::DescriptionEn);
-    if !is_text && text.chars().count() > crate::compose::draft::ADDRESS_CHARS_MAX {
+    if !is_text && text.chars().count() > compose::draft::ADDRESS_CHARS_MAX {
         return Err("is too long");
     }
     match field {
@@ -169,15 +175,10 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         Field::Languages => known().or_else(url).ok_or("is not a language, such as Swedish or sv"),
         Field::HighValue => known().ok_or("is not a high-value category, such as Statistics"),
         Field::Place => Ok(known().or_else(url).unwrap_or_else(|| Object::plain(text))),
-        Field::Licence => vocabulary::licence_iri(text)
+        Field::Licence => compose::licence_iri(text)
             .map(Object::Iri)
-            .or_else(url)
-            .ok_or("is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
-        Field::Format => {
-            let format = vocabulary::format(text);
-            let is_known = !["", vocabulary::OTHER].contains(&format.key.as_str());
-            Ok(form::format(if is_known { &format.key } else { text }))
-        }
+            .map_err(|_| "is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
+        Field::Format => Ok(form::format(vocabulary::format_key(text).unwrap_or(text))),
         Field::AccessUrl | Field::DownloadUrl | Field::LandingPage | Field::ConformsTo => {
             address(text).ok_or("is not a URL that begins with https:// or http://")
         }
@@ -223,7 +224,7 @@ pub(super) fn show(
     let words = match (field, Vocabulary::of(field)) {
         (Field::Licence, _) => {
             let (iri, label) = (vocabulary::licence_iri(raw), vocabulary::licence(raw).label);
-            Some(label).filter(|label| iri.is_some() && vocabulary::licence_iri(label) == iri)
+            Some(label).filter(|label| iri.is_some() && compose::licence_iri(label).ok() == iri)
         }
         (Field::Format, _) => Some(vocabulary::format(raw).key)
             .filter(|key| !["", vocabulary::OTHER].contains(&&**key)),
