@@ -7,6 +7,25 @@ use time::{Date, Month, OffsetDateTime};
 
 use crate::language::Language;
 
+/// Returns false if a text in the form of ISO 8601 names a month, a day or a time that does not
+/// exist. Parts that it lacks, or that have another form, are not checked.
+pub(crate) fn is_possible_date(text: &str) -> bool {
+    let part = |at: usize, separator: char| {
+        let digits = text.get(at..at + 3)?.strip_prefix(separator)?;
+        digits.parse::<u8>().ok()
+    };
+    let Some(month) = part(4, '-') else { return true };
+    // `2026-05-05:00` is a month with a time zone.
+    let has_day = part(7, '-').is_some() && part(10, ':').is_none();
+    let is_time = match (part(10, 'T'), part(13, ':'), part(16, ':')) {
+        (Some(hour), Some(minute), Some(second)) => {
+            (hour < 24 && minute < 60 && second < 60) || (hour, minute, second) == (24, 0, 0)
+        }
+        _ => true,
+    };
+    (1..=12).contains(&month) && (!has_day || Day::parse(text).is_some()) && is_time
+}
+
 /// A day in UTC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day(Date);

@@ -25,6 +25,7 @@ mod canonical;
 mod form;
 mod harvest;
 mod identity;
+mod inspect;
 mod reader;
 mod split;
 mod url;
@@ -198,7 +199,9 @@ pub(crate) fn read_keeping<E>(
     agency: &AgencyId,
     keep: impl Fn(Entry) -> E,
 ) -> Result<(Imported<E>, Annotations), ImportError> {
-    divide(reader::whole(bytes, options)?, agency, keep)
+    let (imported, mut annotations) = divide(reader::whole(bytes, options)?, agency, keep)?;
+    inspect::locate(&mut annotations, bytes);
+    Ok((imported, annotations))
 }
 
 /// Divides a catalogue into entries.
@@ -235,6 +238,8 @@ fn divide<E>(
         not_carried,
         warnings,
     };
+    let notices = inspect::notices(&graph, &entities, &parts);
+    graph.annotations.extend(notices);
     Ok((imported, graph.annotations))
 }
 

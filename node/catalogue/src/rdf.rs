@@ -26,16 +26,16 @@ pub(crate) use builder::{Builder, MEDIA_TYPES, NamedGraphs, language_tag};
 pub use graph::Graph;
 pub(crate) use graph::{Annotations, TermId};
 pub(crate) use guard::geodata::refuse as refuse_geodata;
-pub(crate) use guard::{Checked, is_web_page, json_text};
+pub(crate) use guard::{Checked, is_web_page, json_text, server_error};
 pub use iri::FALLBACK_BASE;
 pub(crate) use iri::shown;
 pub(crate) use notice::{Notice, NoticeKind};
 pub use read::parse;
 pub(crate) use read::parse_named;
 pub use remark::{Noticed, Remark};
-pub(crate) use write::expanded;
 pub use write::shortened;
 pub use write::{InGraph, write, write_graphs};
+pub(crate) use write::{expanded, is_xml_name};
 
 pub use dela_protocol::limits::FILE_BYTES_MAX;
 

@@ -7,3 +7,4 @@ mod corpus;
 #[cfg(feature = "fuzz")]
 mod fuzz;
 mod import;
+mod input;

@@ -369,7 +369,9 @@ fn is_lexical(datatype: &str, object: &Object) -> bool {
             let mut parts = text.trim_start_matches('-').splitn(2, 'T');
             let date = parts.next().unwrap_or_default();
             let year = date.split('-').next().unwrap_or_default();
-            digits(year.trim_end_matches('Z')) && (datatype != "dateTime" || parts.next().is_some())
+            digits(year.trim_end_matches('Z'))
+                && (datatype == "gYear" || crate::calendar::is_possible_date(text))
+                && (datatype != "dateTime" || parts.next().is_some())
         }
     }
 }

@@ -151,16 +151,21 @@ impl Entity<'_> {
         let whole = wholes.iter().flat_map(|property| self.said(property)).next();
         fields.one("isPartOf", whole.map(|whole| identifiers.name(&whole).to_owned()));
         let forms = self.below(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
-        fields.list("distribution", forms.map(|(node, form)| node.distribution(form)).collect());
+        let is_imported = !self.said(&format!("{POD}accessLevel")).is_empty();
+        let forms = forms.map(|(node, form)| node.distribution(form, is_imported));
+        fields.list("distribution", forms.collect());
         self.shared(&mut fields);
         Value::Object(fields.0)
     }
 
-    fn distribution(&self, form: &Distribution) -> Value {
+    /// Writes a distribution. The import of a `data.json` copies the download URL to the access URL,
+    /// so the copy is left out again if the dataset `is_imported` from one.
+    fn distribution(&self, form: &Distribution, is_imported: bool) -> Value {
         let mut fields = Fields::new("dcat:Distribution");
         fields.one("title", self.text(term::DCTERMS_TITLE));
         fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
-        fields.one("accessURL", form.access_url.first().cloned());
+        let is_copy = is_imported && form.access_url == form.download_url;
+        fields.one("accessURL", form.access_url.first().filter(|_| !is_copy).cloned());
         fields.one("downloadURL", form.download_url.first().cloned());
         let formats = || form.media_type.iter().chain(&form.format);
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));

@@ -111,6 +111,7 @@ pub(crate) fn harvest_annotated(
     let import = |error| HarvestError::Import { address: address.to_owned(), error };
     let (imported, mut annotations) = divide(whole.page, agency, |entry| entry).map_err(import)?;
     annotations.extend(session.guessed.take());
+    super::inspect::locate(&mut annotations, &whole.body);
     let harvest = Harvest {
         imported,
         validators: whole.validators,

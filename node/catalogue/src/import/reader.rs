@@ -49,7 +49,15 @@ pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, Import
         return Ok(page);
     }
     let Decoded { text, notice } = decode(bytes, None)?;
-    let mut page = text_page(&text, options)?;
+    let read = text_page(&text, options);
+    // A server's error can parse as an empty catalogue, or as a package.
+    let may_be_error = read.as_ref().map_or(true, |page| {
+        text.trim_start().starts_with('{') && (page.form == Form::Ckan || page.items() == 0)
+    });
+    if may_be_error && let Some(error) = rdf::server_error(&text) {
+        return Err(error.into());
+    }
+    let mut page = read?;
     page.graph.annotations.extend(notice);
     Ok(page)
 }
@@ -88,7 +96,9 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         match json::shape(bytes) {
             json::Shape::DcatUs => return Ok(dcat_us::read(bytes, base)?),
             json::Shape::Ckan => return Ok(ckan::read(bytes, base)?),
-            json::Shape::Other => {}
+            // TriG may begin with a brace too.
+            json::Shape::Broken(error) if format != Format::TriG => return Err(error.into()),
+            json::Shape::Broken(_) | json::Shape::Other => {}
         }
     }
     let (format, named) = match rdf::parse_named(bytes, format, base) {

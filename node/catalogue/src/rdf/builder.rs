@@ -17,9 +17,10 @@ use oxrdf::{BlankNode, GraphName, NamedOrBlankNode, Quad, Term};
 use super::graph::{Annotations, Graph, TermId};
 use super::iri::{self, FALLBACK_BASE};
 use super::{
-    FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Noticed, ParseError, Remark, lines,
-    shorten,
+    FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Notice, NoticeKind, Noticed, ParseError,
+    Remark, lines, shorten, shortened,
 };
+use crate::language::words;
 
 /// How long reading one file may take: thirty times what 64 MiB take on an old
 /// machine.
@@ -35,6 +36,26 @@ const RDF_LANG_STRING: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#langSt
 
 /// Where IANA has the media types that are registered.
 pub(crate) const MEDIA_TYPES: &str = "https://www.iana.org/assignments/media-types/";
+
+/// Properties that portals, such as `ArcGIS` Hub, write in the wrong letter case.
+const MISSPELT: [(&str, &str); 3] = [
+    ("http://www.w3.org/ns/dcat#accessUrl", term::DCAT_ACCESS_URL),
+    ("http://www.w3.org/ns/dcat#downloadUrl", term::DCAT_DOWNLOAD_URL),
+    ("http://www.w3.org/ns/dcat#endpointUrl", term::DCAT_ENDPOINT_URL),
+];
+
+const PROPERTY_SPELLING: NoticeKind = NoticeKind {
+    rule: "property-spelling",
+    message: words(
+        "egenskapen är felstavad och lästes som",
+        "the property is misspelt, and was read as",
+    ),
+    why: words(
+        "RDF skiljer på stora och små bokstäver, så andra program hittar inte länkarna.",
+        "RDF is case-sensitive, so other programs do not find the links.",
+    ),
+    remedy: words("Skriv URL med stora bokstäver.", "Write URL in capitals."),
+};
 
 /// A graph, and beside it the graphs that have names.
 #[derive(Debug, Default)]
@@ -261,6 +282,13 @@ impl Builder {
             return *id;
         }
         let Object::Iri(text) = object else { return self.id(object) };
+        if let Some((_, meant)) = MISSPELT.iter().find(|(wrong, _)| *wrong == text) {
+            let notice = Notice::new(&PROPERTY_SPELLING, shortened(&text)).with(shortened(meant));
+            self.annotations.notice(notice);
+            let id = self.id(Object::Iri((*meant).to_owned()));
+            self.ids.insert(Arc::new(Object::Iri(text)), id);
+            return id;
+        }
         let relative = iri::reference(&text).map(Cow::into_owned);
         if relative.is_none() && Iri::parse(text.as_str()).is_ok() {
             self.suspect(&text);
@@ -320,6 +348,12 @@ impl Builder {
     pub(crate) fn typed(&mut self, text: impl Into<String>, datatype: &str) -> TermId {
         let kind = LiteralKind::Typed(datatype.to_owned());
         self.id(Object::Literal(Literal { text: text.into(), kind }))
+    }
+
+    /// Returns the term of a text with a tag from [`language_tag`].
+    pub(crate) fn translation(&mut self, text: &str, tag: String) -> TermId {
+        let kind = LiteralKind::Language(tag);
+        self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
     }
 
     /// Reports IRIs that are valid, but hardly what was meant.

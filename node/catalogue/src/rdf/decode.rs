@@ -176,8 +176,8 @@ fn labelled(
     if matches!(labels, [Some(sent), _] if Encoding::for_label(sent) == Some(WINDOWS_1252)) {
         labels.reverse();
     }
-    let known = labels.iter().flatten().filter_map(|label| Encoding::for_label(label));
-    let legacy = known.into_iter().find(|encoding| encoding.output_encoding() != UTF_8);
+    let mut known = labels.iter().flatten().filter_map(|label| Encoding::for_label(label));
+    let legacy = known.find(|encoding| encoding.output_encoding() != UTF_8);
     match declared {
         Some(label) if legacy.is_none() && Encoding::for_label(label).is_none() => {
             let label = String::from_utf8_lossy(label);

@@ -23,6 +23,10 @@ impl Annotations {
         &self.notices
     }
 
+    pub(crate) fn notices_mut(&mut self) -> &mut [Notice] {
+        &mut self.notices
+    }
+
     /// Adds a warning, unless the limit on findings is reached.
     pub(crate) fn notice(&mut self, notice: Notice) {
         if self.notices.len() < super::FINDINGS_MAX {

@@ -8,16 +8,42 @@
 use core::ops::Range;
 use std::borrow::Cow;
 
-use super::{FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Noticed, ParseError, Remark, decode};
+use super::{
+    FILE_TEXT_BYTES_MAX, FINDINGS_MAX, Format, Notice, Noticed, ParseError, Remark, decode,
+};
 
+mod error_page;
 mod escapes;
 pub(super) mod geodata;
 mod json_ld;
 mod xml;
 
+pub(super) use error_page::other_xml;
+pub(crate) use error_page::server_error;
+
 /// The deepest nesting of JSON: real catalogues have ten levels, and a parser
 /// that recurses must not run out of stack.
 const JSON_DEPTH_MAX: usize = 128;
+
+/// The ways in which programs wrap a catalogue: how the file begins, what it is, and the hint.
+const WRAPPED: [(&str, &str, &str); 8] = [
+    (
+        "---",
+        "a template with front matter, not RDF",
+        "use the file that is generated from the template",
+    ),
+    ("{\\rtf", "a rich text document (RTF), not RDF", "save it as plain text"),
+    ("\"{", "a JSON string that contains JSON", "make the export convert it to JSON only once"),
+    ("```", "a Markdown code block, not RDF", "remove the lines with ``` around the catalogue"),
+    ("//", "a comment, which neither JSON nor Turtle allows", "remove the comment"),
+    ("/*", "a comment, which neither JSON nor Turtle allows", "remove the comment"),
+    ("&lt;", "XML with escaped tags, not RDF", "download the file instead of copying its text"),
+    (
+        "This XML file does not appear",
+        "a browser's view of an XML file, not RDF",
+        "download the file instead of copying its text, or import its URL",
+    ),
+];
 
 /// A text that a parser may see.
 #[derive(Debug)]
@@ -27,6 +53,7 @@ pub(crate) struct Checked<'a> {
     pub(crate) text: Cow<'a, str>,
     /// What was replaced in it.
     pub(crate) remarks: Vec<Remark>,
+    pub(super) notices: Vec<Notice>,
     /// How many elements of XML are open at its end.
     open_elements: usize,
 }
@@ -40,7 +67,7 @@ pub(super) fn check<'a>(
     base: Option<&str>,
 ) -> Result<Checked<'a>, ParseError> {
     let text = readable(bytes)?;
-    let as_it_is = Checked { text: Cow::Borrowed(text), remarks: Vec::new(), open_elements: 0 };
+    let as_it_is = Checked::new(Cow::Borrowed(text), Vec::new());
     match (format, looks_like(text)) {
         (Format::RdfXml, Some(Format::RdfXml)) => rdf_xml(declaring_utf_8(xml_lines(text)), base),
         (Format::JsonLd, Some(Format::JsonLd)) => {
@@ -57,11 +84,22 @@ pub(super) fn check<'a>(
 
 /// Checks RDF/XML, and takes out text that no property has for its value. Who reads
 /// XML first and RDF second never sees it.
-fn rdf_xml<'a>(text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, ParseError> {
-    let xml::Look { open_elements, stray_text } = xml::check(&text)?;
+fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, ParseError> {
+    let xml::Look { mut open_elements, mut stray_text, repairs } = xml::check(&text)?;
+    let (repaired, notices) = repairs.finish();
+    if let Some(repaired) = repaired {
+        // The limits must hold for the text that the parser gets.
+        let look = xml::check(&repaired)?;
+        (open_elements, stray_text) = (look.open_elements, look.stray_text);
+        if look.repairs.finish().0.is_some() {
+            let hint = "check the file with an XML validator";
+            return Err(ParseError::new(None, "the file is not valid RDF/XML", hint));
+        }
+        text = Cow::Owned(repaired);
+    }
     geodata::refuse(&text, base)?;
     if stray_text.is_empty() {
-        return Ok(Checked { text, remarks: Vec::new(), open_elements });
+        return Ok(Checked { text, remarks: Vec::new(), notices, open_elements });
     }
     let remarks = remarks(&text, &stray_text, |place| {
         let stray = text.get(place.clone()).unwrap_or_default();
@@ -75,7 +113,7 @@ fn rdf_xml<'a>(text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, Pa
         let blank: String = stray.bytes().map(blank).collect();
         text.replace_range(place, &blank);
     }
-    Ok(Checked { text: Cow::Owned(text), remarks, open_elements })
+    Ok(Checked { text: Cow::Owned(text), remarks, notices, open_elements })
 }
 
 /// Says something of places in a text, which come in order, with their lines.
@@ -122,7 +160,11 @@ fn declaring_utf_8(mut text: Cow<'_, str>) -> Cow<'_, str> {
     text
 }
 
-impl Checked<'_> {
+impl<'a> Checked<'a> {
+    fn new(text: Cow<'a, str>, remarks: Vec<Remark>) -> Self {
+        Self { text, remarks, notices: Vec::new(), open_elements: 0 }
+    }
+
     /// Refuses XML that ends before its elements do, once a parser has found nothing
     /// else wrong: the RDF/XML parser takes the end of the file for the end of the
     /// catalogue, and half a catalogue would withdraw the other half.
@@ -141,27 +183,16 @@ impl Checked<'_> {
 /// Checks that a file is a text of some kind, and no web page.
 fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
     let text = text(bytes)?;
-    if is_html(text) {
-        return Err(ParseError::new(
-            Some(1),
-            "this is an HTML page, not RDF",
-            "the URL probably returns an error or login page: open it in a browser, then use the \
-             URL of the RDF file itself",
-        ));
-    }
-    if text.starts_with("---") {
-        return Err(ParseError::new(
-            Some(1),
-            "this is a template with front matter, not RDF",
-            "use the file that is generated from the template",
-        ));
+    error_page::refuse_markup(text)?;
+    if let Some((_, what, hint)) = WRAPPED.iter().find(|(start, ..)| text.starts_with(start)) {
+        return Err(ParseError::new(Some(1), format!("this is {what}"), *hint));
     }
     Ok(text)
 }
 
 /// Whether this is a web page, as servers answer where there is no file.
 pub(crate) fn is_web_page(bytes: &[u8]) -> bool {
-    text(bytes).is_ok_and(is_html)
+    text(bytes).is_ok_and(error_page::is_html)
 }
 
 /// Guesses the format from how the file begins.
@@ -223,12 +254,6 @@ pub(super) fn line_at(bytes: &[u8], offset: usize) -> u64 {
     u64::try_from(lines).unwrap_or(u64::MAX)
 }
 
-fn is_html(text: &str) -> bool {
-    let start = text.trim_start();
-    let start: String = start.chars().take(16).collect::<String>().to_ascii_lowercase();
-    start.starts_with("<!doctype html") || start.starts_with("<html")
-}
-
 /// XML and JSON are known by their first characters; nothing else is.
 fn looks_like(text: &str) -> Option<Format> {
     let start = text.trim_start();
@@ -279,7 +304,7 @@ pub(crate) fn json_text(bytes: &[u8]) -> Result<Checked<'_>, ParseError> {
         Remark::new(Noticed::HalfCharacter, escapes::around(text, half))
     });
     let text = escapes::without(text, &halves);
-    Ok(Checked { text, remarks, open_elements: 0 })
+    Ok(Checked::new(text, remarks))
 }
 
 /// Refuses JSON that is nested without end.

@@ -1,10 +1,32 @@
 //! Warnings about a file that are not among the kinds of [`Noticed`](super::Noticed), which is a
 //! released enum and cannot grow.
 
+use std::collections::BTreeMap;
+
 use dela_protocol::api::{Finding, Severity};
 
 use super::shorten;
 use crate::language::{Language, Words, words};
+
+/// How many warnings of one kind are listed: enough to see the pattern, and few enough that a
+/// mistake in every dataset does not hide the other findings.
+const OF_ONE_KIND_MAX: usize = 20;
+
+const MORE: NoticeKind = NoticeKind {
+    rule: "more-warnings",
+    message: words(
+        "fler varningar av samma slag visas inte",
+        "more warnings of the same kind are not listed",
+    ),
+    why: words(
+        "Ett fel som upprepas skulle annars dölja de andra.",
+        "A repeated mistake would otherwise hide the others.",
+    ),
+    remedy: words(
+        "Rätta de som visas, och kontrollera filen igen.",
+        "Fix those that are listed, and check the file again.",
+    ),
+};
 
 /// A kind of warning. Each is a constant next to the code that gives it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,6 +65,21 @@ impl Notice {
 
     pub(crate) fn at_line(self, line: u64) -> Self {
         Self { line: Some(line), ..self }
+    }
+
+    /// Keeps the first warnings of each kind, and adds one that counts the rest.
+    pub(crate) fn first_of_each_kind(notices: impl IntoIterator<Item = Self>) -> Vec<Self> {
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        let first = notices.into_iter().filter(|notice| {
+            let count = counts.entry(notice.kind.rule).or_default();
+            *count += 1;
+            *count <= OF_ONE_KIND_MAX
+        });
+        let mut kept: Vec<Self> = first.collect();
+        for (rule, count) in counts.into_iter().filter(|(_, count)| *count > OF_ONE_KIND_MAX) {
+            kept.push(Self::new(&MORE, "").with(format!("{rule} ({})", count - OF_ONE_KIND_MAX)));
+        }
+        kept
     }
 
     pub(crate) fn finding(&self, language: Language) -> Finding {

@@ -28,9 +28,10 @@ pub(crate) fn parse_named(
     let Decoded { text, notice } = decode(bytes, None)?;
     let mut checked = guard::check(text.as_bytes(), format, base)?;
     let mut builder = Builder::of_file(base)?;
-    builder.annotations.extend(notice);
+    builder.annotations.extend(notice.into_iter().chain(checked.notices.drain(..)));
     checked.remarks.drain(..).for_each(|remark| builder.report(remark));
-    fill(&mut builder, &checked.text, format)?;
+    fill(&mut builder, &checked.text, format)
+        .map_err(|error| guard::other_xml(&checked.text).unwrap_or(error))?;
     checked.demand_whole()?;
     Ok(builder.finish_named(checked.text.as_bytes()))
 }
@@ -101,6 +102,11 @@ fn xml_error(line: u64, message: &str) -> ParseError {
     let hint = if message.contains("Unexpected text") {
         "RDF/XML alternates between resources and properties: put the text in a property element, \
          not directly in a resource element"
+    } else if message.contains("namespaces are required") {
+        "give each element and attribute a prefix, as in rdf:about; if this is HTML markup or a < \
+         in a text, put the text in <![CDATA[ ]]>"
+    } else if message.contains("Unexpected node") {
+        "a property element has one value: repeat the element for each resource"
     } else if message.contains("EOF") || message.contains("close tag") || message.contains("end") {
         "the file is truncated, or an element before this line is not closed"
     } else if message.contains("escape") || message.contains("entity") || message.contains('&') {
@@ -133,7 +139,7 @@ fn json_error(error: &JsonLdSyntaxError, text: &str) -> ParseError {
         None => ParseError::new(
             line,
             error.to_string(),
-            "the file is not valid JSON: look for a missing comma, quote or bracket",
+            "the file is not valid JSON: look for a missing or extra comma, quote or bracket",
         ),
     }
 }

@@ -101,8 +101,8 @@ pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Fo
 /// Writes triples in a format. Those of one subject should come together.
 ///
 /// RDF/XML has no name for a property whose IRI does not end in a letter-led
-/// word, and no control characters: such a triple is left out there, such a
-/// character replaced.
+/// word, and no control characters: such a triple is left out there and
+/// its property named in a comment, and such a character is replaced.
 pub fn write<'a>(
     triples: impl IntoIterator<Item = (&'a Node, &'a str, &'a Object)>,
     format: Format,
@@ -206,13 +206,15 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
     // cannot be a name waits until something else has opened the element.
     let mut waiting: Vec<Triple> = Vec::new();
     let mut subject: Option<NamedOrBlankNode> = None;
+    let mut left_out = BTreeSet::new();
     for triple in triples {
         if !is_xml_name(triple.predicate.as_str()) {
+            left_out.insert(triple.predicate.into_string());
             continue;
         }
         let first = subject.as_ref() != Some(&triple.subject);
         if waiting.first().is_some_and(|early| early.subject != triple.subject) {
-            waiting.clear();
+            left_out.extend(waiting.drain(..).map(|early| early.object.to_string()));
         }
         let nameless_type = triple.predicate.as_str() == RDF_TYPE
             && !matches!(&triple.object, Term::NamedNode(class) if is_xml_name(class.as_str()));
@@ -226,7 +228,27 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
             writer.serialize_triple(&for_xml(late))?;
         }
     }
-    Ok(with_returns(writer.finish()?))
+    left_out.extend(waiting.into_iter().map(|early| early.object.to_string()));
+    Ok(with_comment(with_returns(writer.finish()?), &left_out))
+}
+
+/// Lists the properties and classes that were left out, in a comment after the XML declaration.
+fn with_comment(mut xml: Vec<u8>, left_out: &BTreeSet<String>) -> Vec<u8> {
+    if left_out.is_empty() {
+        return xml;
+    }
+    let mut comment = "\n<!-- RDF/XML cannot express these properties or classes, so they are \
+                       left out. Turtle and JSON-LD have them.\n"
+        .to_owned();
+    for name in left_out {
+        // A comment cannot contain two hyphens in a row.
+        let name = name.replace(['\u{FFFE}', '\u{FFFF}'], "");
+        comment.extend(["  ", &name.replace("--", "-%2D"), "\n"]);
+    }
+    comment.push_str("-->");
+    let at = xml.windows(2).position(|end| end == b"?>").map_or(0, |at| at + 2);
+    xml.splice(at..at, comment.into_bytes());
+    xml
 }
 
 /// Writes carriage returns as references: a bare one is the end of a line in XML,
@@ -244,7 +266,7 @@ fn with_returns(xml: Vec<u8>) -> Vec<u8> {
 }
 
 /// Whether an IRI ends in what XML allows as a local name.
-fn is_xml_name(iri: &str) -> bool {
+pub(crate) fn is_xml_name(iri: &str) -> bool {
     let name = |character: char| {
         character.is_ascii_alphanumeric() || "-._".contains(character) || !character.is_ascii()
     };

@@ -12,7 +12,7 @@ use crate::import::reader::Page;
 use crate::import::reader::ckan::Reader;
 use crate::import::reader::json::{self, Kind, Path, Value};
 use crate::import::url::Url;
-use crate::rdf::{FINDINGS_MAX, ParseError, Remark, shorten};
+use crate::rdf::{self, FINDINGS_MAX, ParseError, Remark, shorten};
 
 use super::{ATTEMPTS_MAX, HarvestError, Session};
 
@@ -327,9 +327,10 @@ fn action(
 ) -> Result<Value, HarvestError> {
     let address = format!("{}{API}{name}{query}", site.trim_end_matches('/'));
     let document = session.document(&address, ACCEPT)?;
-    let Ok(mut answer) = json::parse(&document.body, &mut session.remarks) else {
-        return Err(strange(site, name, "is not JSON"));
-    };
+    let mut answer = json::parse(&document.body, &mut session.remarks).map_err(|error| {
+        let named = str::from_utf8(&document.body).ok().and_then(rdf::server_error);
+        strange(site, name, &format!("is not JSON ({})", named.unwrap_or(error)))
+    })?;
     session.remarks.truncate(FINDINGS_MAX);
     let success = answer.get("success").map(|success| &success.kind);
     if success != Some(&Kind::Bool(true)) {

@@ -14,6 +14,10 @@ use super::{HarvestError, Session};
 /// The two formats a feed comes in: only they have named graphs.
 pub(super) const ACCEPT: &str = "application/trig, application/ld+json;q=0.9";
 
+/// How many pages without members may follow each other in a single chain. The inner pages of a
+/// tree have no members, but they branch. A feed with one page a day can be idle for a year.
+const EMPTY_PAGES_MAX: u32 = 400;
+
 /// Reads all pages of a feed, the first of which is at hand.
 pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page, HarvestError> {
     let asked = first.address.clone();
@@ -21,7 +25,7 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
     let mut seen = BTreeSet::from([bare(&asked)]);
     let mut to_do = VecDeque::new();
     let mut document = first;
-    let mut number = 0;
+    let (mut number, mut empty_pages) = (0, 0);
     loop {
         let import = |error: ParseError| HarvestError::Import {
             address: document.address.clone(),
@@ -36,6 +40,16 @@ pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page,
             }
         }
         number += 1;
+        let member = "https://w3id.org/tree#member";
+        let is_empty = to_do.len() == 1 && page.graph.find(&[member]).is_empty();
+        empty_pages = if is_empty { empty_pages + 1 } else { 0 };
+        if empty_pages > EMPTY_PAGES_MAX {
+            return Err(HarvestError::Answer {
+                address: asked,
+                what: format!("is a feed with more than {EMPTY_PAGES_MAX} empty pages in a row"),
+                hint: "ask the feed's operator to remove the relation from its last page",
+            });
+        }
         let Some(next) = to_do.pop_front() else { break };
         document = session.document(&next, ACCEPT)?;
     }

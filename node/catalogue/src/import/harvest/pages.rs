@@ -13,13 +13,34 @@ use crate::fetch::Document;
 use crate::import::reader::{self, Page};
 use crate::import::url::Url;
 use crate::import::{Form, ImportError, ImportOptions};
-use crate::rdf::{iri, shorten};
+use crate::language::words;
+use crate::rdf::{Notice, NoticeKind, iri, shorten};
 
 use super::merge::Merger;
 use super::{ACCEPT, ATTEMPTS_MAX, HarvestError, HarvestOptions, Response, Session, unlinked};
 
 /// The filters of ckanext-dcat. Its links to the next page omit them or do not encode them.
 const FILTERS: [&str; 3] = ["q", "fq", "modified_since"];
+
+/// How many empty pages in a row end a catalogue whose links go on. A portal that filters each page
+/// after cutting it can have a few empty ones in the middle.
+const EMPTY_PAGES_MAX: u32 = 10;
+
+const EMPTY_PAGES: NoticeKind = NoticeKind {
+    rule: "empty-pages",
+    message: words(
+        "sidorna länkar vidare men är tomma, så läsningen avslutades vid",
+        "the pages link onwards but are empty, so reading stopped at",
+    ),
+    why: words(
+        "Källan anger inte hur många poster den har. Poster på senare sidor saknas i så fall.",
+        "The source states no total. If later pages have entries, they are missing.",
+    ),
+    remedy: words(
+        "Be portalens förvaltare att ta bort länken till nästa sida från den sista sidan.",
+        "Ask the portal's operator to remove the link to the next page from the last page.",
+    ),
+};
 
 /// Reads all pages, starting with a response to `address`, and starts again if the
 /// catalogue changed meanwhile. Returns the first document if it was the only one.
@@ -63,6 +84,9 @@ fn once(
     seen.page(&asked, &first.body);
     let mut merger = Merger::new();
     merger.add(&page).map_err(|error| unreadable(&asked, error.into()))?;
+    let mut progress = Progress::default();
+    progress.add(&page);
+    let mut stopped = None;
     let mut last = page.paging.last;
     while let Some(next) = link_to.take() {
         if seen.addresses.contains(&next) {
@@ -75,7 +99,8 @@ fn once(
         if page.paging.total.is_some() && page.paging.total != total {
             return Ok(None);
         }
-        if !seen.page(&next, &document.body) {
+        progress.add(&page);
+        if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
             return circle(&asked, merger, form, total, next);
         }
         merger.add(&page).map_err(|error| unreadable(&document.address, error.into()))?;
@@ -85,8 +110,13 @@ fn once(
         if link_to.is_none() && total.is_none() && page.paging.has_later_page() {
             return Err(without_next(&next));
         }
+        if link_to.is_some() && progress.has_ended(total) && !page.paging.has_later_page() {
+            stopped = total.is_none().then(|| Notice::new(&EMPTY_PAGES, "").with(next));
+            break;
+        }
     }
-    let page = merger.finish(form);
+    let mut page = merger.finish(form);
+    page.graph.annotations.extend(stopped);
     complete(&asked, &page, total)?;
     Ok(Some((page, None)))
 }
@@ -157,6 +187,34 @@ fn circle(
         return Ok(Some((page, None)));
     }
     Err(HarvestError::Circle { address: next })
+}
+
+/// Detects pages that link onwards without adding anything.
+#[derive(Default)]
+struct Progress {
+    items: u64,
+    /// The IRIs that the previous page describes. Empty pages still repeat the catalogue.
+    subjects: HashSet<String>,
+    /// The number of empty pages since the last one with content.
+    empty_pages: u32,
+}
+
+impl Progress {
+    fn add(&mut self, page: &Page) {
+        let (graph, items) = (&page.graph, page.items());
+        let subjects = graph.ids().chunk_by(|[one, ..], [other, ..]| one == other);
+        let subjects = subjects.filter_map(|triples| graph.iri(triples.first()?[0]));
+        let subjects: HashSet<String> = subjects.map(str::to_owned).collect();
+        let is_empty = items == 0 && subjects.is_subset(&self.subjects);
+        self.empty_pages = if is_empty { self.empty_pages + 1 } else { 0 };
+        self.items = self.items.saturating_add(items);
+        self.subjects = subjects;
+    }
+
+    fn has_ended(&self, total: Option<u64>) -> bool {
+        self.empty_pages >= EMPTY_PAGES_MAX
+            || (self.empty_pages > 0 && total.is_some_and(|total| self.items >= total))
+    }
 }
 
 /// The pages that came.

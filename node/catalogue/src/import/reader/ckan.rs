@@ -15,7 +15,8 @@ use super::fields::{Field, How, Mapping, is_iri};
 use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::form::Form;
-use crate::rdf::{Noticed, ParseError, Remark, TermId};
+use crate::language::words;
+use crate::rdf::{Notice, NoticeKind, Noticed, ParseError, Remark, TermId};
 
 mod listing;
 mod tables;
@@ -31,6 +32,30 @@ const SCHEMA_NAME: &str = "http://schema.org/name";
 const SCHEMA_VALUE: &str = "http://schema.org/value";
 const CHECKSUM: &str = "http://spdx.org/rdf/terms#";
 
+const WITHOUT_RESOURCES: NoticeKind = NoticeKind {
+    rule: "ckan-resources-missing",
+    message: words(
+        "paketet har resurser i CKAN, men de finns inte med i filen",
+        "the package has resources in CKAN, but the file does not include them",
+    ),
+    why: words(
+        "Datamängden publiceras utan länkar till sina data.",
+        "The dataset is published without links to its data.",
+    ),
+    remedy: words(
+        "Importera adressen till organisationens sida i CKAN, eller ett svar från package_search.",
+        "Import the URL of the organisation's page in CKAN, or a response of package_search.",
+    ),
+};
+
+/// The fields that ckanext-fluent translates, and the fields with their translations.
+const TRANSLATED: [(&str, &str); 4] = [
+    ("title", "title_translated"),
+    ("notes", "notes_translated"),
+    ("name", "name_translated"),
+    ("description", "description_translated"),
+];
+
 type Done = Result<(), ParseError>;
 
 /// Reads a file: an answer of the API, a list of packages, or a dump with one
@@ -40,7 +65,9 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     let documents = match reader.map.parse(|remarks| json::parse(bytes, remarks)) {
         Ok(document) => vec![document],
         Err(error) => {
-            reader.map.parse(|remarks| json::parse_lines(bytes, remarks)).map_err(|_| error)?
+            let lines = reader.map.parse(|remarks| json::parse_lines(bytes, remarks));
+            // The reading that gets further is the right one.
+            lines.map_err(|other| if other.line >= error.line { other } else { error })?
         }
     };
     let mut listing = Listing::default();
@@ -48,6 +75,7 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     for (at, package) in listing.packages.iter().enumerate() {
         reader.package(package, &Path::Root.item(at))?;
     }
+    listing.refuse_without_packages()?;
     let paging = listing.paging();
     let left_out = reader.left_out.packages();
     if left_out > 0 && paging.items == Some(left_out) && paging.total <= paging.items {
@@ -70,6 +98,7 @@ pub(in super::super) struct Reader {
     site: Option<String>,
     catalogue: Option<TermId>,
     left_out: LeftOut,
+    without_resources: Vec<Notice>,
 }
 
 impl Reader {
@@ -81,6 +110,7 @@ impl Reader {
             site,
             catalogue: None,
             left_out: LeftOut::default(),
+            without_resources: Vec::new(),
         })
     }
 
@@ -107,6 +137,7 @@ impl Reader {
     /// Returns all packages that were added.
     pub(in super::super) fn finish(self) -> Page {
         let mut graph = self.map.builder.finish();
+        graph.annotations.extend(Notice::first_of_each_kind(self.without_resources));
         if let Some(remark) = self.left_out.remark() {
             graph.warn_first(remark);
         }
@@ -156,7 +187,23 @@ impl Reader {
         self.publisher(dataset, &fields, path)?;
         self.coverage(dataset, &fields, path)?;
         self.rest(dataset, &fields, &DATASET)?;
-        let licence = licence(&fields);
+        self.resources(dataset, iri.as_deref(), package, licence(&fields), path)
+    }
+
+    /// Adds the public resources of a package. Without any, the dataset gets the licence.
+    fn resources(
+        &mut self,
+        dataset: TermId,
+        iri: Option<&str>,
+        package: &Value,
+        licence: Option<&str>,
+        path: &Path<'_>,
+    ) -> Done {
+        let stated = package.get("num_resources").and_then(Value::count);
+        if package.get("resources").is_none() && stated > Some(0) {
+            let name = package.text_of("name").map_or_else(|| path.to_string(), str::to_owned);
+            self.without_resources.push(Notice::new(&WITHOUT_RESOURCES, name));
+        }
         let list = path.member("resources");
         let resources = package.get("resources").map(Value::items).unwrap_or_default();
         let mut has_resources = false;
@@ -165,7 +212,7 @@ impl Reader {
                 self.left_out.add_resource();
             } else {
                 has_resources = true;
-                self.resource(dataset, iri.as_deref(), resource, licence, &list.item(at))?;
+                self.resource(dataset, iri, resource, licence, &list.item(at))?;
             }
         }
         if !has_resources && let Some(licence) = licence {
@@ -282,6 +329,11 @@ impl Reader {
         let class = term::DCAT_CLASS_DISTRIBUTION;
         let node = self.map.nested(dataset, term::DCAT_DISTRIBUTION, class, iri.as_deref())?;
         self.table(node, &DISTRIBUTION, &fields, path)?;
+        if fields.get("access_url").or_else(|| fields.get("url")).is_none()
+            && let Some(link) = fields.text("download_url")
+        {
+            self.map.add_iri(node, term::DCAT_ACCESS_URL, link)?;
+        }
         if fields.get("license").is_none()
             && let Some(licence) = licence
         {
@@ -349,11 +401,12 @@ fn empty(value: &Value) -> bool {
     }
 }
 
-/// Returns the list in a text: CKAN keeps lists in extras as JSON.
+/// Returns the list or the translations in a text: CKAN stores them in extras as JSON.
 fn listed(value: &Value) -> Option<Value> {
-    let text = value.text().filter(|text| text.starts_with('[') && text.ends_with(']'))?;
+    let text =
+        value.text().filter(|text| text.starts_with(['[', '{']) && text.ends_with([']', '}']))?;
     let list = json::parse(text.as_bytes(), &mut Vec::new()).ok()?;
-    matches!(list.kind, Kind::List(_)).then_some(list)
+    (matches!(list.kind, Kind::List(_)) || !list.translations().is_empty()).then_some(list)
 }
 
 /// The fields of a package or resource: its own, and those in its extras.
@@ -365,14 +418,45 @@ struct Fields<'a> {
 impl<'a> Fields<'a> {
     fn of(object: &'a Value) -> Self {
         let own = object.members().iter().filter(|(name, _)| name != "extras");
-        let extras = object.get("extras").map(Value::items).unwrap_or_default();
-        Self {
+        let mut fields = Self {
             own: own.map(|(name, value)| (name.as_str(), value)).collect(),
-            extras: extras
-                .iter()
-                .filter(|extra| is_current(extra))
-                .filter_map(|extra| Some((extra.text_of("key")?, extra.get("value")?)))
-                .collect(),
+            extras: Vec::new(),
+        };
+        let extras = object.get("extras").map(Value::items).unwrap_or_default();
+        for extra in extras.iter().filter(|extra| is_current(extra)) {
+            let key = extra.text_of("key").or_else(|| extra.text_of("name"));
+            match (key, extra.get("value")) {
+                (Some(key), Some(value)) => fields.extras.push((key, value)),
+                _ if extra.get("key").is_some() => {}
+                _ if extra.members().is_empty() => fields.extras.push(("extras", extra)),
+                // Version 2 of the API, and many scripts, write the extras as one object.
+                _ => {
+                    let members = extra.members().iter();
+                    fields.extras.extend(members.map(|(name, value)| (name.as_str(), value)));
+                }
+            }
+        }
+        for (name, translated) in TRANSLATED {
+            fields.translate(name, translated);
+        }
+        fields
+    }
+
+    /// Replaces a field with its translations, unless it has a text that they lack.
+    fn translate(&mut self, name: &'static str, translated: &str) {
+        let Some(value) = self.get(translated) else { return };
+        let parsed = listed(value);
+        let translations = parsed.as_ref().unwrap_or(value).translations();
+        // CKAN fills in an empty title with the package's name.
+        let plain =
+            self.text(name).filter(|text| name != "title" || Some(*text) != self.text("name"));
+        let is_covered =
+            plain.is_none_or(|plain| translations.iter().any(|(_, text)| *text == plain));
+        if is_covered && !translations.is_empty() {
+            for fields in [&mut self.own, &mut self.extras] {
+                fields.retain(|(known, _)| *known != name && *known != translated);
+            }
+            self.own.push((name, value));
         }
     }
 

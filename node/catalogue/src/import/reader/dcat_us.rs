@@ -17,7 +17,8 @@ use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::count;
 use crate::import::form::Form;
-use crate::rdf::{Noticed, ParseError, TermId};
+use crate::language::words;
+use crate::rdf::{Notice, NoticeKind, Noticed, ParseError, TermId};
 use crate::vocabulary::dcat_us::{
     ACCESS_LEVELS, DESCRIBED_BY, POD, REFERENCES, SUB_ORGANIZATION_OF,
 };
@@ -26,6 +27,19 @@ mod third;
 
 const ORG_ORGANIZATION: &str = "http://www.w3.org/ns/org#Organization";
 const ACCESS_RIGHT: &str = "http://publications.europa.eu/resource/authority/access-right/";
+
+const UNKNOWN_ACCESS: NoticeKind = NoticeKind {
+    rule: "json-access-level",
+    message: words("åtkomstnivån är okänd", "the access level is unknown"),
+    why: words(
+        "Datamängden publiceras utan uppgift om åtkomsträttigheter.",
+        "The dataset is published without access rights.",
+    ),
+    remedy: words(
+        "Skriv public, restricted public eller non-public för åtkomstnivån.",
+        "Write public, restricted public or non-public.",
+    ),
+};
 
 /// The fields of datasets and of the catalogue that need nothing but a property.
 const RESOURCE: [Field<'static>; 13] = [
@@ -69,9 +83,10 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     let file = map.parse(|remarks| json::parse(bytes, remarks))?;
     let map = if third::is_version(&file) {
         third::read(map, &file, base)?
-    } else if matches!(file.get("dataset").map(|datasets| &datasets.kind), Some(Kind::List(_))) {
-        let mut reader = Reader { map, datasets: HashMap::new() };
+    } else if datasets(&file).is_some() {
+        let mut reader = Reader { map, datasets: HashMap::new(), unknown_levels: Vec::new() };
         reader.catalogue(&file, base)?;
+        reader.map.builder.annotations.extend(Notice::first_of_each_kind(reader.unknown_levels));
         reader.map
     } else {
         return Err(ParseError::new(
@@ -84,17 +99,47 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
         form: Form::DcatUs,
         graph: map.builder.finish(),
         left_out: NotCarried::default(),
-        paging: Paging::of_json(
-            &file,
-            count(file.get("dataset").map_or(0, |list| list.items().len())),
-        ),
+        paging: Paging::of_json(&file, count(datasets(&file).map_or(0, <[Value]>::len))),
     })
+}
+
+/// Returns the datasets of a catalogue. In version 1.0, the file is the list itself.
+fn datasets(file: &Value) -> Option<&[Value]> {
+    let list = file.get("dataset").unwrap_or(file);
+    let is_object = |value: &Value| !value.members().is_empty();
+    let is_list = match (&file.kind, &list.kind) {
+        (Kind::List(items), _) => items.is_empty() || items.iter().any(is_object),
+        (_, Kind::List(_)) => true,
+        _ => file.get("dataset").is_some_and(|one| one.get("title").is_some()),
+    };
+    is_list.then(|| list.items())
+}
+
+/// Returns the name of a distribution's field, with `URL` in capitals.
+fn distribution_field(name: &str) -> &str {
+    let links = ["accessURL", "downloadURL"];
+    links.into_iter().find(|link| link.eq_ignore_ascii_case(name)).unwrap_or(name)
+}
+
+/// Adds the download URL of a distribution as its access URL, if it has none. DCAT-US asks for
+/// either, but DCAT-AP requires the access URL.
+fn add_access_url(map: &mut Mapping, node: TermId, distribution: &Value) -> Done {
+    let links = |wanted: &'static str| {
+        let fields = distribution.members().iter();
+        let fields = fields.filter(move |(name, _)| distribution_field(name) == wanted);
+        fields.flat_map(|(_, value)| value.items()).filter_map(Value::text)
+    };
+    if links("accessURL").next().is_some() {
+        return Ok(());
+    }
+    links("downloadURL").try_for_each(|link| map.add_iri(node, term::DCAT_ACCESS_URL, link))
 }
 
 struct Reader {
     map: Mapping,
     /// The nodes of datasets, by their identifiers.
     datasets: HashMap<String, TermId>,
+    unknown_levels: Vec<Notice>,
 }
 
 impl Reader {
@@ -102,8 +147,8 @@ impl Reader {
         let catalogue = self.map.node(file.text_of("@id").or(base));
         self.map.class(catalogue, term::DCAT_CLASS_CATALOG)?;
         let root = Path::Root;
-        let list = root.member("dataset");
-        let datasets = file.get("dataset").map(Value::items).unwrap_or_default();
+        let list = if file.members().is_empty() { root } else { root.member("dataset") };
+        let datasets = datasets(file).unwrap_or_default();
         let named = datasets.iter().enumerate();
         let nodes: Vec<TermId> =
             named.map(|(at, dataset)| self.name(dataset, &list.item(at))).collect();
@@ -217,13 +262,22 @@ impl Reader {
     }
 
     fn access_level(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
-        let level = value.text().unwrap_or_default();
-        if let Some((_, right)) = ACCESS_LEVELS.iter().find(|(known, _)| *known == level) {
+        let letters =
+            |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphabetic(), "");
+        let level = value.text().map(letters).unwrap_or_default();
+        let level = if level == "private" { "nonpublic" } else { &level };
+        let mut levels = ACCESS_LEVELS.iter();
+        if let Some((_, right)) =
+            levels.find(|(name, code)| letters(name) == level || letters(code) == level)
+        {
             self.map.add_iri(
                 node,
                 term::DCTERMS_ACCESS_RIGHTS,
                 &format!("{ACCESS_RIGHT}{right}"),
             )?;
+        } else if let Some(text) = value.text() {
+            let notice = Notice::new(&UNKNOWN_ACCESS, path.to_string()).with(text);
+            self.unknown_levels.push(notice.at_line(value.line));
         }
         let property = format!("{POD}accessLevel");
         if let Some(text) = self.map.text(value, How::Text, path) {
@@ -321,9 +375,11 @@ impl Reader {
             let distribution = self.map.nested(node, term::DCAT_DISTRIBUTION, class, iri)?;
             for (name, value) in item.members() {
                 if !["@id", "@type"].contains(&name.as_str()) {
-                    self.table(distribution, &DISTRIBUTION, name, value, &path.member(name))?;
+                    let field = distribution_field(name);
+                    self.table(distribution, &DISTRIBUTION, field, value, &path.member(name))?;
                 }
             }
+            add_access_url(&mut self.map, distribution, item)?;
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ use dela_protocol::dcat::term;
 use oxiri::Iri;
 
 use super::json::{Kind, Path, Value};
+use crate::calendar::is_possible_date;
 use crate::rdf::{Builder, MEDIA_TYPES, Noticed, ParseError, Remark, TermId};
 
 pub(super) const DCTERMS: &str = "http://purl.org/dc/terms/";
@@ -137,6 +138,11 @@ impl Mapping {
             let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { path };
             if let Some(text) = self.text(item, how, path) {
                 self.written(subject, property, how, &text)?;
+            } else if how == How::Text && is_prose(property) && !item.translations().is_empty() {
+                for (tag, text) in item.translations() {
+                    let object = self.builder.translation(text, tag);
+                    self.add(subject, property, object)?;
+                }
             } else if matches!(item.kind, Kind::Object(_) | Kind::List(_)) {
                 self.warn(Noticed::KeptAsJson, item, path);
                 let object = self.builder.typed(item.to_string(), RDF_JSON);
@@ -312,6 +318,12 @@ pub(super) fn is_iri(text: &str) -> bool {
     named.iter().any(|known| scheme.eq_ignore_ascii_case(known)) && Iri::parse(text).is_ok()
 }
 
+/// Returns whether a property's values are written in a language.
+fn is_prose(property: &str) -> bool {
+    [term::DCTERMS_TITLE, term::DCTERMS_DESCRIPTION, term::DCAT_KEYWORD, term::FOAF_NAME]
+        .contains(&property)
+}
+
 fn is_media_type(text: &str) -> bool {
     let token = |part: &str| {
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b".+-_".contains(&byte);
@@ -324,6 +336,9 @@ fn is_media_type(text: &str) -> bool {
 fn date(text: &str) -> Option<&'static str> {
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
     let day = "0000-00-00";
+    if !is_possible_date(text) {
+        return None;
+    }
     match shape.as_str() {
         "0000" => Some("gYear"),
         "0000-00" => Some("gYearMonth"),
@@ -365,6 +380,11 @@ mod tests {
             ("2016-11-07T16:38:29.123+02:00", Some("dateTime")),
             ("2019-06-27 12:41:27", None),
             ("R/P1D", None),
+            ("2024-02-29", Some("date")),
+            ("2026-02-30", None),
+            ("2026-13", None),
+            ("0000-00-00", None),
+            ("2026-01-01T25:00:00Z", None),
         ];
         for (text, datatype) in cases {
             assert_eq!(date(text), datatype, "{text}");

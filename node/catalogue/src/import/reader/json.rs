@@ -68,6 +68,22 @@ impl Value {
         self.get(name)?.text()
     }
 
+    /// Returns the texts of an object such as `{"sv": "…", "en": "…"}`, with their language tags.
+    /// Any other value has none.
+    pub(in super::super) fn translations(&self) -> Vec<(String, &str)> {
+        let mut translations = Vec::new();
+        for (name, value) in self.members() {
+            let tag = rdf::language_tag(name).filter(|tag| tag.find('-').unwrap_or(tag.len()) == 2);
+            match (tag, &value.kind) {
+                (Some(tag), Kind::Text(_) | Kind::Null) => {
+                    translations.extend(value.text().map(|text| (tag, text)));
+                }
+                _ => return Vec::new(),
+            }
+        }
+        translations
+    }
+
     /// Returns a whole number, even if it is written as a string.
     pub(in super::super) fn count(&self) -> Option<u64> {
         self.number().or_else(|| self.text()?.parse().ok())
@@ -139,39 +155,49 @@ pub(in super::super) fn parse_lines(
         let mut events = Events::new(text, line);
         events.values = values;
         documents.push(events.value()?);
+        if events.next()? != JsonEvent::Eof {
+            return Err(events.error("a line has more than one value"));
+        }
         values = events.values;
     }
     Ok(documents)
 }
 
-/// What a document in JSON looks like.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The format of a JSON document.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Shape {
     DcatUs,
     Ckan,
+    /// It is not valid JSON.
+    Broken(ParseError),
     /// JSON-LD, or what its reader explains best.
     Other,
 }
 
-/// Finds out what a document in JSON is by the names at its top.
+/// Finds the format of a JSON document by the names in its first object, which may be in a list.
 pub(super) fn shape(bytes: &[u8]) -> Shape {
-    shape_of(bytes).unwrap_or(Shape::Other)
+    let Ok(checked) = rdf::json_text(bytes) else { return Shape::Other };
+    shape_of(&mut Events::new(&checked.text, 1)).unwrap_or_else(Shape::Broken)
 }
 
-fn shape_of(bytes: &[u8]) -> Option<Shape> {
-    let text = rdf::json_text(bytes).ok()?.text;
-    let mut events = Events::new(&text, 1);
-    if events.next().ok()? != JsonEvent::StartObject {
-        return None;
+fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
+    let mut first = events.next()?;
+    let is_list = first == JsonEvent::StartArray;
+    if is_list {
+        first = events.next()?;
+    }
+    if first != JsonEvent::StartObject {
+        return Ok(Shape::Other);
     }
     let (mut depth, mut key) = (1_usize, String::new());
     let (mut datasets, mut own_context, mut success, mut result) = (false, false, false, false);
-    let (mut members, mut is_catalogue) = (false, false);
+    let (mut members, mut is_catalogue, mut entry) = (false, false, EntrySigns::default());
     while depth > 0 {
-        let event = events.next().ok()?;
+        let event = events.next()?;
         let known = |text: &str| text.contains("project-open-data") || text.contains("dcat-us");
         match (&event, depth, key.as_str()) {
-            (JsonEvent::StartArray, 1, "dataset") => datasets = true,
+            // PowerShell and XML converters write a list of one without brackets.
+            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "dataset") => datasets = true,
             // Without a dataset there may be others, in version 3.
             (JsonEvent::StartArray, 1, "service" | "catalog" | "datasetSeries") => members = true,
             (JsonEvent::String(class), 1, "@type") => is_catalogue = class == "Catalog",
@@ -181,21 +207,65 @@ fn shape_of(bytes: &[u8]) -> Option<Shape> {
                 own_context = true;
             }
             (JsonEvent::String(context), 1, "@context") => own_context = !known(context),
+            (JsonEvent::String(kind), 1, "type") if kind == "group" || kind == "organization" => {
+                entry.add("is_organization");
+            }
+            (JsonEvent::ObjectKey(name), 1, _) => entry.add(name),
             _ => (),
         }
         match event {
             JsonEvent::ObjectKey(name) if depth == 1 => key = name.into_owned(),
             JsonEvent::StartArray | JsonEvent::StartObject => depth += 1,
             JsonEvent::EndArray | JsonEvent::EndObject => depth -= 1,
-            JsonEvent::Eof => return None,
+            JsonEvent::Eof => return Ok(Shape::Other),
             _ => (),
         }
     }
-    let datasets = datasets || (members && is_catalogue);
-    match (datasets && !own_context, success && result) {
-        (true, _) => Some(Shape::DcatUs),
-        (false, true) => Some(Shape::Ckan),
-        (false, false) => None,
+    let is_catalogue = !is_list && (datasets || (members && is_catalogue));
+    if is_catalogue && !own_context {
+        return Ok(Shape::DcatUs);
+    }
+    if success && result {
+        return Ok(Shape::Ckan);
+    }
+    if !own_context && let Some(shape) = entry.shape(is_list, !events.rest.trim_ascii().is_empty())
+    {
+        return Ok(shape);
+    }
+    // The rest must be valid too, or the cause would be hidden behind "not JSON-LD".
+    while events.next()? != JsonEvent::Eof {}
+    Ok(Shape::Other)
+}
+
+/// The field names in an object that show that it is one entry of a catalogue.
+#[derive(Default)]
+struct EntrySigns(Vec<&'static str>);
+
+impl EntrySigns {
+    const TITLES: &str = "title title_translated name";
+    const CKAN: &str = "notes extras license_id num_resources metadata_created owner_org \
+                        is_organization package_count";
+    const DCAT_US: &str = "identifier distribution accessLevel contactPoint keyword";
+
+    fn add(&mut self, name: &str) {
+        let all = [Self::TITLES, Self::CKAN, Self::DCAT_US, "resources"];
+        let known = all.into_iter().flat_map(|names| names.split(' ')).find(|known| *known == name);
+        self.0.extend(known.filter(|known| !self.0.contains(known)));
+    }
+
+    fn has(&self, names: &str) -> bool {
+        names.split(' ').any(|name| self.0.contains(&name))
+    }
+
+    /// Returns the format of a file that begins with this entry, and may have more after it.
+    fn shape(&self, is_list: bool, has_more: bool) -> Option<Shape> {
+        // A Frictionless data package has resources too, but is alone in its file.
+        let is_package = self.has(Self::CKAN) || (has_more && self.has("resources"));
+        let is_dataset = is_list && self.has("title") && self.has(Self::DCAT_US);
+        if is_dataset && !self.has("resources num_resources") {
+            return Some(Shape::DcatUs);
+        }
+        (is_package && self.has(Self::TITLES)).then_some(Shape::Ckan)
     }
 }
 
@@ -221,9 +291,18 @@ impl<'a> Events<'a> {
         self.rest = rest;
         match result.event {
             Some(Ok(event)) => Ok(event),
+            Some(Err(error)) if error.message().contains("end of file") => Err(self.truncated()),
+            Some(Err(_)) if rest.is_empty() && read.trim_ascii().is_empty() => {
+                Err(self.truncated())
+            }
             Some(Err(error)) => Err(self.syntax(&error)),
-            None => Err(self.error("the file ends unexpectedly")),
+            None => Err(self.truncated()),
         }
+    }
+
+    fn truncated(&self) -> ParseError {
+        let hint = "the file is truncated, or a quote or bracket is not closed";
+        ParseError::new(Some(self.line), "invalid JSON: the file ends unexpectedly", hint)
     }
 
     fn syntax(&self, error: &JsonSyntaxError) -> ParseError {
@@ -231,8 +310,8 @@ impl<'a> Events<'a> {
     }
 
     fn error(&self, message: &str) -> ParseError {
-        let hint = "the file is not valid JSON: look for a missing comma, quote or bracket";
-        ParseError::new(Some(self.line), message, hint)
+        let hint = "look for a missing or extra comma, quote or bracket";
+        ParseError::new(Some(self.line), format!("invalid JSON: {message}"), hint)
     }
 
     /// Reads a value. Nesting was bounded beforehand.
@@ -358,7 +437,11 @@ mod tests {
             ("{\"service\": []}", Shape::Other),
             ("{\"x\": {\"dataset\": []}}", Shape::Other),
             ("[]", Shape::Other),
-            ("{", Shape::Other),
+            ("[{\"title\": \"a\", \"identifier\": \"b\"}]", Shape::DcatUs),
+            ("[{\"title\": \"a\", \"identifier\": \"b\", \"resources\": []}]", Shape::Ckan),
+            ("{\"name\": \"a\", \"resources\": [{\"path\": \"a.csv\"}]}", Shape::Other),
+            ("[{\"id\": 1, \"notes\": \"a\"}]", Shape::Other),
+            ("[{\"@id\": \"urn:a\", \"urn:title\": []}]", Shape::Other),
         ];
         for (text, form) in cases {
             assert_eq!(shape(text.as_bytes()), form, "{text}");

@@ -1,18 +1,24 @@
 //! Limits the RDF/XML constructs that can make a parser do unlimited work, and finds misplaced
-//! text.
+//! text and the constructs that [`repair`] rewrites.
 //!
 //! This check uses the same tokeniser and settings as the parser, so the two cannot interpret a
 //! file differently.
 //!
-//! Invariant: for a file that passes, the parser's time and memory are linear in the file's length.
+//! Invariant: for a file that passes without repairs, the parser's time and memory are linear in
+//! the file's length.
 
 use core::ops::Range;
 
 use quick_xml::Reader;
 use quick_xml::events::attributes::Attribute;
 use quick_xml::events::{BytesStart, Event};
+use quick_xml::name::QName;
 
 use super::{FILE_TEXT_BYTES_MAX, ParseError, line_at};
+
+mod repair;
+
+use repair::{Repairs, is_html_element, parse_type};
 
 /// The most attributes of one element: RDF/XML needs a handful, with all
 /// namespaces declared on the root some fifty. Duplicates are found by comparing
@@ -30,17 +36,21 @@ const RDF: &[u8] = b"http://www.w3.org/1999/02/22-rdf-syntax-ns#";
 
 /// What a look at a file finds.
 #[derive(Debug, Default)]
-pub(super) struct Look {
+pub(super) struct Look<'a> {
     /// How many elements are open at its end.
     pub(super) open_elements: usize,
     /// Where text stands that no property has for its value.
     pub(super) stray_text: Vec<Range<usize>>,
+    pub(super) repairs: Repairs<'a>,
 }
 
 /// The elements that are open at a place.
 #[derive(Debug, Default)]
-struct Scope {
+struct Scope<'a> {
     open: Vec<Open>,
+    repairs: Repairs<'a>,
+    /// Whether the innermost element is a property with HTML in its text.
+    in_markup: bool,
     /// The prefix of RDF's own attributes, as last declared.
     rdf: Vec<u8>,
     stray_text: Vec<Range<usize>>,
@@ -54,6 +64,12 @@ struct Scope {
 /// An element that is open.
 #[derive(Debug)]
 struct Open {
+    name: Range<usize>,
+    /// Where its content begins.
+    content: usize,
+    /// Where it has `rdf:about` in place of `rdf:resource`.
+    misnamed_link: Option<Range<usize>>,
+    has_child: bool,
     namespaces: usize,
     namespace_bytes: usize,
     kind: Kind,
@@ -79,15 +95,48 @@ enum Kind {
     InLiteral,
 }
 
+/// The RDF attributes of an element. Most elements need no closer look.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Attributes {
+    #[default]
+    Absent,
+    OneUsual,
+    Other,
+}
+
+impl Attributes {
+    fn add(&mut self, name: &[u8], inside: Kind) {
+        *self = match (*self, inside, name) {
+            (Self::Absent, Kind::Value, b"resource" | b"datatype" | b"nodeID")
+            | (Self::Absent, Kind::Properties, b"about" | b"nodeID") => Self::OneUsual,
+            _ => Self::Other,
+        };
+    }
+}
+
 /// Why a place is refused.
 type Refusal = (String, &'static str);
 
-impl Scope {
-    fn begin(&mut self, element: &BytesStart<'_>) -> Result<(), Refusal> {
+impl Scope<'_> {
+    fn begin(&mut self, element: &BytesStart<'_>, content: usize) -> Result<(), Refusal> {
+        let may_be_text = |around: &Open| around.kind == Kind::Value && !around.has_resource;
+        if self.open.last().is_some_and(may_be_text) && is_html_element(element.name()) {
+            self.in_markup = true;
+            return Ok(());
+        }
+        if self.in_markup {
+            return Err(self.broken_markup());
+        }
+        let inside = self.kind_inside(element);
+        let mut rdf_attributes = Attributes::default();
         let mut open = Open {
+            name: self.repairs.place(element.name().into_inner()),
+            content,
+            misnamed_link: None,
+            has_child: false,
             namespaces: 0,
             namespace_bytes: 0,
-            kind: self.kind_inside(element),
+            kind: inside,
             has_resource: false,
             text: Vec::new(),
         };
@@ -107,21 +156,28 @@ impl Scope {
                     attribute.key.local_name().as_ref().clone_into(&mut self.rdf);
                 }
             }
+            if attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == self.rdf) {
+                rdf_attributes.add(attribute.key.local_name().as_ref(), inside);
+            }
             if !matches!(open.kind, Kind::Literal | Kind::InLiteral) {
                 if attribute.key.local_name().as_ref() == b"parseType" {
-                    open.kind = match &*attribute.value {
-                        b"Resource" => Kind::Properties,
-                        b"Collection" => Kind::Resources,
+                    open.kind = match parse_type(&attribute.value) {
+                        "Resource" => Kind::Properties,
+                        "Collection" => Kind::Resources,
                         _ => Kind::Literal,
                     };
                 }
                 open.has_resource |= self.is_resource(&attribute);
             }
         }
+        if rdf_attributes == Attributes::Other && matches!(inside, Kind::Value | Kind::Properties) {
+            open.misnamed_link = self.repairs.attributes(element, &self.rdf, inside == Kind::Value);
+        }
         self.namespaces += open.namespaces;
         self.namespace_bytes += open.namespace_bytes;
         if let Some(around) = self.open.last_mut() {
             around.has_resource = true;
+            around.has_child = true;
             if around.kind == Kind::Literal {
                 self.literal_bytes = self.literal_bytes.saturating_add(self.namespace_bytes);
             }
@@ -162,14 +218,39 @@ impl Scope {
         }
     }
 
-    fn end(&mut self) {
-        if let Some(ended) = self.open.pop() {
-            self.namespaces -= ended.namespaces;
-            self.namespace_bytes -= ended.namespace_bytes;
-            if ended.kind != Kind::Value || ended.has_resource {
-                self.stray_text.extend(ended.text);
-            }
+    /// Closes an element, whose end tag begins at `at`.
+    fn end(&mut self, name: QName<'_>, at: usize) -> Result<(), Refusal> {
+        if self.in_markup && name.as_ref() != self.innermost_name().as_bytes() {
+            return if is_html_element(name) { Ok(()) } else { Err(self.broken_markup()) };
         }
+        let Some(ended) = self.open.pop() else { return Ok(()) };
+        self.namespaces -= ended.namespaces;
+        self.namespace_bytes -= ended.namespace_bytes;
+        match ended.misnamed_link {
+            Some(place) if ended.has_child => self.repairs.ignore(place),
+            Some(place) => self.repairs.replace(place, "resource"),
+            None => {}
+        }
+        if core::mem::take(&mut self.in_markup) {
+            self.repairs.markup(ended.name, ended.content..at);
+        } else if ended.kind != Kind::Value || ended.has_resource {
+            self.stray_text.extend(ended.text);
+        } else if let [first, .., last] = ended.text.as_slice() {
+            self.repairs.join(first.start..last.end);
+        }
+        Ok(())
+    }
+
+    fn innermost_name(&self) -> &str {
+        self.open.last().map_or("", |open| self.repairs.text(open.name.clone()))
+    }
+
+    fn broken_markup(&self) -> Refusal {
+        let name = self.innermost_name();
+        (
+            format!("{name} has HTML markup, and is not closed or has other elements too"),
+            "close the element, and put its text in <![CDATA[ ]]> or write < as &lt;",
+        )
     }
 
     fn within_bounds(&self) -> Result<(), Refusal> {
@@ -200,21 +281,21 @@ impl Scope {
 
 /// Refuses what makes parsers work without bound. Where the file is broken, the
 /// parser says so.
-pub(super) fn check(text: &str) -> Result<Look, ParseError> {
+pub(super) fn check(text: &str) -> Result<Look<'_>, ParseError> {
     let mut reader = Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
-    let mut scope = Scope::default();
+    // HTML leaves elements open. The parser reports other tags that do not match.
+    reader.config_mut().check_end_names = false;
+    reader.config_mut().allow_unmatched_ends = true;
+    let mut scope = Scope { repairs: Repairs::new(text), ..Scope::default() };
     let position = |at: u64| usize::try_from(at).unwrap_or(usize::MAX);
     loop {
         let at = position(reader.buffer_position());
         let event = reader.read_event();
         let place = at..position(reader.buffer_position());
         let seen = match event {
-            Ok(Event::Start(element)) => scope.begin(&element),
-            Ok(Event::End(_)) => {
-                scope.end();
-                Ok(())
-            }
+            Ok(Event::Start(element)) => scope.begin(&element, place.end),
+            Ok(Event::End(element)) => scope.end(element.name(), at),
             Ok(Event::Text(text)) => {
                 scope.text(&text, at..at.saturating_add(text.len()));
                 Ok(())
@@ -224,10 +305,11 @@ pub(super) fn check(text: &str) -> Result<Look, ParseError> {
                 Ok(())
             }
             Ok(Event::DocType(declared)) => without_entities(&declared),
+            Ok(Event::Eof) | Err(_) if scope.in_markup => Err(scope.broken_markup()),
             Ok(Event::Eof) | Err(_) => {
-                let Scope { open, mut stray_text, .. } = scope;
+                let Scope { open, mut stray_text, repairs, .. } = scope;
                 stray_text.sort_unstable_by_key(|place| place.start);
-                return Ok(Look { open_elements: open.len(), stray_text });
+                return Ok(Look { open_elements: open.len(), stray_text, repairs });
             }
             Ok(_) => Ok(()),
         };

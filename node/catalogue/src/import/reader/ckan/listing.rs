@@ -16,6 +16,10 @@ pub(super) struct Listing<'a> {
     pub(super) packages: Vec<&'a Value>,
     /// The packages of each stated count. Pages of one search state the same count.
     counted: BTreeMap<(Option<&'a str>, u64), Counted<'a>>,
+    /// The ids of the packages in organisations and groups. A package can be in several.
+    grouped: BTreeSet<&'a str>,
+    /// The line of the first organisation, group or bare name.
+    other: Option<u64>,
 }
 
 #[derive(Default)]
@@ -43,7 +47,12 @@ impl<'a> Listing<'a> {
         if let Some(result) = nested("result") {
             return self.add(result);
         }
-        let is_group = !is_package && value.get("is_organization").is_some();
+        let is_group = !is_package
+            && (value.get("is_organization").or_else(|| value.get("package_count")).is_some()
+                || matches!(value.text_of("type"), Some("organization" | "group")));
+        if is_group || value.text().is_some() {
+            self.other.get_or_insert(value.line);
+        }
         if let Some(results) = nested("results") {
             self.add_list(results.items(), None, value.get("count"));
         } else if is_group || nested("packages").is_some() {
@@ -56,7 +65,10 @@ impl<'a> Listing<'a> {
     }
 
     fn add_list(&mut self, packages: &'a [Value], group: Option<&'a str>, total: Option<&Value>) {
-        self.packages.extend(packages);
+        let is_new = |package: &&'a Value| {
+            group.is_none() || package.text_of("id").is_none_or(|id| self.grouped.insert(id))
+        };
+        self.packages.extend(packages.iter().filter(is_new));
         let Some(total) = total.and_then(Value::count) else { return };
         let counted = self.counted.entry((group, total)).or_default();
         for package in packages {
@@ -65,6 +77,19 @@ impl<'a> Listing<'a> {
                 None => counted.without_id += 1,
             }
         }
+    }
+
+    /// Refuses a file that has only organisations, groups or names.
+    pub(super) fn refuse_without_packages(&self) -> Result<(), ParseError> {
+        if self.other.is_none() || self.packages.iter().any(|one| !one.members().is_empty()) {
+            return Ok(());
+        }
+        Err(ParseError::new(
+            self.other,
+            "this is a list of CKAN organisations, groups or names, without their packages",
+            "import the URL of the organisation's page, or save the response of \
+             /api/3/action/package_search?fq=organization:NAME&rows=1000",
+        ))
     }
 
     /// Returns how many packages there are, and how many there should be.

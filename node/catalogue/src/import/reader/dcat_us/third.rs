@@ -144,6 +144,9 @@ impl Reader {
         if class == "Organization" {
             self.map.class(node, term::FOAF_ORGANIZATION)?;
         }
+        if class == "Distribution" {
+            super::add_access_url(&mut self.map, node, object)?;
+        }
         let listed = LISTS.iter().filter_map(|list| object.get(list).map(|value| (*list, value)));
         let others = object.members().iter().map(|(name, value)| (name.as_str(), value));
         let others = others.filter(|(name, _)| !name.starts_with('@') && !LISTS.contains(name));

@@ -1,0 +1,219 @@
+//! Finds the mistakes in a catalogue that are valid RDF, but lose or spoil its content.
+//!
+//! Invariant: this only adds warnings. It never changes the graph.
+
+use std::collections::{BTreeSet, HashMap};
+
+use dela_protocol::dcat::term;
+use dela_protocol::description::{LiteralKind, Object};
+
+use super::split::{Entities, Parts};
+use crate::language::words;
+use crate::rdf::{self, Annotations, Graph, Notice, NoticeKind, Noticed, TermId, decode, lines};
+
+mod text;
+
+const UNDESCRIBED: NoticeKind = NoticeKind {
+    rule: "listed-undescribed",
+    message: words(
+        "katalogen listar den här posten, men filen beskriver den inte",
+        "the catalogue lists this entry, but the file does not describe it",
+    ),
+    why: words(
+        "Den importeras inte, eftersom länkar till andra filer inte följs.",
+        "It is not imported, because links to other files are not followed.",
+    ),
+    remedy: words(
+        "Beskriv den i filen med exakt samma IRI, eller ta bort den ur listan.",
+        "Describe it in the file with exactly the same IRI, or remove it from the list.",
+    ),
+};
+
+const UNTYPED: NoticeKind = NoticeKind {
+    rule: "listed-untyped",
+    message: words(
+        "katalogen listar den här posten, men den är inte av typen datamängd eller datatjänst",
+        "the catalogue lists this entry, but it is not typed as a dataset or a data service",
+    ),
+    why: words(
+        "Den blir ingen egen post och går inte att söka fram.",
+        "It does not become an entry of its own, and search does not find it.",
+    ),
+    remedy: words(
+        "Ge den typen dcat:Dataset eller dcat:DataService.",
+        "Give it the type dcat:Dataset or dcat:DataService.",
+    ),
+};
+
+const SHARED_IRI: NoticeKind = NoticeKind {
+    rule: "shared-iri",
+    message: words(
+        "två poster verkar ha samma IRI, eftersom den har flera titlar eller identifierare",
+        "two entries seem to have the same IRI, because it has several titles or identifiers",
+    ),
+    why: words(
+        "Allt som står om en IRI slås ihop till en enda post.",
+        "All statements about one IRI are merged into a single entry.",
+    ),
+    remedy: words(
+        "Ge varje post en egen IRI. Om det är en enda post: behåll en titel per språk.",
+        "Give each entry its own IRI. If it is one entry, keep one title for each language.",
+    ),
+};
+
+const NOT_IN_XML: NoticeKind = NoticeKind {
+    rule: "property-not-in-xml",
+    message: words(
+        "egenskapen kan inte uttryckas i RDF/XML",
+        "RDF/XML cannot express the property",
+    ),
+    why: words(
+        "Den publiceras, men saknas när katalogen hämtas som RDF/XML.",
+        "It is published, but is missing when the catalogue is exported as RDF/XML.",
+    ),
+    remedy: words(
+        "Ge fältet ett namn som börjar med en bokstav och bara har bokstäver och siffror.",
+        "Give the field a name that begins with a letter and has only letters and digits.",
+    ),
+};
+
+/// Returns the warnings about a divided graph.
+pub(super) fn notices(graph: &Graph, entities: &Entities, parts: &Parts) -> Vec<Notice> {
+    let all = listed(graph, entities).chain(shared(graph, entities));
+    Notice::first_of_each_kind(all.chain(of_terms(graph, parts)))
+}
+
+/// Sets the lines of these warnings, from the file that they are about.
+pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
+    let is_own = |notice: &&mut Notice| {
+        [&UNDESCRIBED, &UNTYPED, &SHARED_IRI, &NOT_IN_XML].contains(&notice.kind)
+            || text::KINDS.contains(&notice.kind)
+    };
+    let mut notices: Vec<&mut Notice> =
+        annotations.notices_mut().iter_mut().filter(is_own).collect();
+    if notices.is_empty() {
+        return;
+    }
+    let Ok(source) = decode::text(file, None) else { return };
+    for notice in notices.iter_mut().filter(|notice| text::KINDS.contains(&notice.kind)) {
+        let before = source.split_once(&notice.detail).map(|(before, _)| before);
+        notice.line = before.map(|before| super::count(before.split('\n').count()));
+    }
+    let subjects = notices.into_iter().map(|Notice { subject, line, .. }| (subject.as_str(), line));
+    lines::locate(source.as_bytes(), subjects);
+}
+
+fn triples_of(graph: &Graph, subject: TermId) -> &[[TermId; 3]] {
+    let start = graph.ids().partition_point(|[other, ..]| *other < subject);
+    let end = graph.ids().partition_point(|[other, ..]| *other <= subject);
+    graph.ids().get(start..end).unwrap_or_default()
+}
+
+/// Returns the IRI of a resource, or its title if the file gives it no IRI.
+fn name(graph: &Graph, node: TermId) -> String {
+    let title = || {
+        let is_title = |triple: &&[TermId; 3]| graph.iri(triple[1]) == Some(term::DCTERMS_TITLE);
+        graph.term(triples_of(graph, node).iter().find(is_title)?[2]).text()
+    };
+    let iri = graph.term(node).text();
+    let own = iri.filter(|iri| !iri.starts_with("urn:dela:"));
+    rdf::shown(own.or_else(title).or(iri).unwrap_or_default()).into_owned()
+}
+
+/// Finds the members of a catalogue that do not become entries.
+fn listed(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
+    let lists: Vec<TermId> =
+        graph.find(&[term::DCAT_DATASET, term::DCAT_SERVICE]).into_values().collect();
+    let members = graph.ids().iter().filter(|[_, predicate, _]| lists.contains(predicate));
+    let members = members.map(|[.., member]| *member);
+    let lost: BTreeSet<TermId> =
+        members.filter(|member| entities.kind(*member).is_none()).collect();
+    lost.into_iter().map(|member| {
+        let kind = if triples_of(graph, member).is_empty() { &UNDESCRIBED } else { &UNTYPED };
+        Notice::new(kind, name(graph, member))
+    })
+}
+
+/// Finds the entries and distributions that look like two with one IRI. RDF has merged them, so
+/// the only sign is that they have two of everything.
+fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
+    let properties = [
+        term::DCTERMS_TITLE,
+        term::DCTERMS_DESCRIPTION,
+        term::DCTERMS_IDENTIFIER,
+        term::DCAT_DISTRIBUTION,
+    ];
+    let ids = graph.find(&properties);
+    let [title, description, identifier, distribution] =
+        properties.map(|iri| ids.get(iri).copied());
+    let distributions = graph.ids().iter().filter(|triple| Some(triple[1]) == distribution);
+    let distributions = distributions.map(|triple| triple[2]).filter(|node| !graph.is_blank(*node));
+    let nodes: BTreeSet<TermId> =
+        entities.iter().map(|(node, _)| node).chain(distributions).collect();
+    nodes.into_iter().filter_map(move |node| {
+        let triples = triples_of(graph, node);
+        let two = |property| two_in_one_language(graph, triples, property);
+        let (one, other) = two(title).or_else(|| two(description).and_then(|_| two(identifier)))?;
+        Some(Notice::new(&SHARED_IRI, name(graph, node)).with(format!("{one}; {other}")))
+    })
+}
+
+fn two_in_one_language<'a>(
+    graph: &'a Graph,
+    triples: &[[TermId; 3]],
+    property: Option<TermId>,
+) -> Option<(&'a str, &'a str)> {
+    let mut first: HashMap<Option<&str>, &str> = HashMap::new();
+    triples.iter().filter(|triple| Some(triple[1]) == property).find_map(|[.., object]| {
+        let Object::Literal(literal) = graph.term(*object) else { return None };
+        let language = match &literal.kind {
+            LiteralKind::Language(tag) => Some(tag.as_str()),
+            LiteralKind::Plain | LiteralKind::Typed(_) => None,
+        };
+        let text = Some(literal.text.trim()).filter(|text| !text.is_empty())?;
+        let earlier = *first.entry(language).or_insert(text);
+        (earlier != text).then_some((earlier, text))
+    })
+}
+
+/// Finds damaged texts and the properties that RDF/XML cannot express. Each is reported once, and
+/// an entry has at most one warning of each kind about its texts.
+fn of_terms(graph: &Graph, parts: &Parts) -> Vec<Notice> {
+    let terms = || (0..).take(graph.term_count()).map(|id| (id, graph.term(id)));
+    let texts = || {
+        terms().filter_map(|(id, term)| match term {
+            Object::Literal(literal) => Some((id, literal.text.as_str())),
+            Object::Iri(_) | Object::Blank(_) => None,
+        })
+    };
+    let signs = text::Signs {
+        question_marks: texts().all(|(_, text)| text.is_ascii()),
+        // A half character in JSON has its own warning.
+        replacements: graph.warnings().iter().all(|remark| remark.what != Noticed::HalfCharacter),
+    };
+    let mut damaged: HashMap<TermId, (&'static NoticeKind, &str)> =
+        texts().filter_map(|(id, text)| Some((id, text::damage(text, signs)?))).collect();
+    let mut is_checked = vec![false; graph.term_count()];
+    let mut notices = Vec::new();
+    for part in &parts.entries {
+        let mut reported = Vec::new();
+        for [_, predicate, object] in &part.triples {
+            let about = |kind| Notice::new(kind, name(graph, part.entity));
+            if is_checked
+                .get_mut(*predicate as usize)
+                .is_some_and(|is| !core::mem::replace(is, true))
+                && let Some(iri) = graph.iri(*predicate).filter(|iri| !rdf::is_xml_name(iri))
+            {
+                notices.push(about(&NOT_IN_XML).with(iri));
+            }
+            if !damaged.is_empty()
+                && let Some((kind, word)) = damaged.remove(object)
+                && !reported.contains(&kind.rule)
+            {
+                reported.push(kind.rule);
+                notices.push(about(kind).with(word));
+            }
+        }
+    }
+    notices
+}
