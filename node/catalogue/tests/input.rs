@@ -266,6 +266,15 @@ fn a_property_that_rdf_xml_cannot_express_is_reported_at_import_and_in_the_expor
 }
 
 #[test]
+fn the_columns_of_an_inventory_are_not_taken_for_properties() {
+    let file = "IRI;Titel;Beskrivning;Licens;Format\nhttps://aby.example/d;Ã…by;Om sjöar;;\n";
+    let report = read_file(file).unwrap().account.report;
+    assert!(report.warnings.iter().all(|warning| warning.rule != "property-not-in-xml"));
+    let garbled = report.warnings.iter().find(|warning| warning.rule == "text-encoded-twice");
+    assert_eq!(garbled.map(|warning| &*warning.subject), Some("row:2"));
+}
+
+#[test]
 fn errors_of_servers_are_named_and_quoted() {
     let (html, xml) =
         ("this is an HTML page, not RDF", "this is an XML exception, not a catalogue");

@@ -13,6 +13,9 @@ use crate::rdf::{self, Annotations, Graph, Notice, NoticeKind, Noticed, TermId, 
 
 mod text;
 
+/// The start of the provisional IRIs of a spreadsheet's rows and cells, which are never published.
+const INVENTORY: &str = "urn:dela:inventory:";
+
 const UNDESCRIBED: NoticeKind = NoticeKind {
     rule: "listed-undescribed",
     message: words(
@@ -117,7 +120,8 @@ fn name(graph: &Graph, node: TermId) -> String {
     };
     let iri = graph.term(node).text();
     let own = iri.filter(|iri| !iri.starts_with("urn:dela:"));
-    rdf::shown(own.or_else(title).or(iri).unwrap_or_default()).into_owned()
+    let name = own.or_else(title).or(iri).unwrap_or_default();
+    rdf::shown(name.strip_prefix(INVENTORY).unwrap_or(name)).into_owned()
 }
 
 /// Finds the members of a catalogue that do not become entries.
@@ -203,6 +207,7 @@ fn of_terms(graph: &Graph, parts: &Parts) -> Vec<Notice> {
                 .get_mut(*predicate as usize)
                 .is_some_and(|is| !core::mem::replace(is, true))
                 && let Some(iri) = graph.iri(*predicate).filter(|iri| !rdf::is_xml_name(iri))
+                && !iri.starts_with(INVENTORY)
             {
                 notices.push(about(&NOT_IN_XML).with(iri));
             }
