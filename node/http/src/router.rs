@@ -48,17 +48,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))
         .merge(trash::routes())
-        .merge(
-            OpenApiRouter::new()
-                .routes(routes!(uploads::begin, uploads::tus_options))
-                .routes(routes!(
-                    uploads::offset,
-                    uploads::append_upload,
-                    uploads::abort_upload,
-                    uploads::override_method
-                ))
-                .layer(from_fn(uploads::speak_tus)),
-        )
+        .merge(resumable_uploads())
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT));
     let quick = OpenApiRouter::new()
         .routes(routes!(status::status))
@@ -113,6 +103,19 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(operations::metrics))
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
     OpenApiRouter::with_openapi(openapi::frame()).merge(slow).merge(quick)
+}
+
+/// Returns the routes of the tus protocol.
+fn resumable_uploads() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(uploads::begin, uploads::tus_options))
+        .routes(routes!(
+            uploads::offset,
+            uploads::append_upload,
+            uploads::abort_upload,
+            uploads::override_method
+        ))
+        .layer(from_fn(uploads::speak_tus))
 }
 
 /// Returns the routes that may have to read a shared file.
