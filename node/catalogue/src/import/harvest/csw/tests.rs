@@ -54,7 +54,7 @@ impl Server {
             Fault::CannotSort if url.contains("sortBy") => return Some(EXCEPTION.to_owned()),
             Fault::Broken(bad) if page.contains(&bad) => return Some(EXCEPTION.to_owned()),
             Fault::Loses(lost) => {
-                page = page.iter().map(|n| if *n == lost { 1 } else { *n }).collect()
+                page = page.iter().map(|n| if *n == lost { 1 } else { *n }).collect();
             }
             Fault::Slow(limit) if size > limit => return None,
             Fault::StopsAt(last) if start > last => return None,
