@@ -191,7 +191,7 @@ async fn home(
 ) -> Response {
     let Ok(signed) = signed else { return sign_in::page(app, visit, place, None).await };
     let (council, lacks_file) = (app.council().ok(), signed.asked("done") == "none");
-    let people = app.clone();
+    let people = Box::new(app.clone());
     signed
         .show(app, move |_, sheet| {
             let awaiting = council.map_or(0, |council| council.awaiting_own());
