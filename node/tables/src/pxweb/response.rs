@@ -173,7 +173,7 @@ fn swapped(
             (Some(own), ..) if own == language => {}
             (Some(own), ..) => last.extend([keyword, "[", own, "]", rest]),
             (None, ..) if keyword == "LANGUAGE" => {
-                first.extend(["LANGUAGE=\"", language, "\";\r\n"])
+                first.extend(["LANGUAGE=\"", language, "\";\r\n"]);
             }
             (None, Some(translation), _) => {
                 first.append(translation);

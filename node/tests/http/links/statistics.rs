@@ -1,5 +1,6 @@
 //! Links to PxWeb servers: their routes, limits and languages, and the closing of version 1.
 
+use core::pin::Pin;
 use core::time::Duration;
 
 use dela_protocol::api::LinkState;
@@ -13,12 +14,15 @@ use super::super::{get, write};
 use super::{DAY, JSON, begin, dataset, links, publish, read, turn};
 
 /// Publishes a link to a path on the server, and checks it once.
-async fn checked(server: &PxWeb, path: &str) -> Node {
-    let node = empty_node();
-    publish(&node, &[format!("{}{path}", server.url)]).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    node
+fn checked(server: &PxWeb, path: &str) -> Pin<Box<impl Future<Output = Node> + use<>>> {
+    let address = format!("{}{path}", server.url);
+    Box::pin(async move {
+        let node = empty_node();
+        publish(&node, &[address]).await;
+        turn(&node, true).await;
+        read(&node.link_reader, begin()).await;
+        node
+    })
 }
 
 async fn table(node: &Node) -> TableOutline {
