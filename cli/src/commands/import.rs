@@ -161,18 +161,7 @@ fn show(
     show_trashed(&report.more, report.dry_run, output)?;
     show_kept(&report.more, output)?;
     show_not_carried(report, output)?;
-    if !report.warnings.is_empty() {
-        output.line("")?;
-        let warnings = u64::try_from(report.warnings.len()).unwrap_or(u64::MAX);
-        output.heading(&format!("{} to fix", count(warnings, "finding", "findings")))?;
-        // Each column that is not imported is named.
-        let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
-        let shown = WARNINGS_SHOWN_MAX + columns.count();
-        source::findings(output, name, &report.warnings, shown)?;
-        if report.warnings.len() > shown {
-            output.suggest(&format!("`dela check {name}` lists all findings"));
-        }
-    }
+    show_warnings(name, report, output)?;
     let is_refused = report.dry_run && report.warnings.iter().any(|found| found.rule == "shrink");
     output.suggest(match (report.dry_run, changes) {
         _ if is_refused => {
@@ -197,6 +186,23 @@ fn show(
             "{links} to files or tables: `dela links on` makes the node fetch them and show their \
              contents"
         ));
+    }
+    Ok(())
+}
+
+fn show_warnings(name: &str, report: &ImportReport, output: &mut Output) -> Result<(), Error> {
+    if report.warnings.is_empty() {
+        return Ok(());
+    }
+    output.line("")?;
+    let warnings = u64::try_from(report.warnings.len()).unwrap_or(u64::MAX);
+    output.heading(&format!("{} to fix", count(warnings, "finding", "findings")))?;
+    // Each column that is not imported is named.
+    let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
+    let shown = WARNINGS_SHOWN_MAX + columns.count();
+    source::findings(output, name, &report.warnings, shown)?;
+    if report.warnings.len() > shown {
+        output.suggest(&format!("`dela check {name}` lists all findings"));
     }
     Ok(())
 }

@@ -84,12 +84,14 @@ impl<'a> Register<'a> {
 
     /// Makes the IRI of a new dataset. A title gives the same IRI as in the dataset form.
     fn mint(&self, field: Field, text: &str) -> String {
-        let mut draft = Draft::default();
-        match field {
-            Field::TitleEn => text.clone_into(&mut draft.title_en),
-            Field::Identifier => draft.title_sv = format!("identifier\0{text}"),
-            _ => text.clone_into(&mut draft.title_sv),
-        }
+        let title = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let draft = match field {
+            Field::TitleEn => Draft { title_en: title, ..Draft::default() },
+            Field::Identifier => {
+                Draft { title_sv: format!("identifier\0{text}"), ..Draft::default() }
+            }
+            _ => Draft { title_sv: title, ..Draft::default() },
+        };
         let first = iri_for(&draft, &self.published.agency);
         let (mut iri, mut number) = (first.clone(), 1_u64);
         // A dataset that has been renamed keeps the IRI of its first title.

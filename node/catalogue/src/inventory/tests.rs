@@ -207,6 +207,7 @@ fn other_tables_and_doubtful_files_are_refused() {
         ("Lista\nTitel,Beskrivning\nA,Text\nB,Text\nBad,Sjö, hav\n", "row 5, column C"),
         ("Titel;Beskrivning;Licens;License\nBad;Prover;CC0;CC0\n", "means the same as column C"),
         ("Titel;Beskrivning;Licens\n", "no rows"),
+        ("Titel;Beskrivning;Telefon\nBad;Prover;846500400\n", "begins with 0 or +"),
     ] {
         let message = import(file, &[]).unwrap_err().message;
         assert!(message.contains(cause), "{message}");
@@ -219,6 +220,8 @@ fn identity_follows_the_identifier_or_else_the_title() {
     let first = datasets("Titel;Beskrivning\nBad;Prover.\n", &[]);
     let original = first[0].description.iri();
     assert_ne!(iri("Titel;Beskrivning\nBadplatser;Prover.\n", &first), original);
+    let spaced = |space| iri(&format!("Titel;Beskrivning\nVåra{space}bad;Prover.\n"), &[]);
+    assert_eq!(spaced('\u{a0}'), spaced(' '));
     let numbered = datasets("ID;Titel;Beskrivning\n7;Bad;Prover.\n", &first);
     assert_eq!(iri("ID;Titel;Beskrivning\n7;Badplatser;Prover.\n", &numbered), original);
     assert_eq!(iri("Titel;Beskrivning\nbad;Prover.\n", &catalogue()), "https://aby.example/bad");
@@ -307,5 +310,5 @@ fn absent_columns_leave_their_properties_alone() {
     let after = datasets("IRI;Nyckelord\nhttps://aby.example/bad;\n", &before);
     let (before, after) = (facts(&before, "bad"), facts(&after, "bad"));
     assert!(after.is_subset(&before));
-    assert_eq!(Vec::from_iter(before.difference(&after)), ["keyword bad", "keyword sjö, hav"]);
+    assert_eq!(before.difference(&after).collect::<Vec<_>>(), ["keyword bad", "keyword sjö, hav"]);
 }

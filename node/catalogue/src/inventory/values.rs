@@ -184,6 +184,10 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         }
         Field::Issued | Field::Modified | Field::Start | Field::End => dates::parse(text),
         Field::ContactEmail => form::email(text).map_err(|_| "is not one email address"),
+        // A spreadsheet that takes the number for a quantity drops its first character.
+        Field::ContactPhone if !text.starts_with(['0', '+', '(']) => {
+            Err("is not a phone number that begins with 0 or +; format the cell as text")
+        }
         Field::ContactPhone => form::telephone(text).map_err(|_| "is not a phone number"),
         _ => literal(&LiteralKind::Plain),
     }
