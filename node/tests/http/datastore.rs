@@ -96,12 +96,20 @@ async fn rows_are_sorted_by_several_fields() {
         // 18,5 and 18,50 are one number, so the second field decides.
         (json!("Temp, Namn"), [4, 3, 1, 2, 5]),
         (json!("_id desc, Namn"), [5, 4, 3, 2, 1]),
+        (json!("Temp, Temp desc, Namn"), [4, 3, 1, 2, 5]),
     ] {
         assert_eq!(store.ids(json!({ "sort": sort })).await, expected, "{sort}");
     }
     let store = Datastore::with("Namn;Yta, km2\nA;2\nB;10\nC;2\n").await;
     assert_eq!(store.ids(json!({ "sort": "Yta, km2 desc" })).await, [2, 1, 3]);
     assert_eq!(store.ids(json!({ "sort": "\"Yta, km2\", Namn desc" })).await, [3, 1, 2]);
+}
+
+#[tokio::test]
+async fn missing_values_are_sorted_last_and_by_their_marker() {
+    let store = Datastore::with("Namn;Antal\nA;1,5\nB;\nC;20\nD;..\nE;3\n").await;
+    assert_eq!(store.ids(json!({ "sort": "Antal" })).await, [1, 5, 3, 4, 2]);
+    assert_eq!(store.ids(json!({ "sort": "Antal desc" })).await, [3, 5, 1, 4, 2]);
 }
 
 #[tokio::test]

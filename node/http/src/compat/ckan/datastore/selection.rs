@@ -179,7 +179,7 @@ impl<'t> SortKey<'t> {
                 rows.sort_by_cached_key(|row| match rank(*row) {
                     Rank::Value(rank) => (1_u8, if self.descending { !rank } else { rank }),
                     Rank::Odd(rank) => (2, rank),
-                    Rank::Missing(_) => (if self.nulls_first { 0 } else { 3 }, 0),
+                    Rank::Missing(rank) => (if self.nulls_first { 0 } else { 3 }, rank),
                 });
             }
         }
@@ -194,7 +194,7 @@ fn strip_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
 
 /// Parses `sort`: a list of clauses, or clauses with commas between them.
 fn sort_keys<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<SortKey<'t>>, Failure> {
-    let mut keys = Vec::new();
+    let mut keys: Vec<SortKey<'t>> = Vec::new();
     for text in arguments.texts("sort")? {
         // A name may contain commas.
         let is_one = SortKey::parse(table, &text).is_some();
@@ -214,5 +214,8 @@ fn sort_keys<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<SortKey<
             keys.push(key.ok_or_else(|| field::unknown("sort", table, clause.trim()))?);
         }
     }
+    // A repeated field cannot change the order. Without repeats, no cell is sorted twice.
+    let mut names = HashSet::new();
+    keys.retain(|key| names.insert(key.field.name()));
     Ok(keys)
 }
