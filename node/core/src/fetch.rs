@@ -15,7 +15,7 @@ pub use local_node::ask_own;
 pub use networks::{Network, Networks, ParseNetworkError, is_public};
 pub(crate) use outbound::is_proxy_down;
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
-pub(crate) use robots::{Robots, RobotsCache};
+pub(crate) use robots::{Robots, RobotsCache, has_unknown_rules};
 pub use web::{Limits, Web};
 
 /// Refuses an address that is none of the web's, or has a secret in it; whether

@@ -137,6 +137,22 @@ async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
 }
 
 #[tokio::test]
+async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
+    let (node, site) = (empty_node(), Site::start());
+    site.raw("/robots.txt", "", false);
+    site.serve("/a.csv", CSV, PROVER);
+    site.serve("/b.csv", CSV, PROVER);
+    publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
+    turn(&node, true).await;
+    for day in 0..4 {
+        read(&node.link_reader, begin().after(DAY * day)).await;
+    }
+    let states: Vec<LinkState> = links(&node).await.iter().map(|link| link.state).collect();
+    assert_eq!(states, [LinkState::Refused; 2]);
+    assert_eq!((site.asked("/robots.txt"), site.asked("/a.csv")), (4, 0));
+}
+
+#[tokio::test]
 async fn turning_it_off_takes_back_what_was_read_and_nothing_else() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/a.csv", CSV, PROVER);

@@ -1,7 +1,8 @@
 //! Fetches and caches `robots.txt` (RFC 9309) for the link checker. The sandbox evaluates it.
 //!
 //! Invariant: a URL that the rules disallow, or whose rules the server fails to give, is refused.
-//! It is not requested, and so does not count as broken.
+//! It is not requested, and so does not count as broken. Only a host that accepts no connection
+//! makes its links fail.
 
 use core::fmt;
 use core::time::Duration;
@@ -22,13 +23,32 @@ pub(super) const FILE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// How long a file is used before it is fetched again (section 2.4).
 const FRESH_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// How long an unanswered request is not repeated. Each attempt can take two minutes, during which
+/// no other link is checked.
+const FAILURE_KEPT_FOR: Duration = Duration::from_secs(10 * 60);
+
+/// The reasons for a failure after the server has accepted the connection.
+pub(super) const RESPONSE_TIMED_OUT: &str = "the request timed out while waiting for the response";
+pub(super) const CLOSED_EARLY: &str = "the connection closed before the response was complete";
+
+/// The end of the reason for a refusal if the server failed to give its rules.
+const RULES_UNKNOWN: &str = "so its rules are unknown";
+
 /// The number of cached origins. An agency's links lead to a few dozen. Most files are under 2 KiB,
 /// and this many of the largest take 64 MiB.
 const ORIGINS_MAX: usize = 128;
 
-/// The cached files, by URL. Cloning shares them.
+/// The cached files and the recent unanswered requests, by URL. Cloning shares them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct RobotsCache(Arc<Mutex<BTreeMap<String, CachedFile>>>);
+pub(crate) struct RobotsCache {
+    files: Arc<Mutex<BTreeMap<String, CachedFile>>>,
+    failures: Arc<Mutex<BTreeMap<String, (Timestamp, FetchError)>>>,
+}
+
+/// Returns whether a link was refused for this reason because its server failed to give its rules.
+pub(crate) fn has_unknown_rules(reason: &str) -> bool {
+    reason.ends_with(RULES_UNKNOWN)
+}
 
 #[derive(Debug, Clone)]
 struct CachedFile {
@@ -39,7 +59,30 @@ struct CachedFile {
 
 impl RobotsCache {
     fn files(&self) -> MutexGuard<'_, BTreeMap<String, CachedFile>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Downloads a file, or returns the error of a recent request for it that got no response.
+    fn download(
+        &self,
+        url: &str,
+        now: Timestamp,
+        fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
+    ) -> Result<Vec<u8>, FetchError> {
+        let failures = || self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        failures().retain(|_, (at, _)| *at <= now && now.since(*at) < FAILURE_KEPT_FOR);
+        let recent = failures().get(url).cloned();
+        if let Some((_, error)) = recent {
+            return Err(error);
+        }
+        let fetched = fetch(url);
+        if let Err(error @ FetchError::Unreachable { .. }) = &fetched {
+            let mut recent = failures();
+            if recent.len() < ORIGINS_MAX {
+                recent.insert(url.to_owned(), (now, error.clone()));
+            }
+        }
+        fetched
     }
 
     fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
@@ -118,13 +161,20 @@ impl Robots {
             file.fetched_at = None;
         }
         let refuse = |reason: String| FetchError::Refused { address: url.shown(), reason };
-        let bytes: Arc<[u8]> = match fetch(&robots_url) {
+        let bytes: Arc<[u8]> = match self.cache.download(&robots_url, self.now, fetch) {
             Ok(bytes) => evaluated_part(&bytes).into(),
             Err(FetchError::Status { status: status @ 500.., .. }) => {
-                let reason = format!(
-                    "the site's robots.txt returned HTTP {status}, so its rules are unknown"
-                );
+                let reason =
+                    format!("the site's robots.txt returned HTTP {status}, {RULES_UNKNOWN}");
                 cached.ok_or_else(|| refuse(reason))?.bytes
+            }
+            // The host is up, so its links may work. The request is not recorded as a success, so
+            // that `note_failure` finds the host down if the link fails too.
+            Err(FetchError::Unreachable { reason, .. })
+                if [RESPONSE_TIMED_OUT, CLOSED_EARLY].contains(&reason.as_str()) =>
+            {
+                let reason = format!("the site's robots.txt gave no response, {RULES_UNKNOWN}");
+                return cached.map(|file| file.bytes).ok_or_else(|| refuse(reason));
             }
             Err(FetchError::TooLong { .. }) => {
                 return Err(refuse("the site's robots.txt is larger than 8 MiB".to_owned()));
@@ -197,6 +247,32 @@ mod tests {
         let down = FetchError::Unreachable { address, reason: String::new() };
         assert!(check(&cache, 0, Err(down)).unwrap_err().may_pass());
         assert!(cache.note_failure(LINK));
+    }
+
+    fn unanswered(reason: &str) -> FetchError {
+        let address = "https://a.example/robots.txt".to_owned();
+        FetchError::Unreachable { address, reason: reason.to_owned() }
+    }
+
+    #[test]
+    fn a_silent_robots_file_does_not_make_a_link_fail() {
+        for reason in [RESPONSE_TIMED_OUT, CLOSED_EARLY] {
+            let cache = RobotsCache::default();
+            let error = check(&cache, 0, Err(unanswered(reason))).unwrap_err();
+            assert!(matches!(error, FetchError::Refused { .. }), "{error}");
+            assert!(has_unknown_rules(&error.to_string()), "{error}");
+            check(&cache, 1, Err(status(404))).unwrap();
+            assert_eq!(check(&cache, 25, Err(unanswered(reason))), Ok(()));
+            assert!(cache.note_failure(LINK));
+        }
+    }
+
+    #[test]
+    fn an_unanswered_request_is_not_repeated_at_once() {
+        let cache = RobotsCache::default();
+        let error = check(&cache, 0, Err(unanswered("the connection failed"))).unwrap_err();
+        assert_eq!(check(&cache, 0, Ok(Vec::new())), Err(error));
+        assert_eq!(check(&cache, 1, Ok(Vec::new())), Ok(()));
     }
 
     #[test]

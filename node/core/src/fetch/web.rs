@@ -24,7 +24,7 @@ use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Valida
 use dela_outbound::{ConnectError, Credential, Guard};
 use tokio_util::sync::CancellationToken;
 use ureq::http::{HeaderMap, Response, StatusCode, header};
-use ureq::{Agent, Body};
+use ureq::{Agent, Body, Timeout};
 
 use super::robots::Robots;
 use super::url_check::CheckedUrl;
@@ -480,6 +480,9 @@ fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchE
         ureq::Error::BodyExceedsLimit(_) => {
             FetchError::TooLong { address: address.shown(), bytes_max }
         }
+        ureq::Error::Timeout(Timeout::RecvResponse | Timeout::RecvBody | Timeout::PerRead) => {
+            said(robots::RESPONSE_TIMED_OUT)
+        }
         ureq::Error::Timeout(_) => said("the request timed out"),
         ureq::Error::HostNotFound => said("the host name could not be resolved"),
         ureq::Error::ConnectionFailed => said("the connection failed"),
@@ -491,9 +494,7 @@ fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error) -> FetchE
             io::ErrorKind::UnexpectedEof
             | io::ErrorKind::ConnectionReset
             | io::ErrorKind::ConnectionAborted
-            | io::ErrorKind::BrokenPipe => {
-                said("the connection closed before the response was complete")
-            }
+            | io::ErrorKind::BrokenPipe => said(robots::CLOSED_EARLY),
             _ => unreachable(address, error.to_string()),
         },
         other => unreachable(address, other.to_string()),

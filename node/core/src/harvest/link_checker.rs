@@ -206,8 +206,11 @@ impl LinkChecker {
             return;
         }
         let rest = match &seen {
+            // A rest after each of thousands of tables would delay their successors for weeks. The
+            // cache of `robots.txt` limits the requests to the unreachable host instead.
             CheckOutcome::Failed(FetchError::Unreachable { .. })
-                if self.robots.note_failure(&entry.wanted.address) =>
+                if self.robots.note_failure(&entry.wanted.address)
+                    && !entry.has_successor_elsewhere() =>
             {
                 UNREACHABLE_REST
             }

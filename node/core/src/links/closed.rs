@@ -2,6 +2,7 @@
 
 use core::time::Duration;
 
+use dela_catalogue::vocabulary::PxWebRoute;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -52,6 +53,12 @@ impl Entry {
         };
         let is_verified = successor.as_ref().is_some_and(|found| found.is_verified);
         now < *at || now.since(*at) >= if is_verified { VERIFIED_FOR } else { EVERY }
+    }
+
+    /// Returns whether it is a version 1 link whose successor is looked for on another host.
+    pub(crate) fn has_successor_elsewhere(&self) -> bool {
+        let roots = PxWebRoute::of(&self.wanted.address).map(|route| route.version_2_roots());
+        roots.iter().flatten().any(|root| root.split('/').nth(2) != Some(self.host()))
     }
 
     /// Records a search. An incomplete one keeps the previous result, and is repeated.

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 
 use super::EVERY;
 use super::closed::SuccessorSearch;
-use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
+use crate::fetch::{backoff, has_unknown_rules};
 
 /// After how many tries without an answer a link is said to be gone.
 const GONE_TRIES: u32 = 3;
@@ -102,6 +102,17 @@ pub(crate) enum CheckOutcome {
     NoTable(&'static str),
     /// The node itself could not, or its server asks for patience.
     NotNow(Duration),
+}
+
+impl CheckOutcome {
+    /// Returns whether a closed API can give this outcome, although it is not a failure.
+    fn may_mean_closed(&self) -> bool {
+        match self {
+            Self::NoTable(_) => true,
+            Self::Other(LinkState::Refused, Some(reason), _) => has_unknown_rules(reason),
+            _ => false,
+        }
+    }
 }
 
 /// A file that is shared.
@@ -230,7 +241,7 @@ impl Entry {
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
         }
-        if !matches!(seen, CheckOutcome::NoTable(_)) {
+        if !seen.may_mean_closed() {
             self.search = None;
         }
         (self.failures, self.failing_since, self.error) = (0, None, None);

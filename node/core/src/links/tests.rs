@@ -120,3 +120,31 @@ fn a_file_belongs_to_its_link_also_where_the_node_ended_while_it_was_signed() {
     assert!(!entry.is_ours(None), "somebody took it back");
     assert!(!entry.may_share(NOW.after(HOUR)) && entry.may_share(NOW.after(HOUR * 24)));
 }
+
+#[test]
+fn only_known_offices_have_version_2_on_another_host() {
+    for (address, expected) in [
+        ("https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Folk", true),
+        ("https://api.scb.se/a.csv", false),
+        ("https://a.example/Stat/api/v1/sv/db/a.px", false),
+        ("https://a.example:8443/api/v1/sv/db/a.px", false),
+    ] {
+        let entry = Entry::new(String::new(), wanted(address), NOW);
+        assert_eq!(entry.has_successor_elsewhere(), expected, "{address}");
+    }
+}
+
+#[test]
+fn a_successor_is_kept_while_the_server_fails_to_give_its_rules() {
+    for (reason, kept) in [("HTTP 503, so its rules are unknown", 1), ("it is disallowed", 0)] {
+        let folder = tempfile::tempdir().unwrap();
+        let links = open(folder.path(), &["https://a.example/api/v1/sv/db/a.px"]);
+        let address = "https://a.example/api/v2/tables/a".to_owned();
+        let found = super::closed::Successor { address, is_verified: true };
+        let id = links.due(NOW).unwrap().id;
+        links.update(&id, |entry| entry.record_search(Some(found), false, NOW)).unwrap();
+        let reason = Some(reason.to_owned());
+        see(&links, CheckOutcome::Other(LinkState::Refused, reason, Validators::default()), NOW);
+        assert_eq!(links.closed().len(), kept);
+    }
+}

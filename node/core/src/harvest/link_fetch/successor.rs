@@ -18,6 +18,7 @@ use dela_tables::pxweb::{Leads, Likeness, ServerLimits};
 
 use super::pxweb::{IS_FOLDER, PxWebClient};
 use super::{LinkContent, apart};
+use crate::fetch::has_unknown_rules;
 use crate::links::closed::Successor;
 use crate::sandbox::{StatisticsTask, TableHints};
 
@@ -33,6 +34,8 @@ pub(super) async fn record_if_closed(
     let has_failed = match content {
         Ok(LinkContent::NoTable(reason)) => *reason != IS_FOLDER,
         Ok(_) | Err(FetchError::Status { status: 429, .. }) => false,
+        // A closed server may fail for `robots.txt` too.
+        Err(FetchError::Refused { reason, .. }) => has_unknown_rules(reason),
         Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
     };
     let visit = Arc::clone(&client.visit);
