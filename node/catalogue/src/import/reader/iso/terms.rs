@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::record::{Record, Text};
 use super::xml::Element;
-use crate::vocabulary::{self, OTHER};
+use crate::vocabulary::{self, LicenceName};
 
 const STATEMENTS: &str = "resourceConstraints/*/useLimitation|otherConstraints";
 
@@ -39,11 +39,19 @@ pub(super) fn licences(record: &Record<'_>) -> BTreeSet<String> {
     found
 }
 
-/// Returns the IRI of a well-known licence. A name without a version could be any of several.
+/// Returns the IRI of a well-known licence. A name without a version could be any of several, and
+/// one with further words may have further conditions.
 fn known(name: &str) -> Option<String> {
-    let is_exact = name.contains(|c: char| c.is_ascii_digit()) || name.contains("/licenses/");
-    let key = vocabulary::licence(name).key;
-    vocabulary::licence_iri(name).filter(|_| is_exact && ![OTHER, "none"].contains(&&*key))
+    if !name.contains(|c: char| c.is_ascii_digit()) && !name.contains("/licenses/") {
+        return None;
+    }
+    // The Swedish code lists name the licence in the fragment.
+    let code = name.split_once(".xml#").map_or(name, |(_, code)| code);
+    match vocabulary::licence_name(code) {
+        LicenceName::Key(key) => vocabulary::licence_iri(&key),
+        LicenceName::Unversioned(_) => None,
+        LicenceName::Unknown => vocabulary::licence_iri(name).filter(|iri| iri == name),
+    }
 }
 
 /// Returns the licence that a link leads to: a well-known one, or the agency's own document.

@@ -185,3 +185,24 @@ fn unreadable_documents_are_explained() {
         assert!(error.contains(cause), "{error}");
     }
 }
+
+#[test]
+fn a_licence_keeps_its_version_and_its_conditions() {
+    let licence = |link, text| with_terms(&[(link, text)]).distribution[0].license.clone();
+    for (link, text) in [
+        ("", "CC BY 4.0 NC"),
+        ("", "CC BY 3.0 IGO"),
+        ("", "See https://opendefinition.org/licenses/cc-by"),
+        ("https://aby.example/2024/cc-by", "Terms"),
+        ("https://aby.example/2024/codelist.xml#CCby", "Terms"),
+    ] {
+        assert!(licence(link, text).is_empty(), "{link} {text}");
+    }
+    for (link, path) in [
+        ("https://aby.example/codelist.xml#CC01.0", "/zero/1.0"),
+        ("https://aby.example/codelist.xml#CCby4.0", "/by/4.0"),
+        ("https://creativecommons.org/licenses/by-nc/4.0/deed.sv", "/by-nc/4.0"),
+    ] {
+        assert!(format!("{:?}", licence(link, "Terms")).contains(path), "{link}");
+    }
+}
