@@ -230,6 +230,8 @@ fn divide<E>(
         entries.push((graph.iri(part.entity), keep(entry(&graph, part)?)));
     }
     entries.sort_by_key(|(iri, _)| *iri);
+    let iris = entries.iter().filter_map(|(iri, _)| *iri);
+    crate::inventory::refuse_reserved(iris, graph.annotations.format)?;
     let imported = Imported {
         format: form,
         triples: count(triples).saturating_add(left_out.triples),

@@ -9,6 +9,7 @@
 //! - A cell that equals the exported cell changes nothing, even if its value is invalid.
 //! - A property without a column in the file is never changed.
 //! - Provisional statements are never signed: whoever publishes a reading checks [`has_rows`].
+//! - Only a spreadsheet can produce provisional statements.
 
 use dela_protocol::api::{CheckReport, Severity};
 use dela_protocol::description::Description;
@@ -19,9 +20,10 @@ use crate::check::{self, CheckOptions};
 use crate::compose::Publisher;
 use crate::import::{Entry, ImportError, Imported, count};
 use crate::language::Language;
-use crate::rdf::FINDINGS_MAX;
+use crate::rdf::{FINDINGS_MAX, ParseError};
 use crate::reading::{Account, Reading, Unreadable};
 
+mod budget;
 mod cells;
 mod columns;
 mod dates;
@@ -37,6 +39,7 @@ mod values;
 pub use columns::{INSTRUCTIONS_SHEET, LISTS_SHEET, TemplateColumn, template};
 pub(crate) use sheet::parse;
 
+use budget::Budget;
 use edit::{Context, Editor};
 use graph::Graph;
 use problems::Problems;
@@ -118,6 +121,18 @@ pub(crate) fn is_row(entry: &Entry) -> bool {
     row::is_row(entry.description.iri())
 }
 
+/// Fails if a document in another format has an entry that would be taken for a row.
+pub(crate) fn refuse_reserved<'a>(
+    mut iris: impl Iterator<Item = &'a str>,
+    format: Option<&str>,
+) -> Result<(), ParseError> {
+    let reserved = iris.find(|iri| format != Some(FORMAT) && row::is_row(iri));
+    reserved.map_or(Ok(()), |iri| {
+        let message = format!("the IRI {} is reserved for inventories", problems::excerpt(iri));
+        Err(ParseError::new(None, message, "give the entry another IRI"))
+    })
+}
+
 /// Replaces an inventory's rows with new datasets. Other imports are returned as they are.
 pub(crate) fn as_new(imported: Imported, agency: &AgencyId) -> Result<Imported, ImportError> {
     if !imported.entries.iter().any(is_row) {
@@ -159,17 +174,24 @@ struct Merged {
     problems: Problems,
 }
 
-fn apply(
+fn apply(rows: &[Row], published: &Published, problems: Problems) -> Result<Merged, ImportError> {
+    apply_within(rows, published, problems, Budget::default())
+}
+
+fn apply_within(
     rows: &[Row],
     published: &Published,
     mut problems: Problems,
+    budget: Budget,
 ) -> Result<Merged, ImportError> {
-    let context = Context::new(published);
+    let context = Context::new(published, budget);
     let mut datasets = Vec::new();
     for (row, target) in identity::assign(rows, published, &mut problems) {
         if let Some(description) = Editor::apply(row, &target, &context, &mut problems) {
+            context.budget.spend_growth(target.published, &description);
             datasets.push((row.number, Entry { kind: RecordKind::Dataset, description }));
         }
+        context.budget.refuse(row.number)?;
     }
     problems.refuse()?;
     datasets.sort_by(|(_, one), (_, other)| one.description.iri().cmp(other.description.iri()));

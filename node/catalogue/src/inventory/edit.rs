@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple};
 
+use super::budget::Budget;
 use super::cells::{self, VALUES_MAX};
 use super::columns::Field;
 use super::graph::{Graph, object_of};
@@ -153,6 +154,7 @@ pub(super) fn exported(graph: &Graph, field: Field, language: Language) -> Strin
 /// The facts about the published catalogue that all rows need.
 pub(super) struct Context<'a> {
     published: &'a Published,
+    pub(super) budget: Budget,
     /// The resources that more than one entry describes.
     shared: BTreeSet<&'a str>,
     /// The fully described publishers, by their name in lower case.
@@ -160,7 +162,7 @@ pub(super) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    pub(super) fn new(published: &'a Published) -> Self {
+    pub(super) fn new(published: &'a Published, budget: Budget) -> Self {
         let (mut seen, mut shared) = (BTreeSet::new(), BTreeSet::new());
         let mut publishers = BTreeMap::new();
         for entry in &published.entries {
@@ -170,7 +172,7 @@ impl<'a> Context<'a> {
                 publishers.entry(name.to_lowercase()).or_insert((iri, triples));
             }
         }
-        Self { published, shared, publishers }
+        Self { published, budget, shared, publishers }
     }
 
     fn is_agency(&self, name: &str) -> bool {
@@ -341,7 +343,15 @@ impl<'a> Editor<'a> {
 
     /// Splits a cell into values, or reports that it has too many.
     pub(super) fn split(&mut self, field: Field, text: &'a str, known: &[&str]) -> Vec<&'a str> {
-        cells::split(text, known, |part| values::is_label(field, part)).unwrap_or_else(|| {
+        let values = cells::split(text, known, |part| values::is_label(field, part));
+        let parts = |value: &'a str| match field {
+            Field::Format if !known.contains(&value) => values::joined_formats(value),
+            _ => vec![value],
+        };
+        let values = values.map(|all| all.into_iter().flat_map(parts).collect::<Vec<_>>());
+        let values = values.filter(|all| all.len() <= VALUES_MAX);
+        self.context.budget.spend_values(values.as_ref().map_or(VALUES_MAX, Vec::len));
+        values.unwrap_or_else(|| {
             self.problems.cell(self.row, field, format_args!("has more than {VALUES_MAX} values"));
             Vec::new()
         })

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, Node};
+use dela_protocol::description::Description;
 use dela_protocol::record::RecordKind;
 
 use super::Published;
@@ -40,10 +40,30 @@ fn identity(row: &Row) -> Option<(Field, &str)> {
     stated(Field::Iri).or_else(|| stated(Field::Identifier)).or_else(|| title(row))
 }
 
+/// An identifier or a title, and whether only datasets without an identifier are sought.
+type Lookup = ((Field, String), bool);
+
+/// Returns every way to look up a published dataset.
+fn lookups(entry: &Entry) -> Vec<Lookup> {
+    let Some(dataset) = entry.description.subjects().first() else { return Vec::new() };
+    let keys = |field, predicate| {
+        let texts = dataset.objects(predicate).iter().filter_map(|object| object.text());
+        texts.map(move |text| key(field, text))
+    };
+    let titles = || keys(Field::Title, term::DCTERMS_TITLE);
+    let all = keys(Field::Identifier, term::DCTERMS_IDENTIFIER).chain(titles());
+    let mut lookups: Vec<Lookup> = all.map(|key| (key, false)).collect();
+    if dataset.objects(term::DCTERMS_IDENTIFIER).is_empty() {
+        lookups.extend(titles().map(|key| (key, true)));
+    }
+    lookups
+}
+
 struct Register<'a> {
     published: &'a Published,
     by_iri: BTreeMap<&'a str, &'a Entry>,
-    by_key: BTreeMap<(Field, String), BTreeSet<&'a str>>,
+    /// The published datasets that have no row yet.
+    unclaimed: BTreeMap<Lookup, BTreeSet<&'a str>>,
     /// The row of each dataset so far.
     claimed: BTreeMap<String, usize>,
     /// The first row with each identifier and title so far.
@@ -54,32 +74,18 @@ impl<'a> Register<'a> {
     fn new(published: &'a Published) -> Self {
         let by_iri =
             published.entries.iter().map(|entry| (entry.description.iri(), entry)).collect();
-        let mut by_key: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        let mut unclaimed: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
-            let Some(dataset) = entry.description.subjects().first() else { continue };
-            let keys = [
-                (Field::Identifier, term::DCTERMS_IDENTIFIER),
-                (Field::Title, term::DCTERMS_TITLE),
-            ];
-            for (field, predicate) in keys {
-                for text in dataset.objects(predicate).iter().filter_map(|object| object.text()) {
-                    by_key.entry(key(field, text)).or_default().insert(entry.description.iri());
-                }
+            for lookup in lookups(entry) {
+                unclaimed.entry(lookup).or_default().insert(entry.description.iri());
             }
         }
-        Self { published, by_iri, by_key, claimed: BTreeMap::new(), seen: BTreeMap::new() }
+        Self { published, by_iri, unclaimed, claimed: BTreeMap::new(), seen: BTreeMap::new() }
     }
 
-    /// Returns the published datasets with this identifier or title that have no row yet.
-    fn matches(&self, field: Field, text: &str) -> Vec<&'a str> {
-        let all = self.by_key.get(&key(field, text)).into_iter().flatten().copied();
-        all.filter(|iri| !self.claimed.contains_key(*iri)).collect()
-    }
-
-    fn has_identifier(&self, iri: &str) -> bool {
-        let node = Node::Iri(iri.to_owned());
-        let has = |it: &&Entry| !it.description.objects(&node, term::DCTERMS_IDENTIFIER).is_empty();
-        self.by_iri.get(iri).is_some_and(has)
+    /// Returns the published datasets that match and have no row yet, if there are any.
+    fn matches(&self, lookup: &Lookup) -> Option<&BTreeSet<&'a str>> {
+        self.unclaimed.get(lookup).filter(|all| !all.is_empty())
     }
 
     /// Makes the IRI of a new dataset. A title gives the same IRI as in the dataset form.
@@ -95,7 +101,7 @@ impl<'a> Register<'a> {
         let first = iri_for(&draft, &self.published.agency);
         let (mut iri, mut number) = (first.clone(), 1_u64);
         // A dataset that has been renamed keeps the IRI of its first title.
-        while self.claimed.contains_key(&iri) {
+        while self.claimed.contains_key(&iri) || self.by_iri.contains_key(iri.as_str()) {
             number += 1;
             iri = format!("{first}-{number}");
         }
@@ -109,22 +115,24 @@ impl<'a> Register<'a> {
             return if is_valid { Ok(text.to_owned()) } else { Err(hint.to_owned()) };
         }
         if let Some(other) = self.seen.get(&key(field, text)) {
-            return Err(format!("is also in row {other}; each dataset needs one row of its own"));
+            return Err(format!(
+                "is also in row {other}; each dataset needs one row, with all its URLs in one cell"
+            ));
         }
-        let mut found = self.matches(field, text);
-        if field == Field::Identifier && found.is_empty() {
+        let mut found = self.matches(&(key(field, text), false));
+        if field == Field::Identifier && found.is_none() {
             // The dataset may have been published before it was given an identifier.
-            found = title(row).map(|(field, text)| self.matches(field, text)).unwrap_or_default();
-            found.retain(|iri| !self.has_identifier(iri));
+            found = title(row).and_then(|(field, text)| self.matches(&(key(field, text), true)));
         }
         let is_url = field == Field::Identifier && text.contains("://");
-        match found.as_slice() {
-            [] if is_url && oxiri::Iri::parse(text).is_ok() => Ok(text.to_owned()),
-            [] => Ok(self.mint(field, text)),
-            [only] => Ok((*only).to_owned()),
-            all => Err(format!(
-                "matches {} published datasets; use the IRI column of an export to choose one",
-                all.len()
+        match (found.and_then(BTreeSet::first), found.map_or(0, BTreeSet::len)) {
+            (None, _) if is_url && oxiri::Iri::parse(text).is_ok() && !is_row(text) => {
+                Ok(text.to_owned())
+            }
+            (None, _) => Ok(self.mint(field, text)),
+            (Some(only), 1) => Ok((*only).to_owned()),
+            (Some(_), count) => Err(format!(
+                "matches {count} published datasets; use the IRI column of an export to choose one"
             )),
         }
     }
@@ -139,6 +147,11 @@ impl<'a> Register<'a> {
             return Err("is a catalogue, a service or a series, and not a dataset".to_owned());
         }
         self.claimed.insert(iri.clone(), row.number);
+        for lookup in entry.into_iter().flat_map(lookups) {
+            if let Some(all) = self.unclaimed.get_mut(&lookup) {
+                all.remove(iri.as_str());
+            }
+        }
         let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
         for (field, text) in identifier.into_iter().chain(title(row)) {
             self.seen.entry(key(field, text)).or_insert(row.number);

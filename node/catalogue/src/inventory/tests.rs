@@ -312,3 +312,95 @@ fn absent_columns_leave_their_properties_alone() {
     assert!(after.is_subset(&before));
     assert_eq!(before.difference(&after).collect::<Vec<_>>(), ["keyword bad", "keyword sjö, hav"]);
 }
+
+#[test]
+fn rdf_cannot_pose_as_rows() {
+    let file = "<urn:dela:inventory:row:2> a <http://www.w3.org/ns/dcat#Dataset> ; \
+                <urn:dela:inventory:cell:title:41> \"Bad\" .";
+    assert!(import(file, &catalogue()).unwrap_err().message.contains("is reserved"));
+}
+
+#[test]
+fn a_new_row_does_not_overwrite_a_renamed_dataset() {
+    let first = datasets("Titel;Beskrivning\nBad;Prover.\n", &[]);
+    let iri = first[0].description.iri();
+    let renamed = datasets(format!("IRI;Titel;Beskrivning\n{iri};Vattenprover;Prover.\n"), &first);
+    let both = datasets("Titel;Beskrivning\nBad;Simhallar.\nVattenprover;Prover.\n", &renamed);
+    assert!(both.len() == 2 && both.contains(&renamed[0]));
+    assert_ne!(datasets("Titel;Beskrivning\nBad;Simhallar.\n", &renamed)[0].description.iri(), iri);
+}
+
+#[test]
+fn datasets_with_one_title_are_claimed_one_by_one() {
+    let file = "IRI;Titel;Beskrivning\nurn:x:a;Bad;A\nurn:x:b;Bad;B\n";
+    let before = datasets(file, &[]);
+    let error = import("ID;Titel;Beskrivning\n1;Bad;B\n", &before).unwrap_err();
+    assert!(error.message.contains("matches 2 published datasets"));
+    let after = datasets("IRI;ID;Titel;Beskrivning\n;1;Bad;B\nurn:x:a;;Bad;A\n", &before);
+    assert!(facts(&after, "urn:x:b").contains("identifier 1"));
+}
+
+#[test]
+fn file_names_and_remarks_are_not_taken_for_urls() {
+    let file =
+        |url: &str, licence: &str| format!("Titel;Beskrivning;URL;Licens\nA;B;{url};{licence}\n");
+    for url in ["skolor.csv", "Rapport.PDF", "lista.xlsx", "brev.docx", "1.5", "Ladda ner"] {
+        assert!(import(file(url, ""), &[]).unwrap_err().message.contains("not a URL"), "{url}");
+    }
+    for end in ["se", "com", "org", "net", "nu", "eu", "info", "io", "gov", "example/a.csv"] {
+        let found = facts(&datasets(file(&format!("aby.{end}"), ""), &[]), "");
+        assert!(found.contains(&format!("accessURL https://aby.{end}")), "{end}");
+    }
+    for (licence, cause) in [("Licens:CC0", "not a known licence"), ("CC BY", "has no version")] {
+        let message = import(file("aby.example", licence), &[]).unwrap_err().message;
+        assert!(message.contains(cause), "{message}");
+    }
+}
+
+#[test]
+fn formats_may_be_joined_by_a_word_or_a_slash() {
+    for (formats, count) in [
+        ("XML, CSV och JSON", 3),
+        ("CSV/JSON", 2),
+        ("text/csv", 1),
+        ("Excel/XLSX", 1),
+        ("RDF/XML", 1),
+        ("Karta och tabell", 1),
+    ] {
+        let file = format!("Titel;Beskrivning;URL;Format\nA;B;https://aby.example/;{formats}\n");
+        assert_eq!(import(&file, &[]).unwrap().account.report.distributions, count, "{formats}");
+        datasets(file, &[]);
+    }
+}
+
+#[test]
+fn longer_names_of_the_publish_column_keep_rows_out() {
+    for name in ["Publicera som öppna data?", "Godkänd för publicering", "Can be published"] {
+        let file = format!("Titel;Beskrivning;{name}\nA;Text;Ja\nB;Text;Nej\n");
+        assert_eq!(datasets(file, &[]).len(), 1, "{name}");
+    }
+}
+
+#[test]
+fn a_merge_stops_at_the_row_that_exceeds_its_budget() {
+    let row = |number: usize| {
+        let mut row = Row::new(number);
+        row.insert(columns::Field::Title, "A".to_owned(), format!("Bad {number}"));
+        row.insert(
+            columns::Field::AccessUrl,
+            "B".to_owned(),
+            format!("a.example/{}", "a".repeat(999)),
+        );
+        row.insert(columns::Field::Format, "C".to_owned(), "csv,".repeat(9));
+        row
+    };
+    let rows: Vec<Row> = (1..=5).map(row).collect();
+    let merge = |values, bytes| {
+        let (published, budget) = (published(Vec::new()), Budget::new(values, bytes));
+        let merged = apply_within(&rows, &published, Problems::default(), budget);
+        merged.err().map(|error| error.to_string()).unwrap_or_default()
+    };
+    assert_eq!(merge(50, 100_000), "");
+    assert!(merge(25, 100_000).contains("at row 3, the inventory exceeds the limit of 25 values"));
+    assert!(merge(50, 18_000).contains("at row 2"));
+}

@@ -3,6 +3,8 @@
 //! Invariant: a word that is not recognised is an error, except for formats and places, whose
 //! vocabularies are open.
 
+use std::collections::BTreeSet;
+
 use dela_protocol::dcat::term;
 use dela_protocol::description::{LiteralKind, Node, Object};
 
@@ -13,7 +15,7 @@ use super::graph::Graph;
 use crate::compose;
 use crate::compose::draft::{LICENCES_OFFERED, LINE_CHARS_MAX, values as form};
 use crate::language::Language;
-use crate::vocabulary::{self, Concept};
+use crate::vocabulary::{self, Concept, LicenceName};
 
 const LANGUAGE: &str = "http://publications.europa.eu/resource/authority/language/";
 
@@ -107,6 +109,30 @@ pub(super) fn is_label(field: Field, text: &str) -> bool {
     text.len() < LINE_CHARS_MAX && Vocabulary::of(field).is_some_and(|it| it.named(text).is_some())
 }
 
+/// Splits `CSV/JSON` and `CSV and JSON`, if each part is another known format.
+pub(super) fn joined_formats(text: &str) -> Vec<&str> {
+    /// The first parts of media types, and of `RDF/XML`.
+    const QUALIFIERS: [&str; 6] = ["application", "text", "image", "audio", "video", "rdf"];
+    let mut named = vec![text];
+    for word in [" och ", " samt ", " and ", " & "] {
+        named = named.into_iter().flat_map(|part| part.split(word)).collect();
+    }
+    let mut parts = Vec::new();
+    for name in named {
+        match name.split_once('/') {
+            Some((first, _)) if QUALIFIERS.contains(&fold(first).as_str()) => {
+                parts.push(name.trim());
+            }
+            _ => parts.extend(name.split('/').map(str::trim)),
+        }
+    }
+    // `Excel/XLSX` names one format twice.
+    let key =
+        |part: &str| vocabulary::format_key(if fold(part) == "excel" { "xlsx" } else { part });
+    let keys: Option<BTreeSet<_>> = parts.iter().copied().map(key).collect();
+    if keys.is_some_and(|keys| keys.len() == parts.len()) { parts } else { vec![text] }
+}
+
 /// Returns the values that the template suggests.
 pub(super) fn choices(field: Field, language: Language) -> Vec<String> {
     match (field, Vocabulary::of(field)) {
@@ -132,11 +158,34 @@ fn concept(field: Field, text: &str) -> Option<String> {
     (vocabulary.iri)(vocabulary.named(text).map_or(text, |concept| concept.code))
 }
 
+/// Returns whether a text without a scheme begins with a host, and not a file name or a number.
+fn has_top_level_domain(text: &str) -> bool {
+    let host = text.split(['/', '?', '#', ':']).next().unwrap_or_default();
+    host.rsplit_once('.').is_some_and(|(_, last)| {
+        last.len() > 1
+            && last.chars().all(char::is_alphabetic)
+            && vocabulary::format_key(last).is_none()
+    })
+}
+
+fn licence(text: &str) -> Result<Object, &'static str> {
+    // A remark with a colon, such as `Licens:CC0`, has the syntax of an IRI.
+    let is_link = |iri: &String| iri.contains("://") || iri.starts_with("urn:");
+    match (compose::licence_iri(text).ok().filter(is_link), vocabulary::licence_name(text)) {
+        (Some(iri), _) => Ok(Object::Iri(iri)),
+        (None, LicenceName::Unversioned(_)) => Err("has no version; add it, as in CC BY 4.0"),
+        (None, _) => Err("is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
+    }
+}
+
 fn address(text: &str) -> Option<Object> {
     // Spaces are part of a URL only in the name of a file. Others separate it from a remark.
     let extension = text.rsplit_once('.').map_or("", |(_, extension)| extension);
     let is_file = text.contains('/') && extension.chars().all(|c| c.is_ascii_alphanumeric());
     if text.contains(char::is_whitespace) && !is_file {
+        return None;
+    }
+    if !text.contains("://") && !has_top_level_domain(text) {
         return None;
     }
     let is_ftp = text.starts_with("ftp://") && oxiri::Iri::parse(text).is_ok();
@@ -175,12 +224,10 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         Field::Languages => known().or_else(url).ok_or("is not a language, such as Swedish or sv"),
         Field::HighValue => known().ok_or("is not a high-value category, such as Statistics"),
         Field::Place => Ok(known().or_else(url).unwrap_or_else(|| Object::plain(text))),
-        Field::Licence => compose::licence_iri(text)
-            .map(Object::Iri)
-            .map_err(|_| "is not a known licence; use a name such as CC0 or CC BY 4.0, or its URL"),
+        Field::Licence => licence(text),
         Field::Format => Ok(form::format(vocabulary::format_key(text).unwrap_or(text))),
         Field::AccessUrl | Field::DownloadUrl | Field::LandingPage | Field::ConformsTo => {
-            address(text).ok_or("is not a URL that begins with https:// or http://")
+            address(text).ok_or("is not a URL; the cell must show all of it, from https://")
         }
         Field::Issued | Field::Modified | Field::Start | Field::End => dates::parse(text),
         Field::ContactEmail => form::email(text).map_err(|_| "is not one email address"),
