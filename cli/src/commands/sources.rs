@@ -9,7 +9,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_protocol::api::{
-    ImportFiles, NewSource, Outcome, Source, SourceChange, SourceFiles, SourceKind, SourceReport,
+    Extended, ImportFiles, NewSource, Outcome, Source, SourceChange, SourceFiles, SourceKind,
+    SourceReport,
 };
 
 use crate::args::{Global, TokenArgs};
@@ -240,6 +241,7 @@ impl SourcesArgs {
                     return Ok(output.json(&answer.json)?);
                 }
                 show::source(&answer.value, output)?;
+                answer.extension::<Completeness>().warn(&answer.value.id, output);
                 Ok(show::files(&answer.value.id, &answer.extension(), output)?)
             }
             Some(SourcesSubcommand::Run(args)) => {
@@ -302,17 +304,34 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         return Ok(());
     }
     show::list(&answer.value.sources, output)?;
-    let files = answer.extension::<ListedFiles>().sources;
-    for (source, files) in answer.value.sources.iter().zip(files) {
-        show::kept(&source.id, &files.kept_for_files, output)?;
+    let listed = answer.extension::<Listed>().sources;
+    for (source, fields) in answer.value.sources.iter().zip(listed) {
+        show::kept(&source.id, &fields.base.kept_for_files, output)?;
+        fields.more.warn(&source.id, output);
     }
     Ok(())
 }
 
-/// The fields about uploaded files in a list of sources.
+/// The fields that were added to a list of sources after its release.
 #[derive(Debug, Default, serde::Deserialize)]
-struct ListedFiles {
-    sources: Vec<SourceFiles>,
+struct Listed {
+    sources: Vec<Extended<SourceFiles, Completeness>>,
+}
+
+/// Whether a source's last harvest lacked some records.
+#[derive(Debug, Default, serde::Deserialize)]
+struct Completeness {
+    #[serde(default)]
+    incomplete: bool,
+}
+
+impl Completeness {
+    fn warn(&self, id: &str, output: &mut Output) {
+        if self.incomplete {
+            output.warning(&format!("{id} did not deliver all its records, so none is withdrawn"));
+            output.suggest(&format!("`dela sources run {id} --dry-run` shows which are missing"));
+        }
+    }
 }
 
 impl AddArgs {

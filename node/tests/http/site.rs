@@ -47,7 +47,7 @@ impl Site {
         format!("{}{path}", self.url)
     }
 
-    /// Serves a document, whole, to be recognised by its bytes.
+    /// Serves a document, whole, to be recognised by its bytes. The query `?*` matches any query.
     pub(crate) fn serve(&self, path: &str, media_type: &str, body: impl AsRef<[u8]>) {
         let body = body.as_ref();
         let etag = format!("\"{}\"", blake3_of(body));
@@ -96,7 +96,8 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) {
     let found = {
         let mut state = state.lock().unwrap();
         state.asked.push(path.clone());
-        state.answers.get(&path).cloned()
+        let any_query = path.split_once('?').map(|(base, _)| format!("{base}?*"));
+        state.answers.get(&path).or_else(|| state.answers.get(&any_query?)).cloned()
     };
     let same = |found: &Answer| found.etag.is_some() && found.etag == known;
     let bytes = match &found {

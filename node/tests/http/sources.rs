@@ -7,6 +7,7 @@ use dela_protocol::api::{
 };
 
 use super::fixture::{Node, empty_node, node, patient_node};
+use super::share::Browser;
 use super::site::Site;
 use super::{get, id_of, write};
 
@@ -563,4 +564,28 @@ async fn a_next_page_in_the_link_header_is_read() {
     site.serve("/andra%20sidan", TURTLE, catalogue(2..5));
     let id = add(&node, &site.address("/dcat")).await;
     assert_eq!(counts(&run(&node, &id).await), (5, 0, 0, 0));
+}
+
+#[tokio::test]
+async fn an_incomplete_harvest_is_shown_until_the_source_is_repaired() {
+    let (node, site) = (empty_node(), Site::start());
+    let (_, record) =
+        include_str!("../../../fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
+    let id = add(&node, &site.address("/csw?service=CSW")).await;
+    let browser = Browser::sign_in(&node).await;
+    // A server that cannot sort sends one record in place of another.
+    for (second, is_incomplete) in [("000000000001", true), ("000000000002", false)] {
+        let response = format!(
+            "<GetRecordsResponse xmlns='http://www.opengis.net/cat/csw/2.0.2'>\
+             <SearchResults numberOfRecordsMatched='2'>{record}{}</SearchResults>\
+             </GetRecordsResponse>",
+            record.replace("000000000001", second)
+        );
+        site.serve("/csw?*", "application/xml", response);
+        assert_eq!(run(&node, &id).await.run.created, 1);
+        let list = write(&node, "GET", "/api/v1/sources", JSON, "").await.text();
+        assert_eq!(list.contains("\"incomplete\":true"), is_incomplete, "{list}");
+        let page = browser.get("/share/sources?lang=en").await.text();
+        assert_eq!(page.contains("did not deliver all its records"), is_incomplete);
+    }
 }

@@ -286,6 +286,11 @@ impl Sources {
         Extended { base: source, more }
     }
 
+    /// Returns whether a source's last successful harvest lacked records, and so withdrew nothing.
+    pub fn is_incomplete(&self, name: &str) -> bool {
+        self.state().find(name).is_ok_and(|entry| entry.incomplete)
+    }
+
     /// Sets whether a source withdraws vanished datasets that have uploaded files.
     pub fn set_withdraw_files(&self, name: &str, is_set: bool) -> Result<Source, SourceFault> {
         let mut state = self.state();

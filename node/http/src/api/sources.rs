@@ -39,8 +39,21 @@ impl App {
     }
 }
 
+/// The completeness of a source's last harvest.
+#[derive(Debug, serde::Serialize, utoipa::ToSchema)]
+pub(crate) struct SourceCompleteness {
+    /// True if the last successful harvest lacked some records, so that nothing was withdrawn.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    incomplete: bool,
+}
+
 /// A source with all its fields.
-type FullSource = Extended<Source, SourceFiles>;
+type FullSource = Extended<Extended<Source, SourceFiles>, SourceCompleteness>;
+
+fn full(sources: &Sources, source: Source) -> FullSource {
+    let more = SourceCompleteness { incomplete: sources.is_incomplete(&source.id) };
+    Extended { base: sources.with_files(source), more }
+}
 
 /// A [`SourceList`] with all fields of its sources.
 #[derive(Debug, serde::Serialize)]
@@ -65,7 +78,7 @@ pub(crate) async fn sources(
 ) -> Result<Json<FullSourceList>, ApiError> {
     parameters.finish()?;
     let all = app.sources()?;
-    let sources = all.list().into_iter().map(|source| all.with_files(source)).collect();
+    let sources = all.list().into_iter().map(|source| full(&all, source)).collect();
     Ok(Json(FullSourceList { sources }))
 }
 
@@ -108,7 +121,7 @@ pub(crate) async fn add(
     })
     .await?;
     about.is(&source.id);
-    Ok((StatusCode::CREATED, Json(app.sources()?.with_files(source))))
+    Ok((StatusCode::CREATED, Json(full(&app.sources()?, source))))
 }
 
 /// Get a source
@@ -128,7 +141,7 @@ pub(crate) async fn source(
 ) -> Result<Json<FullSource>, ApiError> {
     parameters.finish()?;
     let sources = app.sources()?;
-    Ok(Json(sources.with_files(sources.source(&id)?)))
+    Ok(Json(full(&sources, sources.source(&id)?)))
 }
 
 /// Change a source's settings
@@ -160,7 +173,7 @@ pub(crate) async fn change(
     blocking(move || {
         let changed = sources.change(&id, &change, now())?;
         let set = |is_set| sources.set_withdraw_files(&id, is_set);
-        withdraw_files.map_or(Ok(changed), set).map(|source| sources.with_files(source))
+        withdraw_files.map_or(Ok(changed), set).map(|source| full(&sources, source))
     })
     .await
     .map(Json)

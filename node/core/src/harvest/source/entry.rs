@@ -26,6 +26,7 @@ const RUNS_MAX: usize = 20;
 const WHOLE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// One source, as it is written down.
+#[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored record")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
     pub(crate) id: String,
@@ -43,6 +44,9 @@ pub(super) struct Entry {
     /// The vanished datasets that stay published for their uploaded files.
     #[serde(default)]
     pub(super) kept_for_files: Vec<DatasetFiles>,
+    /// Whether the last successful harvest lacked some records, and so withdrew nothing.
+    #[serde(default)]
+    pub(super) incomplete: bool,
     pub(super) paused: bool,
     pub(super) added_at: Timestamp,
     pub(super) attempted_at: Option<Timestamp>,
@@ -75,6 +79,7 @@ impl Entry {
             strict: false,
             withdraw_files: false,
             kept_for_files: Vec::new(),
+            incomplete: false,
             paused: false,
             added_at: now,
             attempted_at: None,

@@ -129,6 +129,7 @@ struct AppliedRun {
     report: Option<ImportReport>,
     files: ImportFiles,
     left: u64,
+    is_incomplete: bool,
     share: BTreeSet<EntityId>,
     memory: GuardState,
     waiting: Option<Waiting>,
@@ -277,6 +278,7 @@ impl Attempt<'_> {
             report: Some(report),
             files,
             left,
+            is_incomplete,
             share,
             // An answer that is in doubt is to be heard again, not referred to.
             validators: Some(validators).filter(|_| waiting.is_none()),
@@ -412,6 +414,7 @@ fn take(entry: &mut super::entry::Entry, taken: AppliedRun, run: &SourceRun) {
         return;
     }
     entry.share = taken.share;
+    entry.incomplete = taken.is_incomplete;
     let kept = taken.files.kept_for_files;
     for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
         tracing::warn!(

@@ -12,6 +12,7 @@ use utoipa::openapi::{Components, RefOr, Schema};
 use crate::api::datasets::FilterNotices;
 use crate::api::links::LinkAdvice;
 use crate::api::schemas::TableNotices;
+use crate::api::sources::SourceCompleteness;
 
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
@@ -25,6 +26,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<ImportReport, ImportFiles>(components);
     extend::<LinkList, LinkAdvice>(components);
     extend::<Source, SourceFiles>(components);
+    extend::<Source, SourceCompleteness>(components);
     extend::<SourceReport, ImportFiles>(components);
 }
 

@@ -29,7 +29,11 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
         .as_ref()
         .map(|keeper| {
             let all = keeper.sources();
-            all.list().into_iter().map(|source| all.with_files(source)).collect()
+            let listed = |source: Source| {
+                let is_incomplete = all.is_incomplete(&source.id);
+                (all.with_files(source), is_incomplete)
+            };
+            all.list().into_iter().map(listed).collect()
         })
         .unwrap_or_default();
     let (done, fault) = (signed.asked("done"), signed.asked("fault"));
@@ -40,7 +44,8 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 }
 
 struct SourcesView {
-    listed: Vec<Extended<Source, SourceFiles>>,
+    /// Each source, and whether its last harvest was incomplete.
+    listed: Vec<(Extended<Source, SourceFiles>, bool)>,
     done: String,
     fault: String,
     typed: Typed,
@@ -67,7 +72,7 @@ fn page(sheet: &FormPage<'_>, shown: &SourcesView) -> Markup {
         @if let Some(wrong) = wrong { div.errors role="alert" { p { (text(wrong)) } } }
         p { (text(say::SOURCES_LEAD)) }
         @if sources.is_empty() { p { (text(say::NO_SOURCES)) } }
-        @for source in sources { (one(sheet, source)) }
+        @for (source, is_incomplete) in sources { (one(sheet, source, *is_incomplete)) }
         section {
             h2 { (text(say::ADD_SOURCE)) }
             form method="post" action=(sheet.path(PATH)) {
@@ -118,7 +123,11 @@ fn times(sheet: &FormPage<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
     }
 }
 
-fn one(sheet: &FormPage<'_>, source: &Extended<Source, SourceFiles>) -> Markup {
+fn one(
+    sheet: &FormPage<'_>,
+    source: &Extended<Source, SourceFiles>,
+    is_incomplete: bool,
+) -> Markup {
     let language = sheet.language();
     let text = |words| sheet.text(words);
     html! {
@@ -147,6 +156,7 @@ fn one(sheet: &FormPage<'_>, source: &Extended<Source, SourceFiles>) -> Markup {
                     }
                 }
             }
+            @if is_incomplete { p.warning { (text(say::SOURCE_INCOMPLETE)) } }
             (by_dataset(sheet, KEPT_FOR_FILES, &source.more.kept_for_files))
             @if let Some(waiting) = &source.waiting {
                 p.warning[waiting.suspicion.is_some()] { (shown::waiting(language, waiting)) }

@@ -303,6 +303,12 @@ pub(crate) const SOURCE_ALL_OWNERS: Words = words(
     "All records of this geodata catalogue are published, whoever owns them. If it also has other \
      agencies' records, remove the source and add it again with an owner.",
 );
+pub(crate) const SOURCE_INCOMPLETE: Words = words(
+    "Källan lämnade inte ut alla sina poster. Inget återkallas förrän den gör det. Be den som \
+     sköter katalogen att rätta posterna.",
+    "The source did not deliver all its records. Nothing is withdrawn until it does. Ask the \
+     catalogue's operator to repair the records.",
+);
 pub(crate) const ADD_SOURCE: Words = words("Lägg till en källa", "Add a source");
 pub(crate) const ADD: Words = words("Lägg till", "Add");
 pub(crate) const EVERY: Words =
