@@ -27,7 +27,6 @@ use dela_core::membership::{CurrentFederation, Membership, MembershipError, movi
 use dela_core::ops::health::DataFolder;
 use dela_core::ops::webhook;
 use dela_core::ops::webhook::Dispatcher;
-use dela_core::policy::PolicyFileError;
 use dela_core::publish::inbox::Inbox;
 use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::hidden::Hidden;
@@ -43,138 +42,28 @@ use dela_os::clock::now;
 use dela_os::disk::Disk;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
-use dela_p2p::{Network, NetworkConfig, NetworkError, Places, TransportKind};
+use dela_p2p::{Network, NetworkConfig, Places, TransportKind};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::record::Position;
 use dela_protocol::replica::{PolicyError, Replica};
-use dela_search::indexer::{Indexer, IndexerError};
-use dela_search::{Search, SearchError};
+use dela_search::Search;
+use dela_search::indexer::Indexer;
 use dela_store::{Options, Reader, SledStore, StoreError};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+mod error;
 mod first_publication;
+
+pub use error::StartError;
+use error::system;
 
 /// Commands that wait for the loop; each is one request of a client who waits,
 /// and publishing takes them one at a time.
 const COMMANDS_MAX: usize = 16;
-
-/// Why a node did not start, or did not stop in order.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// The settings.
-    #[error(transparent)]
-    Config(#[from] ConfigError),
-    /// The data folder's identity.
-    #[error(transparent)]
-    Identity(#[from] IdentityError),
-    /// The federation it belongs to.
-    #[error(transparent)]
-    Belonging(#[from] MembershipError),
-    /// What the operator lets in.
-    #[error(transparent)]
-    Policy(#[from] PolicyFileError),
-    /// The store.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The search index.
-    #[error(transparent)]
-    Search(#[from] SearchError),
-    /// What follows the store for the search.
-    #[error(transparent)]
-    Indexer(#[from] IndexerError),
-    /// The network.
-    #[error(transparent)]
-    Network(#[from] NetworkError),
-    /// The address of the HTTP side.
-    #[error("cannot serve HTTP on {address}: {source}")]
-    Http {
-        /// The address.
-        address: SocketAddr,
-        /// What the system said.
-        source: io::Error,
-    },
-    /// The agency's profile could not be published.
-    #[error("cannot publish the agency's profile: {0}")]
-    Profile(String),
-    /// Something else of the system.
-    #[error("{what}: {source}")]
-    System {
-        /// What was tried.
-        what: String,
-        /// What the system said.
-        source: io::Error,
-    },
-}
-
-impl StartError {
-    /// Returns the exit code of the daemon.
-    pub fn exit_code(&self) -> u8 {
-        match self {
-            Self::Config(_)
-            | Self::Identity(_)
-            | Self::Belonging(_)
-            | Self::Policy(_)
-            | Self::Network(_)
-            | Self::Http { .. } => 2,
-            Self::Store(_)
-            | Self::Search(_)
-            | Self::Indexer(_)
-            | Self::Profile(_)
-            | Self::System { .. } => 1,
-        }
-    }
-
-    /// Returns whether the store is held by who had it before.
-    pub fn is_held(&self) -> bool {
-        matches!(
-            self,
-            Self::Store(StoreError::InUse { .. })
-                | Self::Belonging(MembershipError::Store(StoreError::InUse { .. }))
-        )
-    }
-
-    /// Returns whether the disk is full.
-    pub fn is_full_disk(&self) -> bool {
-        matches!(
-            self,
-            Self::Store(StoreError::DiskFull { .. })
-                | Self::Belonging(MembershipError::Store(StoreError::DiskFull { .. }))
-        )
-    }
-
-    /// Returns what to do about it, where the error does not say.
-    pub fn hint(&self) -> Option<String> {
-        match self {
-            Self::Http { source, .. } if source.kind() == io::ErrorKind::AddrInUse => Some(
-                "another program, perhaps another delad, is using the address: choose another \
-                 with --http 127.0.0.1:PORT"
-                    .to_owned(),
-            ),
-            Self::Http { .. } => Some("choose another address with --http".to_owned()),
-            Self::Network(NetworkError::Listen { .. }) => Some(
-                "if another program, perhaps another delad, is listening there, choose another \
-                 address with --listen /ip4/0.0.0.0/tcp/PORT"
-                    .to_owned(),
-            ),
-            Self::Network(_) => Some(
-                "addresses look like /ip4/192.0.2.1/tcp/4801; see --listen and --peer".to_owned(),
-            ),
-            Self::Config(_)
-            | Self::Identity(_)
-            | Self::Belonging(_)
-            | Self::Policy(_)
-            | Self::Store(_)
-            | Self::Search(_)
-            | Self::Indexer(_)
-            | Self::Profile(_)
-            | Self::System { .. } => None,
-        }
-    }
-}
 
 /// How a node begins that holds less than its agency has published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -811,8 +700,4 @@ fn seed() -> Result<u64, StartError> {
         what: "getting random bytes from the system".to_owned(),
         source: io::Error::other("none are available"),
     })
-}
-
-fn system(what: &'static str) -> impl FnOnce(io::Error) -> StartError {
-    move |source| StartError::System { what: what.to_owned(), source }
 }
