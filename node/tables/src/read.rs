@@ -177,7 +177,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
 
 fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     // DOS ends text files with this character.
-    let file = without_code_fence(text.trim_end_matches('\u{1a}'));
+    let file = text.trim_end_matches('\u{1a}');
     let begin = file.trim_start();
     if px::is_px(begin) {
         Ok(vec![px::read(begin)?])
@@ -190,7 +190,7 @@ fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Tab
     } else if is_markup(begin) {
         marked_up(begin, dialects)
     } else {
-        Ok(vec![separated::read(file, dialects.of(""))?])
+        Ok(vec![separated::read(without_code_fence(file), dialects.of(""))?])
     }
 }
 
