@@ -64,7 +64,7 @@ fn a_wrong_command_line_is_told_for_every_verb() {
         (&["export", ID, "--signed", "--format", "turtle"], "cannot be used with"),
         (&["export", ID, "--agency", "a"], "cannot be used with"),
         (&["export", ID, "--json"], "--json does not apply"),
-        (&["export", "--format", "csv"], "invalid value 'csv'"),
+        (&["export", "--format", "pdf"], "invalid value 'pdf'"),
         (&["agencies", "a", "b"], "unexpected argument 'b'"),
         (&["peers", "x"], "unexpected argument 'x'"),
         (&["sources", "x"], "unrecognized subcommand 'x'"),

@@ -1,3 +1,5 @@
+//! Tests of importing and exporting inventories.
+
 use std::collections::BTreeSet;
 
 use dela_protocol::dcat::Text;

@@ -145,6 +145,7 @@ fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
         ("profile", false) => words(Profile::NAMES.map(|(name, _)| name).to_vec()),
         ("language", false) => words(vec![Language::Swedish.tag(), Language::English.tag()]),
         ("quality", true) => words(Rating::ALL.map(Rating::name).to_vec()),
+        ("format", false) if path == "/api/v1/inventory" => words(vec!["xlsx", "csv"]),
         ("format", false) if sends_file => words(Form::ALL.map(Form::name).to_vec()),
         ("format", false) => words(Format::ALL.map(Format::name).to_vec()),
         ("api" | "has_table", false) => {
