@@ -34,7 +34,7 @@ fn the_main_pages_show_their_content() {
         ("start", "/".to_owned(), ["Havsviks kommun", "från 2 organisationer"]),
         ("search", "/search?q=vatten".to_owned(), ["Sök öppna data", "Badvattenprover"]),
         ("dataset", format!("/dataset/{dataset}"), ["Badvattenprover", "Norrviken"]),
-        ("table", table, ["badvattenprover.csv", "Klippan"]),
+        ("table", table, ["Badvattenprover", "Klippan"]),
         ("agency", format!("/agency/{agency}"), [agency_name, "Senast ändrade datamängder"]),
         ("federation", "/federation".to_owned(), ["Federationen", "Tallmarkstrafiken"]),
         ("insight", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
