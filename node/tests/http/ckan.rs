@@ -282,3 +282,12 @@ async fn other_sites_may_ask_in_every_form() {
     let head = Request::head("/api/3/action/package_search").body(Body::empty()).unwrap();
     assert_eq!(send(&node.router, head).await.status, StatusCode::OK);
 }
+
+#[tokio::test]
+async fn the_body_of_a_refused_action_is_read_so_that_the_connection_stays_open() {
+    let (read, was_read) = std::sync::mpsc::channel();
+    let body = futures::stream::once(async move { read.send(()).map(|()| r#"{"name":"x"}"#) });
+    let request = Request::post("/api/3/action/package_create").body(Body::from_stream(body));
+    assert_eq!(send(&node().router, request.unwrap()).await.status, StatusCode::FORBIDDEN);
+    assert!(was_read.try_recv().is_ok());
+}

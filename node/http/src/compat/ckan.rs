@@ -6,8 +6,8 @@
 //! Invariants:
 //! - There are no writes and no login. An action that would change a site is rejected with
 //!   instructions for publishing.
-//! - An unsupported action, parameter or query returns an error in CKAN's format, never the result of a
-//!   different query.
+//! - An unsupported action, parameter or query returns an error in CKAN's format, never the result
+//!   of a different query.
 //! - These paths are not part of the native API or its OpenAPI document, because CKAN accepts any
 //!   argument in any form and the native API rejects such requests.
 
@@ -112,8 +112,10 @@ async fn answer(
     parts: &Parts,
     body: Body,
 ) -> Result<(Vec<u8>, Option<String>), Failure> {
+    // An unread body closes the connection, on which the client may already send its next request.
+    let body = axum::body::to_bytes(body, ARGUMENTS_BYTES_MAX).await;
     let action = Action::named(name)?;
-    let body = axum::body::to_bytes(body, ARGUMENTS_BYTES_MAX).await.map_err(|_| {
+    let body = body.map_err(|_| {
         Failure::BadRequest(format!("the request body is larger than {ARGUMENTS_BYTES_MAX} bytes"))
     })?;
     let query = parts.uri.query().unwrap_or_default();
