@@ -80,8 +80,11 @@ pub(crate) struct Download {
             Accept-Language, otherwise English)"),
     ),
     responses(
-        (status = 200, body = Vec<u8>,
-            content_type = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+        (status = 200,
+            content(
+                (Vec<u8> = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
+                (String = "text/csv"),
+            ),
             description = "The workbook, or CSV in UTF-8"),
         Problems
     )

@@ -54,7 +54,8 @@ pub(crate) async fn speak_tus(request: Request, next: Next) -> Response {
 fn has_misplaced_override(request: &Request) -> bool {
     let method = request.method();
     let is_handled = method == Method::POST && request.uri().path() != "/api/v1/uploads";
-    !is_handled && request.headers().get(OVERRIDE).is_some_and(|named| named != method.as_str())
+    let named = request.headers().get(OVERRIDE).filter(|named| !named.is_empty());
+    !is_handled && named.is_some_and(|named| named != method.as_str())
 }
 
 /// Start a resumable upload
