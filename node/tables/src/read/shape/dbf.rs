@@ -85,6 +85,11 @@ impl<'a> File<'a> {
         bytes: &'t [u8],
         cpg: Option<&[u8]>,
     ) -> (Cow<'t, str>, Option<Text<'t>>) {
+        // Detection would drop a byte order mark, and a stated encoding would keep it.
+        let mut bytes = bytes;
+        while let Some(rest) = bytes.strip_prefix("\u{feff}".as_bytes()) {
+            bytes = rest;
+        }
         // Many programs write UTF-8 and leave the default language driver.
         if let Ok(text) = core::str::from_utf8(bytes) {
             return (text.into(), None);
