@@ -23,9 +23,9 @@ pub const TRIPLES_MAX: usize = 20_000;
 pub const IRI_BYTES_MAX: usize = 8 * 1024;
 
 /// The maximum size of a file shared through the federation. It equals the largest table that can
-/// be shown, and takes minutes to transfer on an ordinary connection. Larger files belong on a
-/// separate web server.
-pub const SHARED_FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// be queried, which holds a large city's supplier ledger for ten years. Larger files belong on a
+/// separate web server. Nodes of release 0.1.0 fetch files of up to 256 MiB.
+pub const SHARED_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
 /// The maximum number of shared files per dataset. The outlines of their tables must fit in one
 /// record.
