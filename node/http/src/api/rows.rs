@@ -12,7 +12,8 @@ use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
 use dela_protocol::id::FileId;
 use dela_tables::{
-    Csv, Page, Query, Table, write_csv, write_json, write_json_lines, write_spreadsheet_csv,
+    Csv, Cursor, Page, Query, Request, Table, TableFile, is_grouping_parameter, write_csv,
+    write_json, write_json_lines, write_spreadsheet_csv,
 };
 use serde_json::{Value, json};
 
@@ -153,6 +154,12 @@ impl Question {
         Query::parse(asked).map_err(|error| refused(&error.0))
     }
 
+    /// Parses the remaining parameters as a query on `table`, which may group its rows.
+    pub(crate) fn request(&self, table: &TableFile) -> Result<Request, ApiError> {
+        let asked = self.asked().filter(|(name, _)| *name != EDITION);
+        table.request(asked).map_err(|error| refused(&error.0))
+    }
+
     /// Returns the hash of the requested edition, if one is given.
     pub(crate) fn edition(&self) -> Result<Option<FileId>, ApiError> {
         self.hash(EDITION)
@@ -186,7 +193,9 @@ impl Question {
 
     /// Returns the parameters without the empty fields that HTML forms submit.
     pub(crate) fn asked(&self) -> impl Iterator<Item = (&str, &str)> {
-        let needs_no_value = |name: &str| name.ends_with("null") || name.ends_with("blank");
+        let needs_no_value = |name: &str| {
+            name.ends_with("null") || name.ends_with("blank") || is_grouping_parameter(name)
+        };
         let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         pairs.filter(move |(name, value)| !value.is_empty() || needs_no_value(name))
     }
@@ -309,6 +318,48 @@ pub(crate) fn with_after(query: &str, after: usize) -> String {
     let kept = form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "_after");
     let mut next = form_urlencoded::Serializer::new(String::new());
     next.extend_pairs(kept).append_pair("_after", &after.to_string()).finish()
+}
+
+/// Returns the remaining rows of `cursor` as the body of a JSON response. `cursor` is the result
+/// of `request` on `table`, and `next` is the URL of the next page. It reads the disk.
+pub(crate) fn json_page(
+    table: &TableFile,
+    request: &Request,
+    cursor: Cursor,
+    next: Option<&str>,
+) -> Result<Vec<u8>, ApiError> {
+    let columns = cursor.fields().iter().map(|field| {
+        let mut described = json!({ "name": field.key(), "kind": field.column().kind() });
+        if let Some(unit) = field.column().unit() {
+            described["unit"] = unit.into();
+        }
+        if field.odd_cells() > 0 {
+            described["odd_cells"] = field.odd_cells().into();
+        }
+        described
+    });
+    let warnings = cursor.warnings().iter().map(|warning| {
+        json!({ "code": warning.code, "column": warning.column, "message": warning.message })
+    });
+    let mut head = json!({
+        "total": cursor.total(),
+        "next": next,
+        "columns": columns.collect::<Vec<_>>(),
+        "schema_status": table.outline().status(),
+        "warnings": warnings.collect::<Vec<_>>(),
+        "left_out": cursor.left_out(),
+    });
+    if request.is_grouped() {
+        head["matching_rows"] = cursor.matching_rows().into();
+    }
+    let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
+    let (head, mut body) = (head.to_string(), Answer::default());
+    let open = head.strip_suffix('}').unwrap_or(&head);
+    write!(body, "{open},\"rows\":")
+        .and_then(|()| write_json(&batch.page(), &mut body))
+        .and_then(|()| body.write_all(b"}"))
+        .map_err(|_| too_long("_limit"))?;
+    Ok(body.0)
 }
 
 /// Returns the fields of a JSON response, apart from its rows.
