@@ -42,12 +42,21 @@ const RECORDS: usize = 100_000;
 /// How many there are to see whether it runs.
 const RECORDS_QUICK: usize = 40;
 
+/// The rows of the smaller ledger in the table benchmarks: a year of a city's invoices.
+const TABLE_ROWS: u64 = 500_000;
+
+/// The same in a quick run.
+const TABLE_ROWS_QUICK: u64 = 500;
+
 /// Arguments of `dela-testnet bench`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
     /// Run only this benchmark; can be repeated
     #[arg(long, value_name = "NAME")]
     only: Vec<Measurement>,
+    /// Leave out this benchmark; can be repeated
+    #[arg(long, value_name = "NAME")]
+    skip: Vec<Measurement>,
     /// Repeat each measurement this many times (default 3, or 1 with --quick)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=100))]
     repeats: Option<u16>,
@@ -55,11 +64,18 @@ pub struct Arguments {
     /// and differences uses ten times as many
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(4..=2_000_000))]
     records: Option<u32>,
+    /// Use tables of this many rows, and of ten times as many (default 500,000)
+    // Ten times the maximum is a file of nearly 1 GiB, the most that can be shared.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(500..=550_000))]
+    table_rows: Option<u64>,
+    /// Run the baseline of the tables benchmark with this Python, which must have `duckdb`
+    #[arg(long, value_name = "PROGRAM", default_value = "python3")]
+    python: PathBuf,
     /// Also run search with ten times as many records, and newcomer with twenty times as many
     #[arg(long)]
     large: bool,
     /// Use tiny inputs, only to check that the benchmarks run
-    #[arg(long, conflicts_with_all = ["large", "records"])]
+    #[arg(long, conflicts_with_all = ["large", "records", "table_rows"])]
     quick: bool,
     /// Read real catalogues from this folder; fictional ones are used if it has none
     #[arg(long, value_name = "DIR", default_value = "corpus")]
@@ -94,8 +110,12 @@ enum Measurement {
     Import,
     /// Response time and size of the web pages of a node with many datasets
     Pages,
-    /// Time to parse and query a table of 300,000 rows
+    /// CPU time to share and query large tables, beside DuckDB
     Tables,
+    /// CPU time to share and query a table with ten times the columns
+    WideTables,
+    /// Peak memory while ten visitors query large tables and two download
+    TableVisitors,
 }
 
 /// How to measure.
@@ -103,9 +123,11 @@ enum Measurement {
 struct Settings {
     repeats: usize,
     records: usize,
+    table_rows: u64,
     large: bool,
     quick: bool,
     corpus: PathBuf,
+    python: PathBuf,
     /// This program, which runs nodes.
     program: PathBuf,
 }
@@ -125,6 +147,8 @@ impl Measurement {
             Self::Import => import::measure(settings),
             Self::Pages => pages::measure(settings),
             Self::Tables => tables::measure(settings),
+            Self::WideTables => tables::wide::measure(settings),
+            Self::TableVisitors => tables::visitors::measure(settings),
         }
     }
 
@@ -142,6 +166,8 @@ impl Measurement {
             Self::Import => import::NAME,
             Self::Pages => pages::NAME,
             Self::Tables => tables::NAME,
+            Self::WideTables => tables::wide::NAME,
+            Self::TableVisitors => tables::visitors::NAME,
         }
     }
 }
@@ -151,12 +177,15 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let quick = arguments.quick;
     let repeats = arguments.repeats.unwrap_or(if quick { 1 } else { REPEATS });
     let default = if quick { RECORDS_QUICK } else { RECORDS };
+    let table_rows = if quick { TABLE_ROWS_QUICK } else { TABLE_ROWS };
     let settings = Settings {
         repeats: usize::from(repeats),
         records: arguments.records.map_or(Ok(default), usize::try_from)?,
+        table_rows: arguments.table_rows.unwrap_or(table_rows),
         large: arguments.large,
         quick,
         corpus: arguments.corpus.clone(),
+        python: arguments.python.clone(),
         program: std::env::current_exe()?,
     };
     let mut table = Table {
@@ -168,12 +197,18 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if !table.optimised && !quick {
         talk("warning: this build is not optimised, so the results are not meaningful");
     }
-    for measurement in Measurement::value_variants() {
-        if arguments.only.is_empty() || arguments.only.contains(measurement) {
-            talk(&format!("{} ...", measurement.name()));
-            let rows = measurement.take(&settings).with_context(|| measurement.name())?;
-            table.rows.extend(rows);
-        }
+    let is_chosen = |measurement: &Measurement| {
+        (arguments.only.is_empty() || arguments.only.contains(measurement))
+            && !arguments.skip.contains(measurement)
+    };
+    // A missing baseline is reported at once, not after the other benchmarks have run.
+    if is_chosen(&Measurement::Tables) {
+        tables::check_duckdb(&settings)?;
+    }
+    for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {
+        talk(&format!("{} ...", measurement.name()));
+        let rows = measurement.take(&settings).with_context(|| measurement.name())?;
+        table.rows.extend(rows);
     }
     if arguments.json {
         crate::print(&serde_json::to_string(&table)?);

@@ -1,14 +1,17 @@
 //! Smoke test of the benchmarks: each runs on tiny inputs and prints a row for every target. The
-//! measured values are not checked.
+//! measured values are not checked. `scripts/interop` runs the benchmark that needs DuckDB.
 
 use std::process::Command;
 
 use serde_json::Value;
 
+const NEED_LINUX: [&str; 2] = ["--skip=wide-tables", "--skip=table-visitors"];
+
 #[test]
 fn a_quick_bench_prints_a_row_for_every_target() {
     let output = Command::new(env!("CARGO_BIN_EXE_dela-testnet"))
-        .args(["bench", "--quick", "--json", "--corpus", "no-such-folder"])
+        .args(["bench", "--quick", "--json", "--corpus", "no-such-folder", "--skip", "tables"])
+        .args(if cfg!(target_os = "linux") { &[][..] } else { &NEED_LINUX[..] })
         .output()
         .unwrap();
     let talk = String::from_utf8_lossy(&output.stderr);
@@ -36,14 +39,28 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("search", 2),
         ("import", 1),
         ("pages", 51),
-        ("tables", if cfg!(target_os = "linux") { 2 } else { 1 }),
+        ("tables", 0),
     ];
     for (name, count) in found {
         assert_eq!(targets(name), count, "{name}: {talk}");
     }
     if cfg!(target_os = "linux") {
         assert_eq!(targets("memory"), 4, "{talk}");
+        assert_eq!(targets("wide-tables"), 4, "{talk}");
+        assert_eq!(targets("table-visitors"), 3, "{talk}");
     }
+}
+
+#[test]
+fn a_missing_duckdb_is_an_error_with_a_hint_before_anything_is_measured() {
+    let output = Command::new(env!("CARGO_BIN_EXE_dela-testnet"))
+        .args(["bench", "--quick", "--python", "./no-such-python"])
+        .output()
+        .unwrap();
+    let talk = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && output.stdout.is_empty(), "{talk}");
+    assert!(talk.starts_with("error: the tables benchmark could not start DuckDB"), "{talk}");
+    assert!(talk.contains("pip install duckdb") && talk.contains("--skip tables"), "{talk}");
 }
 
 #[test]

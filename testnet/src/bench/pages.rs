@@ -253,7 +253,7 @@ fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
 
 /// Asks for a page, as a browser does that takes nothing compressed, and returns
 /// in how many milliseconds it came whole, and how many bytes it has.
-pub(super) fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
+fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
     let host = member.http.trim_start_matches("http://");
     let begun = Instant::now();
     let mut stream = TcpStream::connect(host)?;

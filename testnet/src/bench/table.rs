@@ -14,6 +14,8 @@ use serde::Serialize;
 pub(super) enum Unit {
     /// One rate, time or size by another, taken in the same run.
     Ratio,
+    /// A number of events.
+    Count,
     /// Bytes.
     Bytes,
     /// Microseconds.
@@ -177,10 +179,10 @@ fn written(value: f64, unit: Unit) -> String {
     let digits = match unit {
         Unit::Ratio => 2,
         Unit::Seconds | Unit::Milliseconds | Unit::Percent | Unit::Megabytes => 1,
-        Unit::Bytes | Unit::Microseconds => 0,
+        Unit::Count | Unit::Bytes | Unit::Microseconds => 0,
     };
     let suffix = match unit {
-        Unit::Ratio => "",
+        Unit::Ratio | Unit::Count => "",
         Unit::Bytes => " B",
         Unit::Seconds => " s",
         Unit::Milliseconds => " ms",

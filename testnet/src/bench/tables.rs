@@ -1,126 +1,272 @@
-//! Benchmark of a typical office CSV file with 300,000 rows. It measures the parsing time relative
-//! to a plain scan of the same bytes by the `csv` crate, and the time and memory that a node needs
-//! to serve a filtered, sorted page.
+//! Benchmark of large tables: a real node beside DuckDB on one thread, on the same ledgers.
+//!
+//! Invariants: both sides read the same files and run the same queries in turn, and a difference
+//! between their results is an error. No two queries are equal, so no cache can answer one.
 
-use std::time::Instant;
+mod duckdb;
+mod ledger;
+mod node;
+pub(super) mod visitors;
+pub(super) mod wide;
 
-use anyhow::{Context as _, ensure};
-use dela_cli::{PublishOptions, Upload};
-use dela_protocol::api::NewDataset;
-use dela_protocol::dcat::Text;
-use dela_tables::{Hint, read};
+use std::fs::{self, File};
+use std::io;
+use std::path::Path;
+
+use anyhow::ensure;
 
 use super::table::{Row, Unit, figure};
-use super::{Settings, memory, pages};
-use crate::chance::Chance;
-use crate::cluster::Cluster;
-use crate::sample;
+use super::{Settings, talk};
+use duckdb::DuckDb;
+use node::{Client, Node, Page};
 
-/// What is measured here.
+/// The name of this benchmark.
 pub(super) const NAME: &str = "tables";
 
-/// How many rows the table has.
-const ROWS: u64 = 300_000;
+/// How many times as many rows or columns the larger table has.
+const SCALE: u64 = 10;
 
-/// How many there are to see whether it runs.
-const ROWS_QUICK: u64 = 300;
+/// How many times as much the larger table may cost.
+const SCALED_COST_MAX: f64 = 12.0;
 
-/// Measures.
+/// How many queries of each kind DuckDB runs on the Parquet download. They are slow, and its clock
+/// is precise.
+const PARQUET_QUERIES: u64 = 5;
+
+/// The measured tasks, each with its target relative to DuckDB.
+const TASKS: [(&str, f64); 3] =
+    [("filtered, sorted page", 1.0), ("grouped sum", 1.0), ("reading the CSV file", 2.0)];
+
+/// The CPU time of one task on both sides, in milliseconds.
+#[derive(Debug, Clone, Copy)]
+struct Times {
+    dela: f64,
+    duckdb: f64,
+}
+
+/// One query, as URL parameters and as SQL.
+#[derive(Debug)]
+struct Query {
+    parameters: String,
+    /// The statements for the total and the rows. See [`DuckDb::query`].
+    statements: Vec<String>,
+}
+
+/// Returns the hundred largest invoices of one department. A query keeps about a fifteenth of the
+/// rows.
+fn sorted_page(source: &str, number: u64) -> Query {
+    let department = format!("Förvaltning {}", number % ledger::DEPARTMENTS);
+    let least = amount(1_000_000 + number);
+    let matching =
+        format!("FROM {source} WHERE forvaltning = '{department}' AND belopp >= {least}");
+    Query {
+        parameters: format!(
+            "forvaltning={department}&belopp__greater={least}&_sort_desc=belopp&_limit=100"
+        ),
+        statements: vec![
+            format!("SELECT count(*) {matching}"),
+            format!("SELECT * {matching} ORDER BY belopp DESC, verifikationsnummer LIMIT 100"),
+        ],
+    }
+}
+
+/// Returns the hundred suppliers with the largest sums. The filter keeps nearly all rows.
+fn grouped_sum(source: &str, number: u64) -> Query {
+    let least = amount(1 + number);
+    Query {
+        parameters: format!(
+            "leverantor__groupby&belopp__sum&belopp__greater={least}&_sort_desc=belopp__sum\
+             &_limit=100"
+        ),
+        statements: vec![format!(
+            "SELECT count(*) OVER (), leverantor, sum(belopp) AS summed FROM {source} \
+             WHERE belopp >= {least} GROUP BY leverantor ORDER BY summed DESC LIMIT 100"
+        )],
+    }
+}
+
+/// Formats hundredths as a decimal number.
+fn amount(hundredths: u64) -> String {
+    format!("{}.{:02}", hundredths / 100, hundredths % 100)
+}
+
+/// Fails with a hint unless DuckDB can be started.
+pub(super) fn check_duckdb(settings: &Settings) -> anyhow::Result<()> {
+    DuckDb::start(&settings.python).map(drop)
+}
+
+/// Runs the benchmark at both sizes.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let count = if settings.quick { ROWS_QUICK } else { ROWS };
-    let file = file(count);
-    let (mut alone, mut ratios) = (Vec::new(), Vec::new());
-    for _ in 0..settings.repeats {
-        let (records, through) = timed(|| go_through(&file));
-        ensure!(records? == count + 1, "the csv crate found a different number of rows");
-        let (tables, reading) = timed(|| read(&file, Hint::default()));
-        let rows = tables?.first().map_or(0, dela_tables::Table::rows);
-        ensure!(u64::try_from(rows)? == count, "{rows} rows were read, not {count}");
-        alone.push(through);
-        ratios.push(reading / through);
+    let sizes = [settings.table_rows, settings.table_rows * SCALE];
+    let mut times = [Vec::new(), Vec::new()];
+    let mut parquet = Vec::new();
+    for repeat in 1..=settings.repeats {
+        for (size, times) in sizes.into_iter().zip(&mut times) {
+            talk(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
+            let mut run = Run::start(settings, size)?;
+            let reading = run.read()?;
+            let [page, sum] = [run.query(sorted_page)?, run.query(grouped_sum)?];
+            times.push([page, sum, reading]);
+            if repeat == settings.repeats {
+                parquet.extend(run.compare_parquet(page, sum)?);
+            }
+        }
     }
-    let mut rows = vec![
-        Row::new(NAME, "parsing time / csv crate's scan time", Unit::Ratio, ratios)
-            .note(format!("{count} rows, {:.1} MB", figure(file.len()) / 1e6)),
-        Row::new(NAME, "csv crate's scan time", Unit::Milliseconds, alone),
-    ];
-    rows.extend(asked(settings, &file)?);
+    let mut rows = Vec::new();
+    for (index, (task, target)) in TASKS.into_iter().enumerate() {
+        let [small, large] = times.each_ref().map(|repeats| {
+            repeats.iter().filter_map(|tasks| tasks.get(index).copied()).collect::<Vec<Times>>()
+        });
+        for (size, repeats) in sizes.into_iter().zip([&small, &large]) {
+            let row = |what: &str, unit: Unit, value: fn(&Times) -> f64| {
+                let values = repeats.iter().map(value).collect();
+                Row::new(NAME, format!("{task}, {size} rows: {what}"), unit, values)
+            };
+            rows.extend([
+                row("CPU time / DuckDB's", Unit::Ratio, |it| it.dela / it.duckdb).at_most(target),
+                row("CPU time", Unit::Milliseconds, |it| it.dela),
+                row("DuckDB's CPU time", Unit::Milliseconds, |it| it.duckdb),
+            ]);
+        }
+        let growth = large.iter().zip(&small).map(|(large, small)| large.dela / small.dela);
+        let what = format!("{task}: cost of ten times the rows");
+        rows.push(Row::new(NAME, what, Unit::Ratio, growth.collect()).at_most(SCALED_COST_MAX));
+    }
+    rows.extend(parquet);
     Ok(rows)
 }
 
-/// Returns what work makes, and in how many milliseconds.
-fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
-    let begun = Instant::now();
-    let made = work();
-    (made, begun.elapsed().as_secs_f64() * 1_000.0)
+/// A new node and a new DuckDB, for one repeat at one size.
+#[derive(Debug)]
+struct Run {
+    node: Node,
+    client: Client,
+    duckdb: DuckDb,
+    rows: u64,
+    /// The dataset of the ledger that DuckDB has loaded.
+    dataset: String,
+    /// The size of that ledger's CSV file, and of everything else that the node stores for it.
+    csv_bytes: u64,
+    stored_bytes: u64,
 }
 
-/// Writes a table with semicolons, decimal commas, codes and the letters of Windows.
-fn file(rows: u64) -> Vec<u8> {
-    const PLACES: [&[u8]; 4] = [b"\xc5viken", b"S\xf6dra bryggan", b"Norrviken", b"Lill\xe5n"];
-    let mut chance = Chance::new(1);
-    let mut file = b"Kommun;Dag;Plats;Halt;Antal;Anm\xe4rkning\r\n".to_vec();
-    for row in 0..rows {
-        let day = format!("{}-{:02}-{:02}", 1990 + row % 35, row % 12 + 1, row % 28 + 1);
-        file.extend(format!("{:04};{day};", 114 + row % 290).bytes());
-        file.extend(PLACES.get(chance.index(PLACES.len())).copied().unwrap_or_default());
-        let (halt, count) = (chance.below(10_000), chance.below(2_000_000));
-        file.extend(format!(";{},{:02};{count};", halt / 100, halt % 100).bytes());
-        file.extend(if row % 50 == 0 { &b"\"grumligt; regn\"\r\n"[..] } else { b"\r\n" });
+impl Run {
+    fn start(settings: &Settings, rows: u64) -> anyhow::Result<Self> {
+        let node = Node::start(settings)?;
+        Ok(Self {
+            client: node.client(1),
+            node,
+            duckdb: DuckDb::start(&settings.python)?,
+            rows,
+            dataset: String::new(),
+            csv_bytes: 0,
+            stored_bytes: 0,
+        })
     }
-    file
+
+    /// Shares a ledger on the node and loads it into DuckDB.
+    fn read(&mut self) -> anyhow::Result<Times> {
+        let path = self.node.scratch("ledger.csv");
+        let mut duckdb = 0.0;
+        let cost = self.node.cost(|seed| {
+            ledger::write(&path, self.rows, seed)?;
+            self.csv_bytes = fs::metadata(&path)?.len();
+            let before = self.node.file_bytes()?;
+            self.dataset = self.node.share(&path, self.rows)?;
+            self.stored_bytes = self.node.file_bytes()?.saturating_sub(before + self.csv_bytes);
+            // Amounts would otherwise be floating-point numbers, whose sums are not exact.
+            duckdb += self.duckdb.execute(&format!(
+                "CREATE OR REPLACE TABLE ledger AS \
+                 FROM read_csv({}, types = {{'belopp': 'DECIMAL(18, 2)'}})",
+                literal(&path)
+            ))?;
+            Ok(())
+        })?;
+        fs::remove_file(&path)?;
+        Ok(Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) })
+    }
+
+    /// Runs queries of one kind on both sides.
+    fn query(&mut self, kind: fn(&str, u64) -> Query) -> anyhow::Result<Times> {
+        let mut run = |number| {
+            let query = kind("ledger", number);
+            compare(&self.client, &self.dataset, &mut self.duckdb, &query)
+        };
+        // The first query opens the table, and is not timed.
+        run(0)?;
+        let mut duckdb = 0.0;
+        let cost = self.node.cost(|number| {
+            duckdb += run(number + 1)?;
+            Ok(())
+        })?;
+        Ok(Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) })
+    }
+
+    /// Compares the stored table with the Parquet download, which DuckDB queries in place.
+    fn compare_parquet(&mut self, page: Times, sum: Times) -> anyhow::Result<Vec<Row>> {
+        let path = self.node.scratch("ledger.parquet");
+        let mut download = self.client.download(&self.dataset, "_format=parquet")?;
+        let bytes = figure(io::copy(&mut download, &mut File::create(&path)?)?);
+        let source = format!("read_parquet({})", literal(&path));
+        let mut time = |kind: fn(&str, u64) -> Query| -> anyhow::Result<f64> {
+            let mut run = |number| {
+                compare(&self.client, &self.dataset, &mut self.duckdb, &kind(&source, number))
+            };
+            run(0)?;
+            let total = (1..=PARQUET_QUERIES).map(run).sum::<anyhow::Result<f64>>()?;
+            Ok(total / figure(PARQUET_QUERIES))
+        };
+        let timed = [(page, time(sorted_page)?), (sum, time(grouped_sum)?)];
+        let mut rows = Vec::new();
+        for ((task, _), (times, on_parquet)) in TASKS.into_iter().zip(timed) {
+            let what = format!("{task}, {} rows: CPU time / DuckDB's on Parquet", self.rows);
+            let note = format!("DuckDB {} takes {on_parquet:.1} ms", self.duckdb.version());
+            rows.push(Row::new(NAME, what, Unit::Ratio, vec![times.dela / on_parquet]).note(note));
+        }
+        let stored = figure(self.stored_bytes);
+        let what = format!("stored table, {} rows: size / Parquet's", self.rows);
+        rows.push(Row::new(NAME, what, Unit::Ratio, vec![stored / bytes]).note(format!(
+            "the stored table has {:.1} MB, the Parquet download {:.1} MB and the CSV file {:.1} MB",
+            stored / 1e6,
+            bytes / 1e6,
+            figure(self.csv_bytes) / 1e6
+        )));
+        Ok(rows)
+    }
 }
 
-/// Counts the records of a file, as little as anybody can do with it.
-fn go_through(file: &[u8]) -> Result<u64, csv::Error> {
-    let mut reader = csv::ReaderBuilder::new().has_headers(false).delimiter(b';').from_reader(file);
-    let (mut record, mut records) = (csv::ByteRecord::new(), 0);
-    while reader.read_byte_record(&mut record)? {
-        records += 1;
-    }
-    Ok(records)
+/// Runs a query on both sides, checks that the results are equal, and returns DuckDB's CPU time.
+fn compare(
+    client: &Client,
+    dataset: &str,
+    duckdb: &mut DuckDb,
+    query: &Query,
+) -> anyhow::Result<f64> {
+    let ours = client.page(dataset, &query.parameters)?;
+    let (theirs, milliseconds) = duckdb.query(&query.statements)?;
+    ensure!(
+        ours == theirs,
+        "the node and DuckDB disagree about {}: {}",
+        query.parameters,
+        difference(&ours, &theirs)
+    );
+    Ok(milliseconds)
 }
 
-/// Asks a node that shares the file.
-fn asked(settings: &Settings, file: &[u8]) -> anyhow::Result<Vec<Row>> {
-    let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
-    let member = cluster.members.first().context("the cluster has too few nodes")?;
-    let text = |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
-    let dataset = NewDataset {
-        title: text("Badvattenprover"),
-        description: text("Vad proverna visade, bad för bad."),
-        ..NewDataset::default()
-    };
-    let dataset = member.client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
-    let before = memory::resident(&cluster, 0).map(|resident| resident.total);
-    let mut body = file;
-    let upload = Upload {
-        bytes: u64::try_from(file.len())?,
-        body: &mut body,
-        media_type: "text/csv",
-        format: None,
-        base: None,
-    };
-    let (put, sharing) = timed(|| member.client.put(&dataset, "prover.csv", true, None, upload));
-    put?;
-    let ask = |least: usize| {
-        let question =
-            format!("Halt__greater={least}%2C5&Plats=Norrviken&_sort_desc=Antal&_limit=100");
-        pages::timed(member, &format!("/api/v1/datasets/{dataset}/rows?{question}"))
-    };
-    let (first, _) = ask(0)?;
-    let later: Vec<f64> = (1..=9).map(|least| Ok(ask(least)?.0)).collect::<anyhow::Result<_>>()?;
-    let mut rows = vec![
-        Row::new(NAME, "sharing the file", Unit::Milliseconds, vec![sharing]),
-        Row::new(NAME, "first page, filtered and sorted", Unit::Milliseconds, vec![first]),
-        Row::new(NAME, "later pages, filtered and sorted", Unit::Milliseconds, later)
-            .at_most(100.0),
-    ];
-    if let (Ok(before), Ok(after)) = (before, memory::resident(&cluster, 0)) {
-        let more = vec![after.total - before];
-        rows.push(
-            Row::new(NAME, "increase in resident memory", Unit::Megabytes, more).at_most(50.0),
-        );
+fn difference(ours: &Page, theirs: &Page) -> String {
+    match ours.rows.iter().zip(&theirs.rows).find(|(one, other)| one != other) {
+        Some((one, other)) => format!("the node has the row {one:?}, and DuckDB {other:?}"),
+        None => format!(
+            "the node returns {} of {} rows, and DuckDB {} of {}",
+            ours.rows.len(),
+            ours.total,
+            theirs.rows.len(),
+            theirs.total
+        ),
     }
-    Ok(rows)
+}
+
+/// Returns a path as an SQL string.
+fn literal(path: &Path) -> String {
+    format!("'{}'", path.display().to_string().replace('\'', "''"))
 }

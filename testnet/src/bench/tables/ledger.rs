@@ -1,0 +1,80 @@
+//! Generates a fictional supplier ledger with the 15 columns of the Swedish specification.
+//!
+//! Invariant: the same seed gives the same file. It has 6,000 suppliers, of which a few have most
+//! invoices; 300 accounts; 800 contracts; 336 days in order; and nearly unique amounts, voucher
+//! numbers and invoice numbers.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+
+use crate::chance::Chance;
+
+/// The number of departments, which have equally many rows.
+pub(super) const DEPARTMENTS: u64 = 12;
+
+const SUPPLIERS: u64 = 6_000;
+
+const HEADER: &str = "kopare_id;kopare;verifikationsnummer;leverantor;leverantor_id;konto_nr;\
+    konto_text;belopp;datum;forvaltning;fakturanummer;grund;avtal;kommun_id;s_kod_nr";
+
+/// Writes a ledger as CSV, with about 180 bytes a row.
+pub(super) fn write(path: &Path, rows: u64, seed: u64) -> io::Result<()> {
+    let mut chance = Chance::new(seed);
+    let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
+    let buyer = organisation_number(299_999_999);
+    writeln!(file, "{HEADER}")?;
+    for row in 0..rows {
+        // Squaring a uniform number favours the first suppliers.
+        let supplier = (chance.below(1 << 24).pow(2) * SUPPLIERS) >> 48;
+        let supplier_id = organisation_number(599_900_000 + supplier * 7);
+        let account = chance.below(300);
+        let hundredths = chance.below(5_000_000);
+        let day = row * 336 / rows;
+        writeln!(
+            file,
+            "{buyer};Provby kommun;{};Leverantör {supplier} i Provby AB;{supplier_id};{};\
+             Inköp av varor och tjänster {account};{}.{:02};2025-{:02}-{:02};Förvaltning {};F{};R;\
+             KS-2023-{};9999;{}",
+            25_000_000 + row,
+            4_000 + account * 7,
+            hundredths / 100,
+            hundredths % 100,
+            day / 28 + 1,
+            day % 28 + 1,
+            row % DEPARTMENTS,
+            chance.below(100_000_000),
+            chance.below(800),
+            400 + row % 90,
+        )?;
+    }
+    file.flush()
+}
+
+/// Appends the Luhn check digit to nine digits, so that the privacy check has real work to do.
+fn organisation_number(digits: u64) -> u64 {
+    let weighted = (0..9).map(|place| digits / 10_u64.pow(place) % 10 * u64::from(2 - place % 2));
+    let sum: u64 = weighted.map(|product| product / 10 + product % 10).sum();
+    digits * 10 + (10 - sum % 10) % 10
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn a_ledger_has_the_stated_columns_and_cardinalities() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        write(file.path(), 20_000, 1).unwrap();
+        let text = std::fs::read_to_string(file.path()).unwrap();
+        let rows: Vec<Vec<&str>> = text.lines().map(|line| line.split(';').collect()).collect();
+        assert!(rows.iter().all(|row| row.len() == 15));
+        let distinct =
+            |column: usize| rows[1..].iter().map(|row| row[column]).collect::<BTreeSet<_>>().len();
+        assert_eq!([2, 5, 8, 9, 12].map(distinct), [20_000, 300, 336, 12, 800]);
+        assert!((5_000..=6_000).contains(&distinct(3)));
+        assert_eq!(organisation_number(123_456_789), 1_234_567_897);
+    }
+}

@@ -1,0 +1,235 @@
+//! The node of the table benchmarks, its CPU time, and anonymous clients that query it.
+//!
+//! Invariant: a node's CPU time includes that of its worker processes.
+
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, bail, ensure};
+use dela_cli::{PublishOptions, Upload};
+use dela_protocol::api::NewDataset;
+use dela_protocol::dcat::Text;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use ureq::http::StatusCode;
+
+use crate::bench::population::bytes_in;
+use crate::bench::table::figure;
+use crate::bench::{Settings, processor};
+use crate::cluster::{Cluster, Member};
+use crate::sample;
+
+/// How much CPU time one figure is based on. Linux counts it in hundredths of a second, so the
+/// error is 1%.
+const MEASURED_MIN: Duration = Duration::from_secs(1);
+
+/// The same for a quick run, which only needs a figure above zero.
+const MEASURED_MIN_QUICK: Duration = Duration::from_millis(10);
+
+/// The timeout of a request, including a whole download on a busy machine.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// The title of every dataset.
+pub(super) const TITLE: &str = "Leverantörsfakturor";
+
+/// A node without peers.
+#[derive(Debug)]
+pub(super) struct Node {
+    cluster: Cluster,
+    measured_min: Duration,
+}
+
+/// The CPU time of a task that was repeated.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Cost {
+    pub(super) calls: u64,
+    /// The mean of the calls.
+    pub(super) milliseconds: f64,
+}
+
+impl Node {
+    pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
+        ensure!(
+            cfg!(target_os = "linux"),
+            "this benchmark needs Linux's /proc\nhint: leave it out with --skip"
+        );
+        let cluster = Cluster::prepare_alone(&settings.program, sample::agencies(1))?;
+        let measured_min = if settings.quick { MEASURED_MIN_QUICK } else { MEASURED_MIN };
+        let mut node = Self { cluster, measured_min };
+        node.restart(0)?;
+        Ok(node)
+    }
+
+    /// Starts a new process, and waits until it has this many datasets in its search index.
+    pub(super) fn restart(&mut self, datasets: u64) -> anyhow::Result<()> {
+        self.cluster.member(0)?.stop()?;
+        self.cluster.launch(0)?;
+        self.cluster.wait_for(0, "the node to be ready", |status| {
+            status.datasets >= datasets && status.search_behind == 0
+        })?;
+        Ok(())
+    }
+
+    fn member(&self) -> &Member {
+        self.cluster.members.first().expect("the cluster was prepared with one node")
+    }
+
+    /// Returns a path for a temporary file, which is deleted with the node.
+    pub(super) fn scratch(&self, name: &str) -> PathBuf {
+        self.cluster.folder().join(name)
+    }
+
+    /// Returns a client. The node trusts `X-Forwarded-For` on loopback, so clients with different
+    /// numbers have separate limits.
+    pub(super) fn client(&self, number: usize) -> Client {
+        let config = ureq::Agent::config_builder()
+            .proxy(None)
+            .accept_encoding("identity")
+            .http_status_as_error(false)
+            .timeout_global(Some(REQUEST_TIMEOUT));
+        Client {
+            agent: config.build().new_agent(),
+            base: self.member().http.clone(),
+            address: format!("192.0.2.{number}"),
+        }
+    }
+
+    /// Shares a CSV file in a new dataset, with all checks, and returns the dataset's id.
+    pub(super) fn share(&self, path: &Path, rows: u64) -> anyhow::Result<String> {
+        let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
+        let dataset = NewDataset {
+            title: text(TITLE.to_owned()),
+            description: text(format!("En påhittad tabell med {rows} rader.")),
+            ..NewDataset::default()
+        };
+        let client = &self.member().client;
+        let dataset = client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
+        let mut file = File::open(path)?;
+        let upload = Upload {
+            bytes: file.metadata()?.len(),
+            body: &mut file,
+            media_type: "text/csv",
+            format: None,
+            base: None,
+        };
+        client.put(&dataset, "tabell.csv", false, None, upload)?;
+        Ok(dataset)
+    }
+
+    /// Calls a task with 0, 1, 2 and so on, until the node has used enough CPU time to measure.
+    pub(super) fn cost(
+        &self,
+        mut task: impl FnMut(u64) -> anyhow::Result<()>,
+    ) -> anyhow::Result<Cost> {
+        let process = self.member().process_id().context("the node is not running")?;
+        let used = || processor::of_process(process).context("could not read the node's CPU time");
+        let before = used()?;
+        let mut calls = 0;
+        loop {
+            task(calls)?;
+            calls += 1;
+            let spent = used()?.saturating_sub(before);
+            if spent >= self.measured_min {
+                let milliseconds = spent.as_secs_f64() * 1_000.0 / figure(calls);
+                return Ok(Cost { calls, milliseconds });
+            }
+        }
+    }
+
+    /// Returns the disk space of the shared files and of everything derived from them.
+    pub(super) fn file_bytes(&self) -> anyhow::Result<u64> {
+        let folder = self.member().data.join("files");
+        if folder.exists() { bytes_in(&folder) } else { Ok(0) }
+    }
+
+    /// Returns the current and the peak resident memory, in megabytes.
+    pub(super) fn memory(&self) -> anyhow::Result<(f64, f64)> {
+        let (now, peak) = self.member().memory().context("could not read the node's memory")?;
+        Ok((figure(now) / 1e6, figure(peak) / 1e6))
+    }
+}
+
+/// One page of a result, with its cells as text. Numbers have two decimals.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Page {
+    pub(super) total: u64,
+    pub(super) rows: Vec<Vec<String>>,
+}
+
+#[derive(Debug, Deserialize)]
+struct PageBody {
+    total: u64,
+    columns: Vec<ColumnBody>,
+    rows: Vec<Map<String, Value>>,
+}
+
+#[derive(Debug, Deserialize)]
+struct ColumnBody {
+    name: String,
+}
+
+/// An anonymous client of the node.
+#[derive(Debug)]
+pub(super) struct Client {
+    agent: ureq::Agent,
+    base: String,
+    address: String,
+}
+
+impl Client {
+    /// Returns the body of a response, or `None` if the node is too busy. The parameters are not
+    /// yet percent-encoded.
+    pub(super) fn get(
+        &self,
+        path: &str,
+        parameters: &str,
+    ) -> anyhow::Result<Option<impl Read + use<>>> {
+        let pairs = parameters.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        let request = self.agent.get(format!("{}{path}", self.base)).query_pairs(pairs);
+        let mut response = request.header("X-Forwarded-For", self.address.as_str()).call()?;
+        match response.status() {
+            StatusCode::OK => Ok(Some(response.into_body().into_reader())),
+            StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS => Ok(None),
+            status => {
+                let body = response.body_mut().read_to_string()?;
+                bail!("{path}?{parameters} returned {status}: {body:.500}")
+            }
+        }
+    }
+
+    /// Returns the body of a table query.
+    pub(super) fn download(
+        &self,
+        dataset: &str,
+        parameters: &str,
+    ) -> anyhow::Result<impl Read + use<>> {
+        let body = self.get(&rows_path(dataset), parameters)?;
+        body.with_context(|| format!("the node was too busy for the query {parameters}"))
+    }
+
+    /// Returns the result of a table query, which must have rows.
+    pub(super) fn page(&self, dataset: &str, parameters: &str) -> anyhow::Result<Page> {
+        let mut bytes = Vec::new();
+        self.download(dataset, parameters)?.read_to_end(&mut bytes)?;
+        let PageBody { total, columns, rows } = serde_json::from_slice(&bytes)?;
+        ensure!(!rows.is_empty(), "the query {parameters} found no rows");
+        let cells = |row: &Map<String, Value>| -> Vec<String> {
+            columns.iter().map(|column| cell_text(row.get(&column.name))).collect()
+        };
+        Ok(Page { total, rows: rows.iter().map(cells).collect() })
+    }
+}
+
+/// Returns the API path of a dataset's table.
+pub(super) fn rows_path(dataset: &str) -> String {
+    format!("/api/v1/datasets/{dataset}/rows")
+}
+
+fn cell_text(cell: Option<&Value>) -> String {
+    match cell.and_then(Value::as_f64) {
+        Some(number) => format!("{number:.2}"),
+        None => cell.and_then(Value::as_str).unwrap_or_default().to_owned(),
+    }
+}
