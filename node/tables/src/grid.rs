@@ -13,7 +13,7 @@ use hashbrown::HashTable;
 use unicode_normalization::{UnicodeNormalization as _, is_nfc};
 
 use crate::column::Values;
-use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX};
+use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX, VALUE_BYTES_MAX};
 use crate::sentence::is_blank;
 
 /// A column while rows are added.
@@ -112,7 +112,10 @@ impl Left {
     /// Returns what a file whose text has so many bytes may take.
     pub(crate) fn of(bytes: usize) -> Self {
         let cells = bytes.saturating_mul(CELLS_PER_BYTE_MAX).saturating_add(1 << 20);
-        Self { cells: cells.min(CELLS_MAX), bytes: bytes.saturating_add(1 << 20) }
+        Self {
+            cells: cells.min(CELLS_MAX),
+            bytes: bytes.saturating_add(1 << 20).min(VALUE_BYTES_MAX),
+        }
     }
 
     /// Takes cells and bytes, if there are so many.

@@ -104,7 +104,7 @@ pub use place::{Places, Position};
 pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
 pub use query::{BETWEEN, Comparison, Filter, Page, Query, Unanswerable};
 pub use rank::Rank;
-pub use read::{Hint, Unreadable, read, read_cells, read_with};
+pub use read::{Hint, Unreadable, read, read_cells, read_with, unpacked_bytes_max};
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};
 pub use step::Step;

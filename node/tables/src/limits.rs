@@ -3,16 +3,19 @@
 //! Invariant: the memory and time spent on a file are proportional to its length and never exceed
 //! these limits.
 
-/// The longest file that is read. The largest table found among those of Swedish
-/// agencies has 90 MB; beyond this a table is better asked where it is.
-pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// The longest file that is read: a large city's supplier ledger for ten years.
+pub const FILE_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
 /// The most columns: what a sheet of a workbook can have.
 pub const COLUMNS_MAX: usize = 16_384;
 
-/// The most cells of a table with something in them or above them. They take 4 bytes
-/// each: 256 MiB, as the longest file.
-pub const CELLS_MAX: usize = 64 * 1024 * 1024;
+/// The most cells in the tables of a file, up to the last value of each column. They take 4 bytes
+/// each while the file is read, which is as much as the longest file.
+pub const CELLS_MAX: usize = 256 * 1024 * 1024;
+
+/// The most bytes of distinct values in the tables of a file. It leaves room for legacy encodings
+/// and geometries, which grow when they are read, and keeps offsets within 32 bits.
+pub const VALUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
 /// The most cells of a table for each byte of its file, beside a million that any may
 /// have. A cell costs at least the mark before it; only rows of very uneven length,
@@ -30,9 +33,20 @@ pub const INFLATION_MAX: u64 = 100;
 /// How many bytes any packed file may have unpacked, however short it is.
 pub const INFLATED_BYTES_MIN: u64 = 16 * 1024 * 1024;
 
-/// The most bytes a packed file may have unpacked: three million cells of a sheet,
-/// read in seconds.
-pub const INFLATED_BYTES_MAX: u64 = 512 * 1024 * 1024;
+/// The most bytes that are unpacked into memory from one file: as much as the longest file.
+pub const INFLATED_BYTES_MAX: u64 = FILE_BYTES_MAX as u64;
+
+/// The most bytes of XML in a workbook, which is parsed while it is unpacked. A full sheet of
+/// 1,048,576 rows takes 45 MB for each column in xlsx, and 130 MB in OpenDocument.
+pub const WORKBOOK_XML_BYTES_MAX: u64 = 4 * INFLATED_BYTES_MAX;
+
+/// How many bytes of XML a workbook may have for each of its own. OpenDocument cells have long
+/// tags and no references, so a repetitive sheet is compressed far more than other files.
+pub const WORKBOOK_INFLATION_MAX: u64 = 400;
+
+/// The most XML that the privacy check holds without reaching the end of a row. A row with a value
+/// in every column takes 2 MB.
+pub const PRIVACY_ROW_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The most files in a packed one that are looked at.
 pub const ENTRIES_MAX: usize = 4_096;

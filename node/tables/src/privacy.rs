@@ -15,6 +15,7 @@ mod label;
 mod lines;
 mod markup;
 mod report;
+mod sheet;
 mod sqlite;
 pub(crate) mod tally;
 mod tar;

@@ -115,14 +115,32 @@ fn file(
     }
 }
 
+/// Returns how many bytes a file may take in memory once it is unpacked, judged by its first four
+/// bytes and its length. Nothing is parsed, so the result is safe to compute outside a sandbox.
+///
+/// ```
+/// use dela_tables::unpacked_bytes_max;
+///
+/// assert_eq!(unpacked_bytes_max(b"Ort;", 1_000_000), 1_000_000);
+/// assert_eq!(unpacked_bytes_max(b"PK\x03\x04", 1_000_000), 100_000_000);
+/// ```
+pub fn unpacked_bytes_max(beginning: &[u8], length: u64) -> u64 {
+    let signatures: [&[u8]; 3] = [b"PK\x03\x04", b"\x1f\x8b", b"PAR1"];
+    if signatures.iter().any(|signature| beginning.starts_with(signature)) {
+        zip::inflated_bytes_max(length)
+    } else {
+        length
+    }
+}
+
 fn too_large() -> Refusal {
-    let size = FILE_BYTES_MAX >> 20;
+    let size = FILE_BYTES_MAX >> 30;
     Refusal::with_hint(
         say(
-            format!("Filen är större än {size} MB, det mesta som läses som tabell."),
-            format!("the file is larger than {size} MB, the limit for reading it as a table"),
+            format!("Filen är större än {size} GiB, det mesta som läses som tabell."),
+            format!("the file is larger than {size} GiB, the limit for reading it as a table"),
         ),
-        say("Filen kan hämtas som den är.", "the file can still be downloaded"),
+        say("Dela upp den i flera filer.", "split it into several files"),
     )
 }
 

@@ -280,9 +280,10 @@ pub(crate) fn unique_key(name: &str, index: usize, taken: &mut BTreeSet<String>)
 /// Says that there are more rows.
 fn cut() -> Sentence {
     say(
-        "Filen är för stor eller för ojämn för att visas i sin helhet: de första raderna visas, och \
-         hela filen kan hämtas.",
-        "The file is too large or too irregular to show in full. Its first rows are shown, and \
-         the whole file can be downloaded.",
+        "Filen är för stor eller för ojämn för att visas i sin helhet: den har över 268 miljoner \
+         celler, eller långt fler celler än byte. De första raderna visas, och hela filen kan \
+         hämtas.",
+        "The file is too large or too irregular to show in full: it has over 268 million cells, or \
+         far more cells than bytes. Its first rows are shown, and the whole file can be downloaded.",
     )
 }

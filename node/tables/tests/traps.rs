@@ -279,3 +279,11 @@ fn named_entities_are_decoded_in_cells() {
         "<table><tr><td>Namn<td>Antal</tr><tr><td>R&D &rdquo;Provby&rdquo;<td>1</tr></table>";
     assert_eq!(shown(&tables(page.as_bytes())[0]), ["-", "Namn|Antal", "R&D ”Provby”|1"]);
 }
+
+#[test]
+fn a_gzip_file_of_several_members_is_read_whole() {
+    // The file ends with the length of its last member only.
+    let members = ["a;b\n".to_owned() + &"1;2\n".repeat(20_000), "3;4\n".to_owned()];
+    let file = members.map(|member| crate::privacy::gzip(member.as_bytes())).concat();
+    assert_eq!(tables(&file)[0].rows(), 20_001);
+}

@@ -291,3 +291,27 @@ fn what_is_made_to_burst_ends_with_a_reason() {
         read(&packed(&[("content.xml", content.as_bytes())]), Hint::default()).unwrap_err();
     assert!(refusal.to_string().contains("too large"), "{refusal}");
 }
+
+#[test]
+fn a_repetitive_sheet_is_read_and_checked_to_its_last_row() {
+    let cell = |text: &str| {
+        format!(
+            r#"<table:table-cell office:value-type="string" calcext:value-type="string"><text:p>{text}</text:p></table:table-cell>"#
+        )
+    };
+    let row = |first: &str, rest: &str| {
+        format!("<table:table-row>{}{}</table:table-row>", cell(first), rest.repeat(3))
+    };
+    let rows = row("Provby", &cell("Inköp")).repeat(40_000);
+    // Only the search of the XML sees an attribute.
+    let last = row("Havsvik", r#"<table:table-cell office:string-value="19121212-1212"/>"#);
+    let header = row("Ort", &cell("Konto"));
+    let content = format!(r#"<table:table table:name="x">{header}{rows}{last}</table:table>"#);
+    let file = packed(&[("mimetype", b"spreadsheet"), ("content.xml", content.as_bytes())]);
+    assert!(content.len() > (17 << 20).max(100 * file.len()), "it could be held in memory");
+
+    let table = tables(&file).remove(0);
+    assert!(table.is_whole() && table.rows() >= 40_000, "{} rows", table.rows());
+    let found = crate::privacy::messages(&file, "a.ods");
+    assert!(matches!(&found[..], [only] if only.contains("1 personal")), "{found:?}");
+}

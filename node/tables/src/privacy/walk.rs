@@ -9,7 +9,7 @@ use super::dbase::DbaseFile;
 use super::markup::Dialect;
 use super::report::{Gap, Log, Place};
 use super::tally::{Field, Judged, Tally};
-use super::{binary, has_identity_number, json, lines, markup, sqlite, tar};
+use super::{binary, has_identity_number, json, lines, markup, sheet, sqlite, tar};
 use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
 use crate::read::geopackage::database;
 use crate::read::workbook::xls::{self, Content};
@@ -65,10 +65,7 @@ struct Part<'a> {
 
 impl Part<'_> {
     fn member<'a>(&self, name: &'a str, package: Option<Dialect>) -> Part<'a> {
-        let is_sheet = name.starts_with("xl/worksheets/")
-            || name.eq_ignore_ascii_case("xl/sharedStrings.xml")
-            || name == "content.xml";
-        let has_cells = if package.is_some() { is_sheet } else { may_be_table(name) };
+        let has_cells = if package.is_some() { is_sheet(name) } else { may_be_table(name) };
         Part {
             name,
             place: self.place.member(name, package.is_some()),
@@ -290,17 +287,35 @@ impl<'a> Walk<'a> {
             if !self.admit() {
                 return;
             }
-            let unpacked = zip.salvage(name);
-            let is_encrypted = name == "META-INF/manifest.xml"
-                && unpacked.0.windows(15).any(|word| word == b"encryption-data");
-            if is_encrypted {
-                self.log.add_gap(&part.place, Gap::Locked);
-            }
-            self.unpacked(unpacked, &part.member(name, package));
+            self.member(&zip, &part.member(name, package));
             if self.room.is_used_up() {
                 return self.log.add_gap(&part.place, Gap::TooLarge);
             }
         }
+    }
+
+    /// Searches a member of a zip file. A sheet is searched while it is unpacked.
+    fn member(&mut self, zip: &Zip<'_>, part: &Part<'_>) {
+        if let Some(dialect) = part.package.filter(|_| is_sheet(part.name))
+            && zip.open_file(part.name).is_ok_and(sheet::is_narrow_markup)
+            && let Ok(xml) = zip.open_file(part.name)
+        {
+            let mut tally = self.tally(part);
+            let outcome = sheet::search(xml, dialect, &mut tally);
+            if outcome.is_split || (outcome.is_broken && self.room.is_used_up()) {
+                self.log.add_gap(&part.place, Gap::TooLarge);
+            } else if outcome.is_broken {
+                self.log.add_gap(&part.place, Gap::Damaged);
+            }
+            return self.log.add_numbers(&part.place, tally.finish(), None);
+        }
+        let unpacked = zip.salvage(part.name);
+        let is_encrypted = part.name == "META-INF/manifest.xml"
+            && unpacked.0.windows(15).any(|word| word == b"encryption-data");
+        if is_encrypted {
+            self.log.add_gap(&part.place, Gap::Locked);
+        }
+        self.unpacked(unpacked, part);
     }
 
     fn tar(&mut self, bytes: &[u8], part: &Part<'_>) {
@@ -349,6 +364,13 @@ impl<'a> Walk<'a> {
     }
 }
 
+/// Returns whether a part of an office document holds the cells of a workbook.
+fn is_sheet(name: &str) -> bool {
+    name.starts_with("xl/worksheets/")
+        || name.eq_ignore_ascii_case("xl/sharedStrings.xml")
+        || name == "content.xml"
+}
+
 /// Returns whether a file holds the coordinates of a shapefile or an index of them, and no text.
 fn is_geometry(bytes: &[u8], name: &str) -> bool {
     match &*name.rsplit_once('.').unwrap_or_default().1.to_ascii_lowercase() {
@@ -359,7 +381,7 @@ fn is_geometry(bytes: &[u8], name: &str) -> bool {
 }
 
 /// Returns whether decoded bytes are text: binary data has control characters throughout.
-fn is_readable(text: &str) -> bool {
+pub(super) fn is_readable(text: &str) -> bool {
     let sample = beginning(text, 4_096);
     let is_control = |byte: &u8| matches!(byte, 1..=8 | 14..=25 | 27);
     sample.bytes().filter(is_control).count() * 32 <= sample.len()

@@ -287,7 +287,8 @@ type Xml<'a> = quick_xml::Reader<BufReader<Inflated<'a>>>;
 
 /// Opens a document in a workbook. Empty elements begin and end like others.
 fn open_xml<'a>(zip: &'a Zip<'_>, name: &str) -> Result<Xml<'a>, Refusal> {
-    let mut xml = quick_xml::Reader::from_reader(BufReader::new(zip.open_file(name)?));
+    let mut xml =
+        quick_xml::Reader::from_reader(BufReader::with_capacity(64 * 1024, zip.open_file(name)?));
     let config = xml.config_mut();
     config.expand_empty_elements = true;
     config.check_end_names = false;

@@ -13,7 +13,10 @@ use flate2::Crc;
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::limits::{ENTRIES_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX};
+use crate::limits::{
+    ENTRIES_MAX, INFLATED_BYTES_MAX, INFLATED_BYTES_MIN, INFLATION_MAX, WORKBOOK_INFLATION_MAX,
+    WORKBOOK_XML_BYTES_MAX,
+};
 use crate::read::text::dos;
 use crate::sentence::{Refusal, say};
 
@@ -28,36 +31,53 @@ pub(crate) fn place<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<usize
     number::<BYTES>(bytes, at).and_then(|number| usize::try_from(number).ok())
 }
 
-/// How many bytes may still be unpacked, of all that is in one file.
+/// Returns how many bytes may be unpacked into memory from a file of this length.
+pub(crate) fn inflated_bytes_max(length: u64) -> u64 {
+    length.saturating_mul(INFLATION_MAX).clamp(INFLATED_BYTES_MIN, INFLATED_BYTES_MAX)
+}
+
+/// How many bytes may still be unpacked from one file, including its nested archives.
 #[derive(Debug)]
-pub(crate) struct Room(Cell<u64>);
+pub(crate) struct Room {
+    /// For members that are unpacked into memory.
+    held: Cell<u64>,
+    /// For the XML of workbooks, which is parsed while it is unpacked.
+    streamed: Cell<u64>,
+}
 
 impl Room {
-    /// Returns what a file of so many bytes may take.
+    /// Returns the room for a file of so many bytes.
     pub(crate) fn of(bytes: usize) -> Self {
-        let bytes = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(INFLATION_MAX);
-        Self(Cell::new(bytes.clamp(INFLATED_BYTES_MIN, INFLATED_BYTES_MAX)))
+        let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
+        let streamed = bytes.saturating_mul(WORKBOOK_INFLATION_MAX);
+        Self {
+            held: Cell::new(inflated_bytes_max(bytes)),
+            streamed: Cell::new(streamed.clamp(INFLATED_BYTES_MIN, WORKBOOK_XML_BYTES_MAX)),
+        }
     }
 
-    /// Unpacks a file that was packed alone, as `.gz`.
+    /// Unpacks a `.gz` file.
     pub(crate) fn unpack(&self, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
-        self.read(Bytes::Alone(Box::new(MultiGzDecoder::new(bytes))), None)
+        self.demand_whole(self.salvage_gzip(bytes))
     }
 
     /// Unpacks as much of a `.gz` file as possible. Also returns whether that is all of it.
     pub(crate) fn salvage_gzip(&self, bytes: &[u8]) -> (Vec<u8>, bool) {
-        self.salvage(Bytes::Alone(Box::new(MultiGzDecoder::new(bytes))), None)
+        let stated = number::<4>(bytes, bytes.len().saturating_sub(4)).unwrap_or_default();
+        let decoder = Bytes::Alone(Box::new(MultiGzDecoder::new(bytes)));
+        self.salvage(Inflated::new(decoder, None, &self.held), stated)
     }
 
-    fn salvage(&self, bytes: Bytes<'_>, expected: Option<u32>) -> (Vec<u8>, bool) {
-        /// Doubling a buffer of hundreds of megabytes would exceed the reader's memory limit.
-        const STEP_BYTES_MAX: usize = 32 * 1024 * 1024;
-        let (mut inflated, mut unpacked) = (self.open(bytes, expected), Vec::new());
+    /// Reads to the end or to the first error. The `stated` length only sizes the buffer: growing
+    /// it copies it, and needs the memory twice.
+    fn salvage(&self, mut inflated: Inflated<'_>, stated: u64) -> (Vec<u8>, bool) {
+        let (mut unpacked, mut wanted) = (Vec::new(), stated);
         loop {
-            let step = unpacked.len().clamp(8 * 1024, STEP_BYTES_MAX);
-            unpacked.reserve_exact(step);
-            match inflated.by_ref().take(step as u64).read_to_end(&mut unpacked) {
-                Ok(count) if count == step => {}
+            // One byte more reveals the end, or that the room is exceeded.
+            let step = wanted.min(self.held.get()) + 1;
+            unpacked.reserve_exact(usize::try_from(step).unwrap_or_default());
+            match inflated.by_ref().take(step).read_to_end(&mut unpacked) {
+                Ok(count) if count as u64 == step => wanted = unpacked.len().max(8 * 1024) as u64,
                 result => return (unpacked, result.is_ok()),
             }
         }
@@ -65,35 +85,46 @@ impl Room {
 
     /// Returns whether nothing more may be unpacked.
     pub(crate) fn is_used_up(&self) -> bool {
-        self.0.get() == 0
+        self.held.get() == 0 || self.streamed.get() == 0
     }
 
-    /// Reads to the end what must have this checksum, if it is known.
-    fn read(&self, bytes: Bytes<'_>, expected: Option<u32>) -> Result<Vec<u8>, Refusal> {
-        let (unpacked, is_whole) = self.salvage(bytes, expected);
+    fn demand_whole(&self, (unpacked, is_whole): (Vec<u8>, bool)) -> Result<Vec<u8>, Refusal> {
         if is_whole { Ok(unpacked) } else { Err(self.refusal()) }
     }
 
-    fn open<'a>(&'a self, bytes: Bytes<'a>, expected: Option<u32>) -> Inflated<'a> {
-        Inflated { bytes, left: &self.0, checksum: Crc::new(), expected }
-    }
-
-    /// Says why something could not be unpacked to its end.
+    /// Returns the reason that something could not be unpacked to its end.
     fn refusal(&self) -> Refusal {
-        if self.is_used_up() { too_large() } else { broken() }
+        if self.streamed.get() == 0 {
+            exceeds(WORKBOOK_XML_BYTES_MAX, WORKBOOK_INFLATION_MAX)
+        } else if self.held.get() == 0 {
+            too_large()
+        } else {
+            broken()
+        }
     }
 }
 
-/// Says that there is too much in a file for its length.
+/// Returns the refusal for a file that expands too much.
 pub(crate) fn too_large() -> Refusal {
+    exceeds(INFLATED_BYTES_MAX, INFLATION_MAX)
+}
+
+fn exceeds(bytes_max: u64, ratio: u64) -> Refusal {
+    let size = bytes_max >> 30;
     Refusal::with_hint(
         say(
-            "Filen blir för stor när den packas upp för att läsas som tabell.",
-            "the unpacked file is too large to read as a table",
+            format!(
+                "Filen blir för stor när den packas upp för att läsas som tabell: gränsen är \
+                 {size} GiB, och {ratio} gånger filens storlek."
+            ),
+            format!(
+                "the unpacked file is too large to read as a table: the limit is {size} GiB, and \
+                 {ratio} times the size of the file"
+            ),
         ),
         say(
-            "Dela tabellen som CSV, eller i flera filer.",
-            "share the table as CSV, or in several files",
+            "Dela tabellen som opackad CSV, eller i flera filer.",
+            "share the table as uncompressed CSV, or in several files",
         ),
     )
 }
@@ -114,6 +145,8 @@ pub(crate) struct Zip<'a> {
 struct Entry<'a> {
     is_deflated: bool,
     checksum: u32,
+    /// The unpacked length that the archive states.
+    stated: u64,
     packed: &'a [u8],
 }
 
@@ -189,18 +222,19 @@ impl<'a> Zip<'a> {
     /// Opens a file in it, to be unpacked while it is read.
     pub(crate) fn open_file(&self, name: &str) -> Result<Inflated<'_>, Refusal> {
         let entry = self.entry(name)?;
-        Ok(self.room.open(entry.bytes(), Some(entry.checksum)))
+        Ok(entry.inflate(&self.room.streamed))
     }
 
     /// Unpacks a file in it.
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, Refusal> {
-        let entry = self.entry(name)?;
-        self.room.read(entry.bytes(), Some(entry.checksum))
+        self.entry(name)?;
+        self.room.demand_whole(self.salvage(name))
     }
 
     /// Unpacks as much of a file in it as possible. Also returns whether that is all of it.
     pub(crate) fn salvage(&self, name: &str) -> (Vec<u8>, bool) {
-        let salvage = |entry: &Entry<'_>| self.room.salvage(entry.bytes(), Some(entry.checksum));
+        let salvage =
+            |entry: &Entry<'_>| self.room.salvage(entry.inflate(&self.room.held), entry.stated);
         self.entry(name).map(salvage).unwrap_or_default()
     }
 
@@ -298,16 +332,26 @@ impl<'a> Entry<'a> {
         let packed = local.get(begin..begin.checked_add(length)?)?;
         let is_known = !is_encrypted && (method == 0 || method == 8);
         let checksum = u32::try_from(number::<4>(header, 16)?).ok()?;
-        is_known.then_some(Self { is_deflated: method == 8, checksum, packed })
+        // Deflate cannot expand more than this, so a false length reserves little.
+        let stated = number::<4>(header, 24)?.min((length as u64).saturating_mul(1_032));
+        let stated = long_size(header, name, extra).map_or(stated, |long| long.min(stated));
+        is_known.then_some(Self { is_deflated: method == 8, checksum, stated, packed })
     }
 
-    fn bytes(&self) -> Bytes<'a> {
-        if self.is_deflated {
+    fn inflate(&self, left: &'a Cell<u64>) -> Inflated<'a> {
+        let bytes = if self.is_deflated {
             Bytes::Deflated(Box::new(DeflateDecoder::new(self.packed)))
         } else {
             Bytes::Stored(self.packed)
-        }
+        };
+        Inflated::new(bytes, Some(self.checksum), left)
     }
+}
+
+/// Returns the unpacked length of a member, if it is in a ZIP64 field.
+fn long_size(header: &[u8], name: usize, extra: usize) -> Option<u64> {
+    let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
+    number::<8>(field, 0).filter(|_| number::<4>(header, 24) == Some(0xffff_ffff))
 }
 
 #[derive(Debug)]
@@ -325,6 +369,12 @@ pub(crate) struct Inflated<'a> {
     left: &'a Cell<u64>,
     checksum: Crc,
     expected: Option<u32>,
+}
+
+impl<'a> Inflated<'a> {
+    fn new(bytes: Bytes<'a>, expected: Option<u32>, left: &'a Cell<u64>) -> Self {
+        Self { bytes, left, checksum: Crc::new(), expected }
+    }
 }
 
 impl Read for Inflated<'_> {

@@ -17,7 +17,7 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Connection, ErrorCode, MAIN_DB};
 
 use crate::limits::{
-    INFLATED_BYTES_MAX, SQLITE_OBJECTS_MAX, SQLITE_STATEMENT_BYTES_MAX, SQLITE_WORK_PER_BYTE_MAX,
+    SQLITE_OBJECTS_MAX, SQLITE_STATEMENT_BYTES_MAX, SQLITE_WORK_PER_BYTE_MAX, VALUE_BYTES_MAX,
 };
 
 /// The first bytes of a database.
@@ -81,7 +81,7 @@ impl Database {
             header[JOURNAL_MODE..JOURNAL_MODE + 2].fill(1);
         }
         let work = bytes.len().saturating_mul(SQLITE_WORK_PER_BYTE_MAX);
-        let work = work.min(usize::try_from(INFLATED_BYTES_MAX).unwrap_or(usize::MAX));
+        let work = work.min(VALUE_BYTES_MAX);
         let mut connection = Connection::open_in_memory()?;
         connection.deserialize_read_exact(MAIN_DB, header.chain(rest), bytes.len(), true)?;
         restrict(&mut connection, bytes.len(), work)?;
