@@ -137,7 +137,15 @@ fn the_data_folder_of_7a183b7_opens_whole() {
         let uploaded = fs::read(fixture.join("input").join(input)).unwrap();
         assert_eq!(response.body_mut().read_to_vec().unwrap(), uploaded, "{path}");
     }
-    assert_eq!(member.client.rows(PLAYGROUNDS, &[]).unwrap().value.total, 3);
+    // The stored tables are rebuilt from their files, with the columns that the release signed.
+    let files = member.client.dataset(PLAYGROUNDS).unwrap().value.files;
+    let signed = &files[0].editions[0].tables[0].columns;
+    let signed: Vec<_> = signed.iter().map(|it| (it.name.clone(), it.kind.clone())).collect();
+    for (edition, rows) in [(&[][..], 3), (&[("_edition", first)], 2)] {
+        let page = member.client.rows(PLAYGROUNDS, edition).unwrap().value;
+        let columns: Vec<_> = page.columns.into_iter().map(|it| (it.name, it.kind)).collect();
+        assert_eq!((page.total, &columns), (rows, &signed));
+    }
     let note = member.client.note("36cec4f8cf141a2e7120864ab919e513").unwrap().value.summary.note;
     assert_eq!(note.text[0].text, "Parkförvaltningen räknade dem på en dag.");
 

@@ -570,6 +570,9 @@ impl From<ReadError> for PublishError {
                 Self::Import { message, line, hint: Some(hint).filter(|hint| !hint.is_empty()) }
             }
             ReadError::Stopped => Self::Stopped,
+            ReadError::NotStarted(error) if error.kind() == std::io::ErrorKind::StorageFull => {
+                Self::Disk(error)
+            }
             ReadError::NotStarted(_) => Self::Reader(error),
         }
     }

@@ -24,6 +24,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::oneshot;
 
+mod allowance;
 mod contents;
 mod frame;
 mod outline;
@@ -94,6 +95,7 @@ pub enum ReadError {
 #[derive(Debug, Clone)]
 pub struct Sandbox {
     program: Option<Program>,
+    turns: Arc<allowance::Turns>,
 }
 
 /// Documents of the web, for a reader that has none.
@@ -102,13 +104,13 @@ pub type Web = Arc<dyn Fetch + Send + Sync>;
 impl Sandbox {
     /// Reads in processes that are this program started anew.
     pub fn new(program: Program) -> Self {
-        Self { program: Some(program) }
+        Self { program: Some(program), turns: Arc::default() }
     }
 
     /// Reads in this process, on a thread: for tests, whose program is another, and
     /// for catalogues of one's own.
     pub fn in_this_process() -> Self {
-        Self { program: None }
+        Self { program: None, turns: Arc::default() }
     }
 
     /// Reads a file.

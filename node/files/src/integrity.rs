@@ -19,6 +19,13 @@ use crate::{Contents, Files, PIECES, TABLES, with_end};
 /// metadata unchanged goes unnoticed, and how often a visitor can cause a file to be hashed.
 const SERVED_FOR: Duration = Duration::from_secs(60);
 
+/// A result is used one second longer for so many bytes of its file. Hashing then takes about 1 %
+/// of the time of even a slow disk, and rarely delays a query of a large table.
+const BYTES_PER_SECOND_SERVED: u64 = 1024 * 1024;
+
+/// The largest file that is hashed without a noticeable delay for those that wait behind it.
+const SMALL_FILE_BYTES_MAX: u64 = 32 * 1024 * 1024;
+
 /// A result for a file that changed this recently is not cached: file times are coarse, so a
 /// second write could leave them the same.
 const SETTLED_AFTER: Duration = Duration::from_millis(50);
@@ -42,6 +49,8 @@ pub(crate) struct Verdicts {
     cache: Mutex<HashMap<FileId, Verdict>>,
     /// Held while hashing, so that concurrent requests read a file once.
     hashing: Mutex<()>,
+    /// The same for large files, so that small ones do not wait for them.
+    hashing_large: Mutex<()>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -97,7 +106,12 @@ impl Verdicts {
 impl Files {
     /// Returns the state of a file that is about to be served. May read the whole file.
     pub fn condition(&self, file: &FileId) -> Condition {
-        self.condition_within(file, SERVED_FOR)
+        let longer = Duration::from_secs(self.length(file) / BYTES_PER_SECOND_SERVED);
+        self.condition_within(file, SERVED_FOR + longer)
+    }
+
+    fn length(&self, file: &FileId) -> u64 {
+        self.place(file).metadata().map_or(0, |metadata| metadata.len())
     }
 
     /// Returns the state of a file, hashing it unless that was done within `age_max`.
@@ -105,7 +119,9 @@ impl Files {
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
-        let _alone = self.verdicts.hashing.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_large = self.length(file) > SMALL_FILE_BYTES_MAX;
+        let lock = if is_large { &self.verdicts.hashing_large } else { &self.verdicts.hashing };
+        let _alone = lock.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }

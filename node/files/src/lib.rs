@@ -21,6 +21,7 @@ use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
 use sha2::Digest as _;
 
 mod contents;
+mod eviction;
 mod integrity;
 mod schema;
 mod tables;
@@ -141,9 +142,9 @@ impl Files {
         &self.folder
     }
 
-    /// Refuses what the disk has no room for.
+    /// Fails unless the disk has room for a file and its tables: four times its size.
     pub fn demand_room(&self, bytes: u64) -> io::Result<()> {
-        let has_room = Disk::of(&self.folder).takes(bytes);
+        let has_room = Disk::of(&self.folder).takes(bytes.saturating_add(bytes / 3));
         if has_room { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
     }
 
@@ -285,30 +286,6 @@ impl Files {
             }
         }
         Ok(())
-    }
-
-    /// Removes files that came first, until the others have so many bytes at most.
-    pub fn shrink(&self, bytes_max: u64) -> io::Result<()> {
-        let mut files = Vec::new();
-        for entry in fs::read_dir(&*self.folder)? {
-            let entry = entry?;
-            if let Ok(file) = entry.file_name().to_string_lossy().parse::<FileId>() {
-                let beside = with_end(&entry.path(), TABLES).metadata().map_or(0, |is| is.len());
-                let is = entry.metadata()?;
-                files.push((is.modified()?, file, is.len() + beside));
-            }
-        }
-        files.sort_unstable();
-        let mut bytes: u64 = files.iter().map(|(_, _, bytes)| bytes).sum();
-        let mut gone = BTreeSet::new();
-        for (_, file, its) in files {
-            if bytes <= bytes_max {
-                break;
-            }
-            bytes -= its;
-            gone.insert(file);
-        }
-        self.remove(&gone)
     }
 
     /// Answers another node; `None` if the file is missing or damaged, or has no such piece.

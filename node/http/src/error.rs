@@ -29,6 +29,9 @@ const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+
 /// takes in thousands of changes a second, so seconds are enough.
 pub(crate) const RETRY_AFTER_SECONDS: HeaderValue = HeaderValue::from_static("5");
 
+/// Marks a 503 response as one that only needs patience: work on the requested file is under way.
+const FILE_PENDING: HeaderName = HeaderName::from_static("x-file-pending");
+
 /// Marks an answer that says itself what went wrong, in words its clients
 /// understand: it is not turned into a [`Problem`].
 #[derive(Debug, Clone, Copy)]
@@ -231,6 +234,18 @@ impl ApiError {
         let mut error = Self::new(Kind::Gone, detail, hint);
         error.removal = Some(Box::new(Removal { kind, at, reason: reason.to_owned() }));
         error
+    }
+
+    /// Returns the error for a file that this node is still fetching or reading.
+    pub(crate) fn file_pending(detail: impl Into<String>) -> Self {
+        let hint = "retry in a few seconds; a large file can take several minutes";
+        Self::new(Kind::Unavailable, detail, hint)
+            .with(FILE_PENDING, HeaderValue::from_static("true"))
+    }
+
+    /// Returns whether this is [`Self::file_pending`].
+    pub(crate) fn is_file_pending(&self) -> bool {
+        self.headers.contains_key(FILE_PENDING)
     }
 
     /// Adds a header to the answer.
@@ -458,7 +473,8 @@ impl From<UploadError> for ApiError {
         let (kind, hint) = match &error {
             UploadError::TooLarge => (
                 Kind::TooLarge,
-                "host the file on a web server, and put its URL in the dataset's description",
+                "split it into several files, for example one for each year; or host it on a web \
+                 server and put its URL in the dataset's description",
             ),
             UploadError::Full => (
                 Kind::Unavailable,
@@ -507,7 +523,10 @@ impl From<CacheError> for ApiError {
                 let hint = "the dataset's page lists its current files";
                 return Self::new(Kind::Gone, error.to_string(), hint);
             }
-            CacheError::Coming => "retry in a few seconds",
+            CacheError::Coming => return Self::file_pending(error.to_string()),
+            CacheError::Disk(cause) if cause.kind() == std::io::ErrorKind::FileTooLarge => {
+                "download the file from its agency's node, which has a higher limit than this one"
+            }
             CacheError::Disk(_) => HINT_DISK,
             CacheError::Stopped => "retry when the node has started",
         };

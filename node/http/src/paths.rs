@@ -69,6 +69,7 @@ pub(crate) fn is_ckan_action(path: &str) -> bool {
 pub(crate) fn takes_files(path: &str) -> bool {
     path.starts_with("/api/v1/datasets/") && path.ends_with("/files")
         || path.starts_with("/api/v1/uploads/")
+        || path == "/api/v1/previews"
         || path == "/share/files/send"
 }
 

@@ -33,8 +33,8 @@ mod description;
 /// that runs this long is stuck.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long it may take where the node fetches it: as long as reading an
-/// address may, so that who waits hears how it went, and an import beside.
+/// The timeout for a request that fetches and imports a source. It also covers uploading the largest
+/// file at 4 Mbit/s and reading it.
 const RUN_TIMEOUT: Duration = source::READ_MAX.saturating_add(IMPORT_TIMEOUT);
 
 /// Returns the routes of the API, with their description.
@@ -53,7 +53,7 @@ fn api_routes() -> OpenApiRouter<App> {
     let quick = OpenApiRouter::new()
         .routes(routes!(status::status))
         .routes(routes!(health::health))
-        .routes(routes!(datasets::search, publish::publish))
+        .routes(routes!(datasets::search))
         .routes(routes!(dataset_table::table))
         .routes(routes!(datasets::dataset, publish::withdraw))
         .routes(routes!(publish::withdraw_all))
@@ -121,6 +121,7 @@ fn resumable_uploads() -> OpenApiRouter<App> {
 /// Returns the routes that may have to read a shared file.
 fn shared_files() -> OpenApiRouter<App> {
     OpenApiRouter::new()
+        .routes(routes!(publish::publish))
         .routes(routes!(editions::list, files::put, files::remove))
         .routes(routes!(editions::changes))
         .routes(routes!(schemas::get, schemas::set))
@@ -181,7 +182,7 @@ pub fn router(app: App) -> Router {
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT))
         .merge(
             ui::share_slow_routes()
-                .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, IMPORT_TIMEOUT)),
+                .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT)),
         );
     let roles: auth::RoleLookup = description::requirement;
     let outside = ServiceBuilder::new()

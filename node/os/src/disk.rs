@@ -114,8 +114,9 @@ pub fn space(folder: &Path) -> io::Result<(u64, u64)> {
     Ok((disk.f_bavail.saturating_mul(disk.f_frsize), disk.f_blocks.saturating_mul(disk.f_frsize)))
 }
 
+/// Other systems do not report their free space.
 #[cfg(not(unix))]
-pub(crate) fn space(_: &Path) -> io::Result<(u64, u64)> {
+pub fn space(_: &Path) -> io::Result<(u64, u64)> {
     Err(io::ErrorKind::Unsupported.into())
 }
 

@@ -25,8 +25,9 @@ use crate::{Network, address};
 const ANSWER_BYTES_MAX: usize = 1024 * 1024 + 1;
 const _: () = assert!(PIECE_BYTES == 1024 * 1024, "an answer has room for a piece");
 
-/// Questions answered to one peer within [`SERVED_WITHIN`]: a gigabyte, half as much as of records.
-const SERVED_MAX: u32 = 1_024;
+/// Requests answered for one peer within [`SERVED_WITHIN`]: 2 GiB, as for records. A file of the
+/// maximum size takes 1,025 requests.
+const SERVED_MAX: u32 = 2_048;
 
 /// See [`SERVED_MAX`].
 const SERVED_WITHIN: Duration = Duration::from_secs(60);

@@ -195,7 +195,7 @@ async fn what_cannot_be_shared_is_told_to_the_publisher_alone() {
     let (node, site) = (empty_node(), Site::start());
     site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");
-    let large = "HTTP/1.1 200 OK\r\nContent-Length: 300000000\r\nConnection: close\r\n\r\n";
+    let large = "HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\nConnection: close\r\n\r\n";
     site.raw("/stor.csv", large, false);
     site.raw("/seg.csv", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
     let paths = ["/sida", "/personer.csv", "/stor.csv", "/borta.csv", "/seg.csv"];

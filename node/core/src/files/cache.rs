@@ -16,21 +16,19 @@ use dela_files::{Draft, Files};
 use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::federation::Admittance;
 use dela_protocol::id::{AgencyId, EntityId, FileId, NodeId};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::pieces::{self, Leaves, PieceQuestion};
 use futures::StreamExt as _;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use super::peer_load::PeerLoad;
 use crate::control::command::Command;
 use crate::control::status::DriverStatus;
 use crate::query::Index;
 use crate::sandbox::Sandbox;
-
-/// How many bytes of copies are kept: some hundred tables, and as much as a small server can
-/// spare. Those that were fetched first go first.
-const BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 /// Files fetched at the same time: each has some pieces in memory.
 const FETCHED_AT_ONCE: usize = 4;
@@ -38,8 +36,8 @@ const FETCHED_AT_ONCE: usize = 4;
 /// Of these, files of one agency, whose own nodes may be slow on purpose.
 const FETCHED_OF_AGENCY: usize = 2;
 
-/// How long a file may take, beside a second for so many of its bytes: a slow line still has the
-/// largest after half an hour.
+/// How long a download may take, plus a second for every [`BYTES_PER_SECOND`]: two hours for the
+/// largest file, which is 1.2 Mbit/s.
 const FETCHED_WITHIN: Duration = Duration::from_secs(60);
 
 /// See [`FETCHED_WITHIN`].
@@ -48,6 +46,9 @@ const BYTES_PER_SECOND: u64 = 150_000;
 /// How long a visitor waits for a download, which then goes on without them: a little less than
 /// an HTTP request may take, so that the response can say when to retry.
 const WAIT_MAX: Duration = Duration::from_secs(55);
+
+/// The pause before a request is repeated, or an interrupted download resumes.
+const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
 /// Pieces asked for at the same time: enough to keep a line busy over a sea.
 const PIECES_AT_ONCE: usize = 4;
@@ -118,6 +119,7 @@ pub struct FileCache {
     downloads: Arc<Mutex<BTreeMap<FileId, Download>>>,
     /// The turns of each agency of which files are being fetched.
     of_agencies: Arc<Mutex<BTreeMap<AgencyId, Arc<Semaphore>>>>,
+    load: Arc<PeerLoad>,
 }
 
 /// A download in progress, which any number of visitors can wait for.
@@ -168,8 +170,8 @@ impl FileCache {
         commands: mpsc::Sender<Command>,
     ) -> Self {
         let turns = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
-        let (downloads, of_agencies) = (Arc::default(), Arc::default());
-        Self { files, index, readers, commands, turns, downloads, of_agencies }
+        let (downloads, of_agencies, load) = (Arc::default(), Arc::default(), Arc::default());
+        Self { files, index, readers, commands, turns, downloads, of_agencies, load }
     }
 
     /// Returns the files that are here.
@@ -225,28 +227,48 @@ impl FileCache {
     ) -> Result<(), CacheError> {
         let turns_of_agency = self.turns_of(named.agency);
         let _turn_of_agency = turns_of_agency.acquire().await.map_err(|_| CacheError::Stopped)?;
-        let _turn = self.turns.acquire().await.map_err(|_| CacheError::Stopped)?;
+        let turn = self.turns.acquire().await.map_err(|_| CacheError::Stopped)?;
         // Somebody else may have asked for it meanwhile.
         if self.files.find(&edition.file).is_some() {
             return Ok(());
         }
-        self.files.demand_room(edition.bytes)?;
+        if edition.bytes > SHARED_FILE_BYTES_MAX {
+            return Err(CacheError::Disk(std::io::ErrorKind::FileTooLarge.into()));
+        }
+        let (files, bytes) = (self.files.clone(), edition.bytes);
+        blocking(move || files.make_room(bytes)).await?;
         let draft = self.files.draft();
         let file = tokio::fs::File::create(draft.path()).await?;
         let mut coming = PartialFile { draft, file, pieces: 0 };
-        let nodes = self.nodes(&named.agency);
         let within = FETCHED_WITHIN + Duration::from_secs(edition.bytes / BYTES_PER_SECOND);
-        let until = Instant::now() + within;
-        for node in &nodes {
-            let fetched = timeout_at(until, self.fetch_from(*node, edition, &mut coming)).await;
-            let Ok(is_whole) = fetched else { break };
-            if is_whole? {
-                coming.file.flush().await?;
-                drop(coming.file);
-                return self.keep(coming.draft, named, name, edition).await;
+        let fetched = timeout(within, self.fetch_pieces(&named.agency, edition, &mut coming)).await;
+        fetched.map_err(|_| CacheError::Nowhere(self.nodes(&named.agency).len()))??;
+        coming.file.flush().await?;
+        // The sandbox has its own queue, and other agencies' downloads need not wait for it.
+        drop((coming.file, turn));
+        self.keep(coming.draft, named, name, edition).await
+    }
+
+    /// Requests the missing pieces from each node in turn. The round is repeated if it brought any,
+    /// so that a broken connection does not discard them.
+    async fn fetch_pieces(
+        &self,
+        agency: &AgencyId,
+        edition: &Edition,
+        coming: &mut PartialFile,
+    ) -> Result<(), CacheError> {
+        loop {
+            let (nodes, before) = (self.nodes(agency), coming.pieces);
+            for node in &nodes {
+                if self.fetch_from(*node, edition, coming).await? {
+                    return Ok(());
+                }
             }
+            if coming.pieces == before {
+                return Err(CacheError::Nowhere(nodes.len()));
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
-        Err(CacheError::Nowhere(nodes.len()))
     }
 
     fn turns_of(&self, agency: AgencyId) -> Arc<Semaphore> {
@@ -304,10 +326,20 @@ impl FileCache {
         Ok(true)
     }
 
+    /// Sends a request, and repeats it while the peer's rate limit may be why it is not answered.
     async fn ask(&self, node: NodeId, question: PieceQuestion) -> Option<Vec<u8>> {
-        let (reply, answer) = oneshot::channel();
-        self.commands.send(Command::Piece { node, question, reply }).await.ok()?;
-        answer.await.ok()?
+        loop {
+            let (reply, answer) = oneshot::channel();
+            self.commands.send(Command::Piece { node, question, reply }).await.ok()?;
+            if let Ok(answer) = answer.await {
+                self.load.count(node, Instant::now());
+                return answer;
+            }
+            if !self.load.may_be_limited(&node, Instant::now()) {
+                return None;
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
     }
 
     /// Keeps a file that has come whole.
@@ -334,7 +366,7 @@ impl FileCache {
             if copies.is_named(&named, &file) == Some(false) {
                 return files.remove(&BTreeSet::from([file])).map(|()| false);
             }
-            files.shrink(BYTES_MAX).map(|()| true)
+            files.shrink_to_budget(&file).map(|()| true)
         })
         .await?;
         if is_kept { Ok(()) } else { Err(CacheError::TakenBack) }

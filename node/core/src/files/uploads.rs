@@ -73,8 +73,8 @@ pub struct UploadId {
 pub enum UploadError {
     /// No node shares so much.
     #[error(
-        "the file is larger than the limit of {} MiB for shared files",
-        SHARED_FILE_BYTES_MAX >> 20
+        "the file is larger than the limit of {} GiB for shared files",
+        SHARED_FILE_BYTES_MAX >> 30
     )]
     TooLarge,
     /// Others take all the room.
@@ -146,14 +146,16 @@ impl Uploads {
 
     /// Begins an upload of so many bytes, or finds the one of the same file that was begun.
     pub fn begin(&self, file: Option<FileId>, bytes: u64) -> Result<UploadId, UploadError> {
-        self.begin_within(FOR_PROGRAMS, file, bytes)
+        self.begin_within(FOR_PROGRAMS, file, bytes, false)
     }
 
+    /// `is_read` tells that the file and its tables are on the disk already.
     fn begin_within(
         &self,
         room: UploadQuota,
         file: Option<FileId>,
         bytes: u64,
+        is_read: bool,
     ) -> Result<UploadId, UploadError> {
         if bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge);
@@ -169,7 +171,7 @@ impl Uploads {
             let all = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;
             if others.len() < room.files && all <= room.bytes {
                 let missing = others.iter().map(|(other, arrived)| other.bytes - arrived);
-                self.files.demand_room(missing.sum::<u64>() + bytes)?;
+                self.files.demand_room(if is_read { 0 } else { missing.sum::<u64>() + bytes })?;
                 File::create(self.place(&id))?;
                 return Ok(id);
             }
@@ -179,7 +181,7 @@ impl Uploads {
 
     /// Has a file wait that somebody chose on the page.
     pub fn hold(&self, received: &Received) -> Result<UploadId, UploadError> {
-        let id = self.begin_within(ALL, Some(received.file), received.bytes)?;
+        let id = self.begin_within(ALL, Some(received.file), received.bytes, true)?;
         fs::rename(received.draft.path(), self.place(&id))?;
         Ok(id)
     }

@@ -67,8 +67,8 @@ pub struct LinkAccess {
 
 impl Default for LinkAccess {
     fn default() -> Self {
-        // The longest file, over 4 Mbit/s.
-        let limits = Limits { document: Duration::from_secs(10 * 60), ..Limits::default() };
+        // The largest shared file takes 36 minutes at 4 Mbit/s.
+        let limits = Limits { document: Duration::from_secs(40 * 60), ..Limits::default() };
         let pause = Duration::from_secs(2);
         Self { networks: Networks::default(), limits, pause, contact: None }
     }

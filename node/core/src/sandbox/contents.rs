@@ -11,19 +11,13 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
 use dela_files::{Contents, Draft, EditionSchema, Instructions};
-use dela_os::subprocess::{Limits, Program, Role, WorkerExit, confine, limit_output};
+use dela_os::disk::Disk;
+use dela_os::subprocess::{Program, Role, WorkerExit, confine, limit_output};
 use dela_tables::{Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
 
+use super::allowance::Allowance;
 use super::outline::outlines;
 use super::{ReadError, Sandbox, on_thread, said, schemas, worker};
-
-/// What reading one file may take. Tables take at most four times the longest file, beside
-/// the file itself.
-const LIMITS: Limits = Limits { memory_bytes: 1536 * 1024 * 1024, processor_seconds: 60 };
-
-/// The most bytes that a reader may write: those of a table are fewer than those of its
-/// file, but for the shortest.
-const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
 /// Returns the contents of a file that has no tables.
 fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructions) -> Contents {
@@ -77,16 +71,29 @@ pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -
         Some(json) => json.ok().and_then(|json| serde_json::from_slice(&json).ok()),
     };
     let Some(how) = how else { return ExitCode::FAILURE };
-    serve_file(|file, mut to| read(file, (&name, &media_type), &how, &mut to))
+    let allowance = arguments
+        .next()
+        .map_or(Ok(Allowance::SMALL), |json| serde_json::from_str(&json.to_string_lossy()));
+    let Ok(allowance) = allowance else { return ExitCode::FAILURE };
+    serve_within(allowance, |file, mut to| read(file, (&name, &media_type), &how, &mut to))
 }
 
-/// Reads the file that is this process's input, and writes what is made of it.
+/// Reads the small file that is this process's input, and writes the result of `make`.
 pub(super) fn serve_file(make: impl FnOnce(&[u8], &mut dyn Write) -> io::Result<()>) -> ExitCode {
+    serve_within(Allowance::SMALL, make)
+}
+
+fn serve_within(
+    allowance: Allowance,
+    make: impl FnOnce(&[u8], &mut dyn Write) -> io::Result<()>,
+) -> ExitCode {
     std::panic::set_hook(Box::new(worker::end));
     let work = || {
-        limit_output(OUTPUT_BYTES_MAX)?;
-        confine(LIMITS)?;
-        let mut file = Vec::new();
+        limit_output(allowance.output_bytes())?;
+        confine(allowance.limits())?;
+        // A buffer that grows would need the memory twice.
+        let mut file =
+            Vec::with_capacity(usize::try_from(allowance.file_bytes).unwrap_or_default());
         io::stdin().lock().read_to_end(&mut file)?;
         let mut to = io::BufWriter::new(io::stdout().lock());
         make(&file, &mut to)?;
@@ -146,6 +153,8 @@ impl Sandbox {
         let not_started = ReadError::NotStarted;
         let open = || Ok((File::open(file)?, File::create(to)?));
         let (input, mut output) = open().map_err(not_started)?;
+        let allowance = Allowance::of(&input).map_err(not_started)?;
+        let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let Some(program) = self.program else {
             let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
             let work = on_thread(move || {
@@ -160,10 +169,21 @@ impl Sandbox {
         let note = Draft::beside(to).map_err(not_started)?;
         let json = serde_json::to_vec(how).map_err(|error| not_started(error.into()))?;
         std::fs::write(note.path(), json).map_err(not_started)?;
-        let arguments = [OsStr::new(name), OsStr::new(media_type), note.path().as_os_str()];
+        let limits =
+            serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
+        let arguments = [
+            OsStr::new(name),
+            OsStr::new(media_type),
+            note.path().as_os_str(),
+            OsStr::new(&limits),
+        ];
         let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
         let Some(death) = made else { return written(to).map_err(not_started) };
-        let contents = refused(too_much(death), name, PrivacyReport::aborted(), how);
+        // A worker that cannot write fails too, and that says nothing about the file.
+        if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
+            return Err(not_started(io::ErrorKind::StorageFull.into()));
+        }
+        let contents = refused(too_much(death, allowance), name, PrivacyReport::aborted(), how);
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
         Ok(contents)
@@ -174,23 +194,39 @@ fn written(path: &Path) -> io::Result<Contents> {
     Contents::read(&mut File::open(path)?)
 }
 
-/// Says why a file that has ended its reader has no tables.
-fn too_much(death: WorkerExit) -> Refusal {
+/// Returns the reason that a file has no tables after its worker died.
+fn too_much(death: WorkerExit, allowance: Allowance) -> Refusal {
+    let limits = allowance.limits();
+    let (memory, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
     let (swedish, english) = match death {
-        WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth | WorkerExit::Killed => (
-            "Filen är för stor eller för invecklad för att visas som tabell.",
-            "the file is too large or too complex to be shown as a table",
+        WorkerExit::Memory => (
+            format!("den kräver mer än {memory} MiB minne"),
+            format!("it needs more than {memory} MiB of memory"),
+        ),
+        WorkerExit::Work => (
+            format!("den kräver mer än {seconds} s processortid"),
+            format!("it needs more than {seconds} s of processor time"),
+        ),
+        WorkerExit::Depth => {
+            ("den har för många nivåer".to_owned(), "it is nested too deeply".to_owned())
+        }
+        WorkerExit::Killed => (
+            "serverns minne tog slut när den lästes".to_owned(),
+            "the node's machine ran out of memory while reading it".to_owned(),
         ),
         WorkerExit::Bug => (
-            "Filen kan inte visas som tabell på grund av ett fel i programmet.",
-            "the file cannot be shown as a table because of a bug in Dela",
+            "ett fel i programmet avbröt läsningen".to_owned(),
+            "a bug in Dela stopped the parser".to_owned(),
         ),
     };
-    let hint = Sentence {
-        swedish: "Den kan hämtas som den är.".to_owned(),
-        english: "it can still be downloaded".to_owned(),
+    let message = Sentence {
+        swedish: format!("Filen kan inte visas som tabell: {swedish}."),
+        english: format!("the file cannot be shown as a table: {english}"),
     };
-    let message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
+    let hint = Sentence {
+        swedish: "Den kan hämtas som den är. Mindre filer kan visas som tabeller.".to_owned(),
+        english: "it can still be downloaded; smaller files may be shown as tables".to_owned(),
+    };
     Refusal { message, hint: Some(hint) }
 }
 

@@ -39,12 +39,9 @@ use super::schemas::{FileReport, Supplied, describe};
 use super::{datasets, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
-use crate::limits::IMPORT_TIMEOUT;
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
-use crate::request::{
-    Parameters, Segment, Segments, blocking, in_time, media_type, not_taken, to_the_end,
-};
+use crate::request::{Parameters, Segment, Segments, blocking, media_type, not_taken, to_the_end};
 use crate::response::Accounted;
 use crate::url;
 
@@ -60,6 +57,8 @@ use crate::url;
 /// The tables are read by the schema in `schema`, or else by the one that was last confirmed for
 /// the file, or else by inference. The response has the schemas, the warnings about the tables, and
 /// the difference from the previous edition.
+///
+/// A file can have at most 1 GiB. A larger `Content-Length` gets status 413 at once.
 ///
 /// Instead of sending a body, you can name a completed resumable upload with `upload`.
 #[utoipa::path(
@@ -113,22 +112,19 @@ pub(crate) async fn put(
     let (upload, dry_run) = (uploads::named(&mut parameters)?, parameters.flag("dry_run")?);
     let (schema, replaces) = (Supplied::named(&mut parameters)?, parameters.one("replaces")?);
     parameters.finish()?;
-    let sent = async {
-        let language = new.language;
-        let supplied = Supplied::uploaded(&app, schema, language).await?;
-        let received = receive(&app, upload, &headers, stream).await?;
-        to_the_end(Box::pin(async move {
-            let (publisher, options) = (&app.publisher, supplied.options(replaces));
-            let (dataset, file) = publisher.read_edition(received, new, &options).await?;
-            supplied.demand_fit(&file)?;
-            let (file, more) = describe(file).await?;
-            let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
-            base.more.warnings.extend(supplied.ignored);
-            Ok::<_, ApiError>(Extended { base, more })
-        }))
-        .await
-    };
-    in_time(IMPORT_TIMEOUT, sent).await.map(Json)
+    let language = new.language;
+    let supplied = Supplied::uploaded(&app, schema, language).await?;
+    let received = receive(&app, upload, &headers, stream).await?;
+    let report = to_the_end(Box::pin(async move {
+        let (publisher, options) = (&app.publisher, supplied.options(replaces));
+        let (dataset, file) = publisher.read_edition(received, new, &options).await?;
+        supplied.demand_fit(&file)?;
+        let (file, more) = describe(file).await?;
+        let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
+        base.more.warnings.extend(supplied.ignored);
+        Ok::<_, ApiError>(Extended { base, more })
+    }));
+    report.await.map(Json)
 }
 
 /// Returns the file of a request: a completed upload, or else the body.
@@ -456,7 +452,10 @@ impl App {
             }
             let Some(copies) = copy_shelf else { return Ok(None) };
             match copies.condition(&hash) {
-                Condition::Intact => Ok(Some(copies).filter(|_| !is_own)),
+                Condition::Intact => {
+                    copies.mark_used(&hash);
+                    Ok(Some(copies).filter(|_| !is_own))
+                }
                 Condition::Missing => Ok(None),
                 Condition::Incomplete | Condition::Damaged => {
                     copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(CacheError::Disk)

@@ -5,6 +5,7 @@
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
+use axum::http::header::CONTENT_LENGTH;
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
@@ -12,6 +13,7 @@ use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
 use dela_protocol::api::{DatasetFiles, DatasetView};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, apart, begin_upload, foreign, refused};
@@ -29,6 +31,9 @@ use crate::ui::i18n::{admin, files as say, review as correct};
 use crate::ui::public::dataset::files::{self, rows};
 
 pub(super) const PATH: &str = "/share/files";
+
+/// The most bytes that a browser adds to a file in the upload form: boundaries, fields and a name.
+const FORM_OVERHEAD_BYTES: u64 = 2 * 1024;
 
 /// What a file is chosen for.
 #[derive(Debug, Clone, Copy)]
@@ -59,7 +64,7 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
     let (field, id) = chosen.pair();
     html! {
         form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
-            data-drop {
+            data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(say::TOO_LARGE_TEXT)) {
             (csrf_field(secret))
             input type="hidden" name=(field) value=(id);
             div.field {
@@ -271,6 +276,7 @@ fn decide(
 
 /// Takes a file that is sent, reads it, and shows what is in it.
 pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
+    let length = sent::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = match begin_upload(&app, request).await {
         Ok(begun) => begun,
         Err(response) => return response,
@@ -292,8 +298,12 @@ pub(super) async fn send(State(app): State<App>, request: Request) -> Response {
         };
     }
     let media_type = field.content_type().map(str::to_owned);
-    let received = match sent::write(app.publisher.files(), field, 0).await {
+    let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
+    let received = match sent::write(app.publisher.files(), field, declared).await {
         Ok(received) => received,
+        Err(refusal) if refusal.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+            return refuse(language, refusal.status(), say::TOO_LARGE, say::TOO_LARGE_TEXT);
+        }
         Err(refusal) => return refused(refusal, language),
     };
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };

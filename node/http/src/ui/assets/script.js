@@ -128,6 +128,15 @@
     if (!form) return;
     const [input, bar] = [form.querySelector("input[type=file]"), form.querySelector("progress")];
     const send = () => {
+      form.querySelector("#file-error")?.remove();
+      const isTooLarge = input.files[0].size > form.dataset.bytesMax;
+      input.setAttribute("aria-invalid", isTooLarge);
+      if (isTooLarge) {
+        const error = Object.assign(document.createElement("p"), { id: "file-error", className: "error" });
+        error.setAttribute("role", "alert");
+        error.textContent = `⚠ ${form.dataset.tooLarge}`;
+        return input.before(error);
+      }
       const request = new XMLHttpRequest();
       request.upload.addEventListener("progress", ({ loaded, total }) => {
         // What is sent is being read, and nobody knows for how long.

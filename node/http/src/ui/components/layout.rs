@@ -15,7 +15,7 @@ use crate::error::{ApiError, Removal, RemovalKind};
 use crate::public_url::PublicAddress;
 use crate::ui::PageRequest;
 use crate::ui::i18n::language::{Language, Localised as _, Words};
-use crate::ui::i18n::{about, admin, federation, insight, notes, start};
+use crate::ui::i18n::{about, admin, federation, files, insight, notes, start};
 use crate::ui::public::sources;
 use crate::url;
 
@@ -312,6 +312,13 @@ pub(crate) fn failure(masthead: &Masthead, error: &ApiError) -> Markup {
     let problem = &error.problem;
     let language = masthead.language;
     let words = language.words();
+    if error.is_file_pending() {
+        let title = files::PENDING.text(language);
+        let main = html! {
+            div.wide.narrow { h1 { (title) } p { (files::PENDING_TEXT.text(language)) } }
+        };
+        return bare(masthead.clone(), title, &main);
+    }
     let is_missing = matches!(problem.status, 404 | 410);
     let removed = removal(words, error);
     let main = html! {

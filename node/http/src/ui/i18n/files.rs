@@ -19,6 +19,14 @@ pub(crate) const SHEETS: Words = words("Tabeller i filen", "Tables in the file")
 pub(crate) const COLUMN: Words = words("kolumn", "column");
 pub(crate) const COLUMNS: Words = words("Vad kolumnerna betyder", "What the columns mean");
 
+pub(crate) const PENDING: Words = words("Filen förbereds", "The file is being prepared");
+pub(crate) const PENDING_TEXT: Words = words(
+    "Filen hämtas från utgivaren och läses. En stor fil kan ta flera minuter. Ladda om sidan om en \
+     stund.",
+    "The file is being fetched from its publisher and read. A large file can take several minutes. \
+     Reload this page in a moment.",
+);
+
 // The page of a table
 
 pub(crate) const ABOUT_DATASET: Words = words("Om datamängden", "About the dataset");
@@ -71,10 +79,17 @@ pub(crate) const CHOOSE_OR_DROP: Words =
 pub(crate) const FILE_HINT: Words = words(
     "Filen läses, och du får se vad som finns i den. Ingen annan ser den förrän du säger till. \
      CSV, Excel, OpenDocument, JSON, Parquet, PC-Axis, GeoJSON, GeoPackage och zippade shapefiler \
-     visas som tabell; andra filer går att ladda ner.",
+     visas som tabell; andra filer går att ladda ner. En fil får vara högst 1 GiB.",
     "You will see a preview of the file. Nobody else can see it until you share it. CSV, Excel, \
      OpenDocument, JSON, Parquet, PC-Axis, GeoJSON and GeoPackage files and zipped shapefiles are \
-     shown as tables. Other files are offered as downloads.",
+     shown as tables. Other files are offered as downloads. A file can be up to 1 GiB.",
+);
+pub(crate) const TOO_LARGE: Words = words("Filen är för stor", "The file is too large");
+pub(crate) const TOO_LARGE_TEXT: Words = words(
+    "Filen är större än 1 GiB, som är gränsen. Dela upp den i flera filer, till exempel en per år. \
+     Du kan också lägga den på en webbserver och ange adressen i datamängden.",
+    "The file is larger than the limit of 1 GiB. Split it into several files, for example one for \
+     each year. You can also put it on a web server and add its URL to the dataset.",
 );
 pub(crate) const GO_ON: Words = words("Fortsätt", "Continue");
 pub(crate) const IS_SENT: Words =

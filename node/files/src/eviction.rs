@@ -1,0 +1,125 @@
+//! Eviction from the cache of other agencies' files: the least recently used go first.
+//!
+//! Invariant: a file is never evicted to make room for itself, however large it is.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
+use std::time::SystemTime;
+
+use dela_os::disk;
+use dela_protocol::id::FileId;
+
+use crate::{Files, NOTE, with_end};
+
+const GIB: u64 = 1024 * 1024 * 1024;
+
+/// The smallest budget: some hundred ordinary tables, which a small server can spare.
+const BUDGET_BYTES_MIN: u64 = 2 * GIB;
+
+/// The largest budget: four files of the maximum size with the largest possible tables.
+const BUDGET_BYTES_MAX: u64 = 16 * GIB;
+
+impl Files {
+    /// Records that a cached file was used. The time is kept on its note, because a change to the
+    /// file's own metadata would cause it to be hashed again.
+    pub fn mark_used(&self, file: &FileId) {
+        let note = File::options().write(true).open(with_end(&self.place(file), NOTE));
+        // If this fails, the file is only evicted sooner.
+        note.and_then(|note| note.set_modified(SystemTime::now())).ok();
+    }
+
+    /// Evicts files until the others take at most so many bytes.
+    pub fn shrink(&self, bytes_max: u64) -> io::Result<()> {
+        self.evict(bytes_max, None)
+    }
+
+    /// Evicts files other than `spared`, until the cache takes at most half of the space that is
+    /// available to it. The budget is between 2 and 16 GiB.
+    pub fn shrink_to_budget(&self, spared: &FileId) -> io::Result<()> {
+        let budget = (self.available()? / 2).clamp(BUDGET_BYTES_MIN, BUDGET_BYTES_MAX);
+        self.evict(budget, Some(spared))
+    }
+
+    /// Evicts files if the disk lacks room for a new one and its tables. Nothing is evicted if that
+    /// would not be enough.
+    pub fn make_room(&self, bytes: u64) -> io::Result<()> {
+        /// More than the reserve that [`Files::demand_room`] leaves free.
+        const MARGIN_BYTES: u64 = 32 * 1024 * 1024;
+        let Err(full) = self.demand_room(bytes) else { return Ok(()) };
+        let needed = bytes.saturating_mul(4).saturating_add(MARGIN_BYTES);
+        self.shrink(self.available()?.checked_sub(needed).ok_or(full)?)?;
+        self.demand_room(bytes)
+    }
+
+    /// Returns the bytes that are free or taken by this cache.
+    fn available(&self) -> io::Result<u64> {
+        let free = disk::space(&self.folder).map_or(0, |(free, _)| free);
+        Ok(self.all()?.iter().map(|file| self.bytes_of(file)).fold(free, u64::saturating_add))
+    }
+
+    fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
+        let used_at = |file: &FileId| {
+            let path = self.place(file);
+            with_end(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?.modified().ok()
+        };
+        let files = self.all()?.into_iter();
+        let mut files: Vec<_> =
+            files.map(|file| (used_at(&file), file, self.bytes_of(&file))).collect();
+        files.sort_unstable();
+        let mut total: u64 = files.iter().map(|(_, _, bytes)| bytes).sum();
+        let mut gone = BTreeSet::new();
+        for (_, file, bytes) in files {
+            if total > bytes_max && Some(&file) != spared {
+                total -= bytes;
+                gone.insert(file);
+            }
+        }
+        self.remove(&gone)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    /// Adds a sparse file that was last used `number` seconds after 1970.
+    fn cached(files: &Files, number: u8, bytes: u64) -> FileId {
+        let file = FileId::from_bytes([number; 32]);
+        File::create(files.place(&file)).unwrap().set_len(bytes).unwrap();
+        let note = File::create(with_end(&files.place(&file), NOTE)).unwrap();
+        note.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(number.into())).unwrap();
+        file
+    }
+
+    #[test]
+    fn the_least_recently_used_file_goes_first() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        let [first, _, third] = [1, 2, 3].map(|number| cached(&files, number, 100));
+        files.mark_used(&first);
+        files.shrink(200).unwrap();
+        assert_eq!(files.all().unwrap(), BTreeSet::from([first, third]));
+    }
+
+    #[test]
+    fn a_file_beyond_the_budget_evicts_the_others_and_stays() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        let large = cached(&files, 1, BUDGET_BYTES_MAX + 1);
+        cached(&files, 2, 100);
+        files.shrink_to_budget(&large).unwrap();
+        assert_eq!(files.all().unwrap(), BTreeSet::from([large]));
+    }
+
+    #[test]
+    fn a_file_that_can_never_fit_evicts_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        cached(&files, 1, 100);
+        assert_eq!(files.make_room(u64::MAX).unwrap_err().kind(), io::ErrorKind::StorageFull);
+        assert_eq!(files.all().unwrap().len(), 1);
+    }
+}
