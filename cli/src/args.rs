@@ -11,7 +11,7 @@ use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Parser, ValueEnum};
 use dela_outbound::{CaFileError, Roots};
 
-use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog};
+use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog, Waiting};
 use crate::commands::Command;
 
 /// Search, publish and follow open data in a federated catalogue
@@ -137,6 +137,7 @@ impl Global {
     pub(crate) fn client(&self) -> Client {
         Client::with_roots(self.node.clone(), self.ca_file.clone().unwrap_or_default())
             .with_unknown_value_log(self.unknown.clone())
+            .with_waiting(if self.quiet { Waiting::Silently } else { Waiting::WithMessage })
     }
 
     /// Returns a client to write with.

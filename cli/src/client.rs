@@ -25,6 +25,7 @@ mod tokens;
 mod trash;
 mod unknown;
 mod uploads;
+mod waiting;
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -48,6 +49,7 @@ pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
 pub(crate) use unknown::UnknownValueLog;
 pub use uploads::{Begun, PutOptions};
+pub(crate) use waiting::Waiting;
 
 use crate::format::InputFormat;
 
@@ -58,9 +60,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// that takes a minute has failed.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The timeout for parsing and signing a whole catalogue. A thousand datasets take seconds, and 64
-/// MiB a few minutes. A node that fetches the catalogue itself returns an error after fifty
-/// minutes.
+/// The timeout for importing a whole catalogue or reading a shared file. The largest take a few
+/// minutes, and the node itself returns an error after fifty.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
 /// The timeout between two reads of a response.
@@ -85,6 +86,7 @@ pub struct Client {
     agent: Agent,
     token: TokenSource,
     unknown: Option<UnknownValueLog>,
+    waiting: Waiting,
 }
 
 /// A decoded response, with the original JSON.
@@ -172,7 +174,7 @@ impl Client {
         policy.proxy = proxy_for(&node).unwrap_or_default();
         policy.roots = roots;
         let agent = policy.agent(config, node.is_encrypted());
-        Self { node, agent, token: TokenSource::default(), unknown: None }
+        Self { node, agent, token: TokenSource::default(), unknown: None, waiting: Waiting::Never }
     }
 
     /// Records the unknown enum values of all responses in `log`.
@@ -247,11 +249,20 @@ impl Client {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.value));
         }
-        let is_upload = matches!(request.method_ref(), Some(&Method::POST | &Method::PUT));
         let request = request.body(body).map_err(|error| ClientError::Unreachable {
             node: self.node.to_string(),
             reason: error.to_string(),
         })?;
+        if self.waiting == Waiting::Never || request.method() != Method::GET {
+            return self.run(request);
+        }
+        let request = request.map(drop);
+        self.wait_for_file(&request, self.run(request.clone())?)
+    }
+
+    /// Sends a request once, with the timeouts for its kind.
+    fn run(&self, request: Request<impl AsSendBody>) -> Result<Response<Body>, ClientError> {
+        let is_upload = matches!(*request.method(), Method::POST | Method::PUT);
         let is_stream = request.uri().path().ends_with("/api/v1/events");
         let mut configured = request.with_agent(&self.agent).configure();
         if is_upload {

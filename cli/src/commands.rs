@@ -10,6 +10,7 @@ mod completions;
 mod doctor;
 mod export;
 mod federation;
+mod get;
 mod hide;
 mod import;
 mod leave;
@@ -47,6 +48,7 @@ pub(crate) enum Command {
     Search(search::SearchArgs),
     Show(show::ShowArgs),
     Rows(rows::RowsArgs),
+    Get(get::GetArgs),
     Schema(schema::SchemaArgs),
     Check(check::CheckArgs),
     Import(import::ImportArgs),
@@ -84,6 +86,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Search(args) => args.run(global, output),
         Command::Show(args) => args.run(global, output),
         Command::Rows(args) => args.run(global, output),
+        Command::Get(args) => args.run(global, output),
         Command::Schema(args) => args.run(global, output),
         Command::Check(args) => args.run(global, output),
         Command::Import(args) => args.run(global, output),

@@ -153,6 +153,12 @@ impl From<ClientError> for Error {
             ClientError::Unreachable { .. } => Self::new(ErrorKind::Unreachable, message)
                 .hint("start a node with `delad`, or several with `dela-testnet up`")
                 .hint("select another node with `--node URL` or DELA_NODE"),
+            ClientError::NotANode { found, .. } if found.starts_with("it returned 413") => {
+                Self::new(ErrorKind::Unreachable, message).hint(
+                    "a reverse proxy in front of the node probably limits the size of requests; \
+                     for nginx, its operator must raise `client_max_body_size`",
+                )
+            }
             ClientError::NotANode { .. } => {
                 Self::new(ErrorKind::Unreachable, message).hint(NAME_NODE)
             }

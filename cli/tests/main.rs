@@ -6,6 +6,7 @@ mod aliases;
 #[cfg(target_os = "linux")]
 mod confirming;
 mod errors;
+mod getting;
 mod leaving;
 mod node;
 mod output;

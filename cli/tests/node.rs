@@ -572,7 +572,7 @@ fn page(query: &str) -> SearchPage {
     SearchPage { total: 2, with_all_words: None, datasets, facets, next, corrected: None }
 }
 
-fn view() -> DatasetView {
+pub(crate) fn view() -> DatasetView {
     let resource = Resource {
         iri: summary().iri,
         title: summary().title,

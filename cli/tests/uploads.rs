@@ -1,4 +1,4 @@
-//! An interrupted upload is resumed.
+//! An interrupted upload is resumed, and an oversized one is not begun.
 
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use dela_protocol::api::EditionReport;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId, Sha256};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
 
 use crate::node::{Canned, FakeNode, ID, Received, TOKEN};
@@ -67,4 +68,22 @@ fn a_file_goes_on_where_the_line_broke_and_a_dry_run_shares_nothing() {
     assert_eq!(rest.headers["upload-offset"], ARRIVED.to_string());
     assert_eq!(rest.body, &FILE.as_bytes()[ARRIVED..]);
     assert!(share.line.contains("upload=abc-25") && share.line.contains("dry_run=true"));
+}
+
+#[test]
+fn a_file_beyond_the_limit_is_refused_before_any_request() {
+    let (node, folder) = (FakeNode::start(), tempfile::tempdir().unwrap());
+    let path = folder.path().join("reskontra.csv");
+    fs::File::create(&path).unwrap().set_len(SHARED_FILE_BYTES_MAX + 1).unwrap();
+    let path = path.to_str().unwrap();
+    for command in [
+        &["put", path, "--dataset", ID, "--token", TOKEN][..],
+        &["put", path, "--new", "--description", "Fakturor", "--token", TOKEN],
+        &["check", path],
+    ] {
+        let ended = node.dela(command);
+        assert_eq!(ended.code, 1, "{ended:?}");
+        assert!(ended.stderr.contains("limit of 1 GiB") && ended.stderr.contains("hint: split"));
+    }
+    assert!(node.received().is_empty());
 }

@@ -1,10 +1,10 @@
 //! Client methods that share, download and remove the files of a dataset.
 
-use std::io::Read;
+use std::io::{self, Read};
 
 use dela_protocol::api::EditionReport;
 use dela_protocol::id::FileId;
-use ureq::http::{Request, StatusCode};
+use ureq::http::{Request, StatusCode, header};
 
 use super::{Answer, Client, ClientError, ResponseReader, Upload};
 
@@ -32,6 +32,33 @@ impl Client {
             return Err(self.refusal(&mut response, None));
         }
         let body = response.into_body().into_reader();
+        Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
+    }
+
+    /// `GET /dataset/{id}/file/{name}?edition=`: downloads an edition from `offset` on.
+    pub(crate) fn edition_from(
+        &self,
+        dataset: &str,
+        name: &str,
+        edition: &FileId,
+        offset: u64,
+    ) -> Result<Box<dyn Read>, ClientError> {
+        let edition = edition.to_string();
+        let query = [("edition", edition.as_str())];
+        let mut request = Request::get(self.node.url(&["dataset", dataset, "file", name], &query));
+        if offset > 0 {
+            request = request.header(header::RANGE, format!("bytes={offset}-"));
+        }
+        let mut response = self.send(request, (), None)?;
+        let skipped = match response.status() {
+            // A proxy may ignore the range.
+            StatusCode::OK => offset,
+            StatusCode::PARTIAL_CONTENT if offset > 0 => 0,
+            _ => return Err(self.refusal(&mut response, None)),
+        };
+        let mut body = response.into_body().into_reader();
+        io::copy(&mut body.by_ref().take(skipped), &mut io::sink())
+            .map_err(|error| self.broken_off(&error.into()))?;
         Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
     }
 

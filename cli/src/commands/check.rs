@@ -65,7 +65,7 @@ impl CheckArgs {
             let answer = answer?;
             (address.to_owned(), answer.value, answer.json)
         } else {
-            let data = self.format.is_none().then(|| DataFile::read(&self.file)).flatten();
+            let data = if self.format.is_none() { DataFile::read(&self.file)? } else { None };
             let data = data.filter(|data| !data.is_inventory());
             if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
                 return data.check(output);

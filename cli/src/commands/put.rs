@@ -1,7 +1,7 @@
 //! `dela put`: uploads or removes a dataset's file. An interrupted upload is retried with backoff.
 
 use std::fs::File;
-use std::io::{Seek as _, SeekFrom};
+use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 use std::thread;
 use std::time::Duration;
@@ -10,6 +10,7 @@ use clap::{ArgGroup, Args};
 use dela_protocol::api::{EditionReport, Extended, Finding, NewDataset, UploadNotices};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::FileId;
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_tables::{Hint, about, read};
 
 use super::federation::confirm::ConfirmArgs;
@@ -30,6 +31,10 @@ const NOT_SHARED: &str = "nothing was shared; repeat the command without --dry-r
 /// minutes.
 const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 
+/// How much of a file is read to find a title for a new dataset. The title is at the top of a text
+/// file; a larger workbook gets its title from its name.
+const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
 /// Upload a file to a dataset and share it, or remove a shared file
 ///
 /// The node stores the file and signs an edition. Every node shows the columns and first rows of
@@ -44,7 +49,8 @@ const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 /// part, is refused unless you pass --force. Files cannot be added to a restricted or non-public
 /// dataset.
 ///
-/// An interrupted upload resumes automatically, or when you repeat the command.
+/// A file can be up to 1 GiB. An interrupted upload resumes automatically, or when you repeat the
+/// command.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("described").args(["description", "dry_run"]).multiple(true))]
 #[command(after_help = "\
@@ -110,6 +116,9 @@ pub(crate) struct PutArgs {
 
 impl PutArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        if let Some(path) = &self.file {
+            refuse_oversized(path, path)?;
+        }
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
@@ -145,8 +154,16 @@ impl PutArgs {
         }
     }
 
-    fn in_file(&self, error: ClientError) -> Error {
-        Error::from(error).in_file(self.file.as_deref().unwrap_or_default())
+    /// Sends a request that has the node read the uploaded file, with a spinner meanwhile.
+    fn while_reading<T>(
+        &self,
+        output: &Output,
+        request: impl FnOnce() -> Result<T, ClientError>,
+    ) -> Result<T, Error> {
+        let spinner = output.spinner("The node is reading and checking the file");
+        let answer = request();
+        spinner.finish_and_clear();
+        answer.map_err(|error| Error::from(error).in_file(self.file.as_deref().unwrap_or_default()))
     }
 
     /// Returns what a report says about the file's tables, and saves their schemas if asked to.
@@ -164,7 +181,7 @@ impl PutArgs {
         file: SentFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let answer = client.share_sent(dataset, file).map_err(|error| self.in_file(error))?;
+        let answer = self.while_reading(output, || client.share_sent(dataset, file))?;
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -181,7 +198,7 @@ impl PutArgs {
         file: SentFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let mut answer = client.publish_sent(new, file).map_err(|error| self.in_file(error))?;
+        let mut answer = self.while_reading(output, || client.publish_sent(new, file))?;
         self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -202,7 +219,7 @@ impl PutArgs {
         file: SentFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let answer = client.preview(file).map_err(|error| self.in_file(error))?;
+        let answer = self.while_reading(output, || client.preview(file))?;
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -274,7 +291,12 @@ impl PutArgs {
     fn new_dataset(&self, path: &str, name: &str) -> Result<NewDataset, Error> {
         let mut title = self.title.clone();
         if title.is_empty() {
-            let bytes = std::fs::read(path).map_err(|error| unreadable(path, &error))?;
+            let (mut start, mut bytes) = (open(path)?.0.take(TITLE_SEARCH_BYTES_MAX), Vec::new());
+            start.read_to_end(&mut bytes).map_err(|error| unreadable(path, &error))?;
+            if start.limit() == 0 {
+                // A character that is cut in two would change the detected encoding.
+                bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').unwrap_or_default());
+            }
             let hint = Hint { name: Some(name), ..Hint::default() };
             let found = about(name, &read(&bytes, hint).unwrap_or_default());
             let language = found.is_swedish.then(|| "sv".to_owned());
@@ -287,6 +309,21 @@ impl PutArgs {
             ..NewDataset::default()
         })
     }
+}
+
+/// Refuses a file that no node accepts, without reading it. `shown` is its name in the message.
+pub(super) fn refuse_oversized(path: &str, shown: &str) -> Result<(), Error> {
+    let length = Path::new(path).metadata().map_or(0, |metadata| metadata.len());
+    if length <= SHARED_FILE_BYTES_MAX {
+        return Ok(());
+    }
+    let (length, limit) = (number(length), SHARED_FILE_BYTES_MAX >> 30);
+    let message =
+        format!("{shown} has {length} bytes, more than the limit of {limit} GiB for shared files");
+    Err(Error::refused(message).hint(
+        "split it into several files, for example one for each year; or host it on a web server \
+         and link to it with `dela publish --download URL`",
+    ))
 }
 
 fn unreadable(path: &str, error: &std::io::Error) -> Error {
@@ -308,14 +345,17 @@ fn open(path: &str) -> Result<(File, u64), Error> {
 fn send(client: &Client, path: &str, name: &str, output: &mut Output) -> Result<String, Error> {
     let (mut file, length) = open(path)?;
     let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(&mut file).map_err(|error| unreadable(path, &error))?;
+    let bar = output.progress(length, &format!("Hashing {}", clean(name)), true);
+    let hashed = hasher.update_reader(bar.wrap_read(&file)).map(drop);
+    bar.finish_and_clear();
+    hashed.map_err(|error| unreadable(path, &error))?;
     let hash = FileId::from_bytes(*hasher.finalize().as_bytes());
     let mut begun =
         client.begin_upload(&hash, length).map_err(|error| Error::from(error).in_file(path))?;
     if begun.offset > 0 {
         output.say(&format!("resuming: {} already uploaded", bytes(begun.offset)));
     }
-    let bar = output.progress(length, &format!("Uploading {name}"), true);
+    let bar = output.progress(length, &format!("Uploading {}", clean(name)), true);
     let mut pauses = PAUSES.iter();
     while begun.offset < length {
         bar.set_position(begun.offset);

@@ -1,17 +1,17 @@
 //! `dela check` for a data file: lists its tables and runs the privacy check.
 
-use std::fs::File;
-use std::io::{self, Read as _};
 use std::path::Path;
+use std::{fs, io};
 
 use dela_protocol::api::{self, CheckReport, Severity};
-use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_protocol::limits::FILE_BYTES_MAX;
 use dela_tables::{
     Column, Finding, Hint, PrivacyReport, Sentence, Table, Unreadable, check_privacy,
     mask_identity_numbers, read,
 };
 use serde_json::json;
 
+use crate::commands::put::refuse_oversized;
 use crate::commands::tables::kind;
 use crate::error::Error;
 use crate::output::{self, Output, clean, count};
@@ -53,17 +53,18 @@ pub(super) struct DataFile<'a> {
 impl<'a> DataFile<'a> {
     /// Reads a regular file. Returns `None` for anything else, and for a file that is
     /// unreadable or empty, which [`Source::read`] reports.
-    pub(super) fn read(path: &'a str) -> Option<Self> {
+    pub(super) fn read(path: &'a str) -> Result<Option<Self>, Error> {
         if path == "-" || has_extension(path, &RDF_EXTENSIONS) || !Path::new(path).is_file() {
-            return None;
+            return Ok(None);
         }
-        let mut bytes = Vec::new();
-        File::open(path).ok()?.take(SHARED_FILE_BYTES_MAX + 1).read_to_end(&mut bytes).ok()?;
-        (!bytes.trim_ascii().is_empty()).then_some(Self { path, bytes })
+        refuse_oversized(path, &masked(path))?;
+        let bytes = fs::read(path).unwrap_or_default();
+        Ok((!bytes.trim_ascii().is_empty()).then_some(Self { path, bytes }))
     }
 
     pub(super) fn is_inventory(&self) -> bool {
-        dela_catalogue::inventory::is_inventory(&self.bytes)
+        // A larger file cannot be imported, and parsing it here would double the time.
+        self.bytes.len() <= FILE_BYTES_MAX && dela_catalogue::inventory::is_inventory(&self.bytes)
     }
 
     pub(super) fn is_named_table(&self) -> bool {
@@ -95,15 +96,11 @@ impl<'a> DataFile<'a> {
 
     /// Prints the tables of the file, and the findings and warnings of the privacy check.
     pub(super) fn check(&self, output: &mut Output) -> Result<(), Error> {
-        let shown = self.path.split_inclusive('/').map(mask_identity_numbers).collect::<String>();
-        if self.bytes.len() as u64 > SHARED_FILE_BYTES_MAX {
-            let most = SHARED_FILE_BYTES_MAX >> 20;
-            return Err(Error::refused(format!("{shown} is larger than {most} MiB"))
-                .hint("a node does not accept it; split it into smaller files"));
-        }
-        let name = file_name(self.path);
+        let (shown, name) = (masked(self.path), file_name(self.path));
+        let spinner = output.spinner(&format!("Checking {}", clean(&shown)));
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
         let PrivacyReport { findings, warnings, .. } = check_privacy(&self.bytes, name, &tables);
+        spinner.finish_and_clear();
         let refusal = tables.as_ref().err().map(|Unreadable(refusal)| refusal);
         let tables = tables.as_deref().unwrap_or_default();
         if output.is_json() {
@@ -162,6 +159,10 @@ pub(super) fn add_privacy_warnings(source: &Source, report: &mut CheckReport, la
             remedy: text(finding.remedy),
         });
     }
+}
+
+fn masked(path: &str) -> String {
+    path.split_inclusive('/').map(mask_identity_numbers).collect()
 }
 
 fn file_name(path: &str) -> &str {

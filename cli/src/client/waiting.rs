@@ -1,0 +1,61 @@
+//! Waits for a node that is still fetching or reading a shared file, instead of failing.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use ureq::Body;
+use ureq::http::{Request, Response, StatusCode, header};
+
+use super::{Client, ClientError};
+
+/// The longest wait. A node gives up on the largest file after two hours.
+const WAIT_MAX: Duration = Duration::from_secs(150 * 60);
+
+/// How a client reacts to a file that is not ready.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Waiting {
+    /// It returns the node's error.
+    Never,
+    /// It repeats the request until the file is ready.
+    Silently,
+    /// It also prints the reason on stderr.
+    WithMessage,
+}
+
+impl Client {
+    /// Sets the reaction to a file that is not ready.
+    pub(crate) fn with_waiting(mut self, waiting: Waiting) -> Self {
+        self.waiting = waiting;
+        self
+    }
+
+    /// Repeats a GET request for as long as the response is that its file is not ready.
+    pub(super) fn wait_for_file(
+        &self,
+        request: &Request<()>,
+        mut response: Response<Body>,
+    ) -> Result<Response<Body>, ClientError> {
+        if self.waiting == Waiting::WithMessage && pause_of(&response).is_some() {
+            // A spinner may be on the line.
+            let clear = if io::stderr().is_terminal() { "\r\x1b[2K" } else { "" };
+            let message = "waiting: the node is still fetching or reading the file";
+            drop(writeln!(io::stderr(), "{clear}{message}"));
+        }
+        let begun = Instant::now();
+        while let Some(pause) = pause_of(&response).filter(|_| begun.elapsed() < WAIT_MAX) {
+            thread::sleep(pause);
+            response = self.run(request.clone())?;
+        }
+        Ok(response)
+    }
+}
+
+/// Returns the pause before the next attempt, if the response is that a file is not ready.
+fn pause_of(response: &Response<Body>) -> Option<Duration> {
+    let headers = response.headers();
+    let is_pending = response.status() == StatusCode::SERVICE_UNAVAILABLE
+        && headers.contains_key("x-file-pending");
+    let seconds = headers.get(header::RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    is_pending.then(|| Duration::from_secs(seconds.unwrap_or(5_u64).clamp(1, 60)))
+}
