@@ -61,7 +61,7 @@ impl DuckDb {
     }
 
     /// Returns a page and its CPU time in milliseconds. Either the first of two statements gives
-    /// the total, or the first column of a single statement does, whichever is faster in DuckDB.
+    /// the total, or the first column of a single statement does.
     pub(super) fn query(&mut self, statements: &[String]) -> anyhow::Result<(Page, f64)> {
         let Reply { milliseconds, mut results } = self.send(statements)?;
         let total = results.iter().flatten().flatten().next();

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a node's CPU time includes that of its worker processes.
 
+use std::cell::Cell;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -31,7 +32,7 @@ const MEASURED_MIN_QUICK: Duration = Duration::from_millis(10);
 /// The timeout of a request, including a whole download on a busy machine.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The title of every dataset.
+/// The first word of every title.
 pub(super) const TITLE: &str = "Leverantörsfakturor";
 
 /// A node without peers.
@@ -39,6 +40,8 @@ pub(super) const TITLE: &str = "Leverantörsfakturor";
 pub(super) struct Node {
     cluster: Cluster,
     measured_min: Duration,
+    /// The number of datasets. It is part of each title, because equal datasets would be merged.
+    datasets: Cell<u64>,
 }
 
 /// The CPU time of a task that was repeated.
@@ -57,13 +60,14 @@ impl Node {
         );
         let cluster = Cluster::prepare_alone(&settings.program, sample::agencies(1))?;
         let measured_min = if settings.quick { MEASURED_MIN_QUICK } else { MEASURED_MIN };
-        let mut node = Self { cluster, measured_min };
-        node.restart(0)?;
+        let mut node = Self { cluster, measured_min, datasets: Cell::new(0) };
+        node.restart()?;
         Ok(node)
     }
 
-    /// Starts a new process, and waits until it has this many datasets in its search index.
-    pub(super) fn restart(&mut self, datasets: u64) -> anyhow::Result<()> {
+    /// Starts a new process, and waits until all datasets are in its search index.
+    pub(super) fn restart(&mut self) -> anyhow::Result<()> {
+        let datasets = self.datasets.get();
         self.cluster.member(0)?.stop()?;
         self.cluster.launch(0)?;
         self.cluster.wait_for(0, "the node to be ready", |status| {
@@ -99,8 +103,9 @@ impl Node {
     /// Shares a CSV file in a new dataset, with all checks, and returns the dataset's id.
     pub(super) fn share(&self, path: &Path, rows: u64) -> anyhow::Result<String> {
         let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
+        self.datasets.set(self.datasets.get() + 1);
         let dataset = NewDataset {
-            title: text(TITLE.to_owned()),
+            title: text(format!("{TITLE} {}", self.datasets.get())),
             description: text(format!("En påhittad tabell med {rows} rader.")),
             ..NewDataset::default()
         };

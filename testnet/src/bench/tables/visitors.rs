@@ -83,7 +83,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         ledger::write(&path, size, seed)?;
         datasets.push(node.share(&path, size)?);
     }
-    node.restart(VISITORS)?;
+    node.restart()?;
     let (idle, _) = node.memory()?;
     talk(&format!("{NAME}: querying ..."));
     let (queries, searches) = load(&node, &datasets, rows)?;
