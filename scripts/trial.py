@@ -1,4 +1,4 @@
-"""Processes, nodes and checks for try_csw.py and try_proxy.py."""
+"""Processes, nodes and checks for try_csw.py, try_proxy.py and interop_queries.py."""
 
 import json
 import os
@@ -168,9 +168,9 @@ def interrupt(number: int, _frame: object) -> None:
     raise Aborted(f"interrupted by {signal.Signals(number).name}")
 
 
-def main(checks: Callable[[Trial], None]) -> None:
+def main(checks: Callable[[Trial], None], binaries: str | None = None) -> None:
     """Runs the checks in a temporary folder, cleans up, and exits with 1 if any failed."""
-    trial = Trial(Path(sys.argv[1]).resolve())
+    trial = Trial(Path(binaries or sys.argv[1]).resolve())
     for binary in (trial.binaries / "dela", trial.binaries / "delad"):
         if not binary.is_file():
             sys.exit(f"error: {binary} is missing; run cargo build, or name another folder")
