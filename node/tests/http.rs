@@ -36,6 +36,7 @@ mod identity_numbers;
 mod insight;
 mod inventory;
 mod links;
+mod mcp;
 mod notes;
 mod notices;
 mod own_files;

@@ -31,7 +31,7 @@ const CORE: &str = "telemetry control policy identity fetch sandbox membership l
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
 const HTTP: &str = "error url paths limits connection request response session access app \
-                    public_url middleware api compat feeds ui router fuzz lib";
+                    public_url middleware api compat mcp feeds ui router fuzz lib";
 
 /// Libraries that only one part of the node may use, so that their types go no further.
 const CONFINED: &[(&str, &str)] = &[
@@ -39,6 +39,7 @@ const CONFINED: &[(&str, &str)] = &[
     ("hickory_resolver", "node/core/src/federation/domain"),
     ("libp2p", "node/p2p/"),
     ("pkcs8", "node/core/src/identity/key_file"),
+    ("rmcp", "node/http/src/mcp"),
     ("sled", "node/store/"),
     ("soketto", "node/http/src/middleware/websocket"),
     ("tantivy", "node/search/"),

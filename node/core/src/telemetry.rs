@@ -61,6 +61,12 @@ pub fn start_logging(filter: &str, format: LogFormat) -> Result<(), LogError> {
         .map_err(|source| LogError::Filter { filter: filter.to_owned(), source })?;
     // At `trace`, this module prints the bytes of requests, with the credentials for sources.
     let parsed = parsed.add_directive("ureq_proto::util=off".parse().expect("a valid directive"));
+    // rmcp logs several lines for each MCP request, with text from the client.
+    let parsed = if filter.contains("rmcp") {
+        parsed
+    } else {
+        parsed.add_directive("rmcp=off".parse().expect("a valid directive"))
+    };
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let log = tracing_subscriber::fmt()
         .with_env_filter(parsed)

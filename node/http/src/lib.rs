@@ -20,6 +20,7 @@ mod feeds;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
 mod limits;
+mod mcp;
 mod middleware;
 mod paths;
 mod public_url;

@@ -4,6 +4,9 @@
 use axum::http::Method;
 use dela_protocol::api::Role;
 
+/// The path of the MCP endpoint, which only reads although it takes POST.
+pub(crate) const MCP: &str = "/mcp";
+
 /// Returns whether a path belongs to what people sign in for.
 pub(crate) fn is_behind_sign_in(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")

@@ -6,7 +6,7 @@ use axum::Router;
 use axum::http::StatusCode;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
 use dela_core::harvest::source;
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
@@ -25,7 +25,7 @@ use crate::compat::{ckan, data_json, rowstore};
 use crate::feeds::{atom, hydra, ldes, sitemap};
 use crate::limits::IMPORT_TIMEOUT;
 use crate::middleware::{auth, cors, request_context, request_log, security_headers, websocket};
-use crate::{error, middleware, ui};
+use crate::{error, mcp, middleware, paths, ui};
 
 mod description;
 
@@ -198,6 +198,7 @@ pub fn router(app: App) -> Router {
         .layer(from_fn_with_state(app.clone(), websocket::take_calls));
     let others = ckan::routes()
         .merge(atom::routes())
+        .route(paths::MCP, post(mcp::post))
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, REQUEST_TIMEOUT));
     api.merge(page).merge(others).fallback(nothing_there).layer(outside).with_state(app)
 }

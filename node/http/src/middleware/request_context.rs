@@ -57,7 +57,9 @@ pub(crate) async fn limit_per_client(
         .into_response();
     }
     let has_token = app.access.who(headers).is_ok();
-    let is_of_agency = has_token || who_is_signed_in(&app, headers).is_some();
+    // An assistant is always anonymous, so that it cannot use up the agency's own share.
+    let is_of_agency = request.uri().path() != paths::MCP
+        && (has_token || who_is_signed_in(&app, headers).is_some());
     let (mut parts, body) = request.into_parts();
     if !has_token && changes(&parts) && !is_same_origin(&mut parts, &app).await {
         return ApiError::new(
@@ -97,11 +99,13 @@ pub(crate) async fn limit_per_client(
     within_room(response, &context)
 }
 
-/// Returns whether a request may change something, or have a file read. The forms of
-/// the page look for themselves, and explain it to people.
+/// Returns whether a request may change something, or have a file read. The web UI's forms and
+/// the MCP endpoint check the origin themselves.
 fn changes(request: &Parts) -> bool {
     let path = request.uri.path();
-    !request.method.is_safe() && !paths::is_ckan_action(path) && !paths::is_behind_sign_in(path)
+    let is_exempt =
+        paths::is_ckan_action(path) || paths::is_behind_sign_in(path) || path == paths::MCP;
+    !request.method.is_safe() && !is_exempt
 }
 
 /// Returns the address of who asks: where proxies that are trusted hand requests on,

@@ -1,0 +1,183 @@
+//! The tool that describes one dataset: its metadata, its files, and the schema of one table.
+
+use core::time::Duration;
+
+use dela_catalogue::vocabulary;
+use dela_protocol::api::DatasetView;
+use dela_protocol::dcat::Distribution;
+use dela_protocol::edition::DataFile;
+use rmcp::model::Tool;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::arguments::object_schema;
+use super::reply::{Reply, ToolError, excerpt};
+use super::server::{Server, read_only_tool};
+use super::source::{self, merge};
+use super::table::{self, Location};
+use crate::api::files::Shared;
+use crate::error::ApiError;
+use crate::request::{blocking, blocking_query, in_time};
+use crate::url;
+
+pub(super) const NAME: &str = "get_dataset";
+
+/// How long the tool waits for a file from another node. It then returns the signed outline of the
+/// table, and the download continues.
+const TABLE_WAIT: Duration = Duration::from_secs(15);
+
+/// The maximum size of the list of files. It fits the 64 files that a dataset can have, if each has
+/// one table.
+const FILES_BYTES_MAX: usize = 8 * 1024;
+
+/// Up to so many files are listed with their editions. More would not fit in the list.
+const DETAILED_FILES_MAX: usize = 3;
+
+/// The maximum size of a file's tables, or of the distributions: about 40 tables or 10 links.
+const SECTION_BYTES_MAX: usize = 3 * 1024;
+
+/// The maximum size of a list of keywords, periods, places or the like: about 30 words.
+const WORDS_BYTES_MAX: usize = 500;
+
+pub(super) fn tool() -> Tool {
+    let description = "Describes one dataset: its publisher, licence, links and files (total is \
+        the number of files). For one table it also returns the columns with their types, units \
+        and category values, whether each number may be summed, which values are totals, the first \
+        rows, and any warnings. Call it before query_rows.";
+    let more = json!({
+        "column_offset": {
+            "type": "integer", "minimum": 0,
+            "description": "For a very wide table: the number of columns to skip, from next.",
+        },
+    });
+    let schema = object_schema(&["dataset"], merge(Location::properties(), more));
+    read_only_tool(NAME, "Describe a dataset", description, schema)
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Arguments {
+    #[serde(flatten)]
+    location: Location,
+    #[serde(default)]
+    column_offset: usize,
+}
+
+pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
+    let Arguments { location, column_offset } = arguments;
+    let view = location.view(&server.app).await?;
+    let has_table = view.files.iter().any(DataFile::has_table);
+    let mut data = json!({
+        "dataset": metadata(&view),
+        "files": excerpt(view.files.iter().map(|it| file(server, &view, it)), FILES_BYTES_MAX),
+        "source": source::of_dataset(&server.here, &view.summary),
+    });
+    let mut described = None;
+    if has_table || location.names_a_table() {
+        let shared = location.find(&server.app, &view).await?;
+        let table = describe_table(server, &shared, location.index(), column_offset).await?;
+        data["source"] = source::of_file(&server.here, &view, &shared);
+        data["table"] = table.facts.clone();
+        described = Some(table);
+    }
+    let tables = view.files.iter().filter_map(DataFile::newest).flat_map(|it| &it.tables);
+    let reply = Reply::new(view.files.len(), data)
+        .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
+        .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES)
+        .note_if(
+            !has_table,
+            "This dataset has no table that query_rows can read. Give the user page_url or a link \
+             from distributions.",
+        )
+        .note_if(
+            tables.count() > 1,
+            "The dataset has several tables, and only one is described. Choose another with file \
+             and table.",
+        );
+    Ok(match described {
+        Some(table) => table.annotate(reply),
+        None => reply,
+    })
+}
+
+async fn describe_table(
+    server: &Server,
+    shared: &Shared,
+    index: usize,
+    column_offset: usize,
+) -> Result<table::Description, ApiError> {
+    match in_time(TABLE_WAIT, Box::pin(server.app.table(shared, index))).await {
+        Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
+        Err(error) if table::is_temporary(&error) => {
+            let (app, shared) = (server.app.clone(), shared.clone());
+            let outline = blocking(move || table::outline(&app, &shared, index, column_offset));
+            outline.await?.ok_or(error)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+fn words(texts: &[String]) -> Value {
+    excerpt(texts.iter().map(String::as_str), WORDS_BYTES_MAX)
+}
+
+fn metadata(view: &DatasetView) -> Value {
+    let (summary, resource) = (&view.summary, &view.resource);
+    let keywords = summary.keyword.iter().map(|keyword| keyword.text.as_str());
+    let periods = resource.temporal.iter().map(|it| json!({ "from": it.start, "to": it.end }));
+    let related = view.related.iter().map(|other| {
+        json!({ "relation": other.relation, "id": other.id, "title": source::text(&other.title) })
+    });
+    let emails: Vec<String> =
+        resource.contact_point.iter().flat_map(|contact| contact.email.clone()).collect();
+    json!({
+        "kind": summary.kind,
+        "description": source::text(&summary.description),
+        "keywords": excerpt(keywords, WORDS_BYTES_MAX),
+        "themes": summary.themes,
+        "periods": excerpt(periods, WORDS_BYTES_MAX),
+        "places": words(&resource.spatial),
+        "issued": resource.issued,
+        "update_frequency": vocabulary::frequencies_of(resource),
+        "access_rights": vocabulary::access_rights_of(resource),
+        "contact_emails": words(&emails),
+        "landing_page_url": resource.landing_page.first(),
+        "endpoint_url": resource.endpoint_url.first(),
+        "distributions": excerpt(resource.distribution.iter().map(distribution), SECTION_BYTES_MAX),
+        "related": excerpt(related, SECTION_BYTES_MAX),
+    })
+}
+
+fn distribution(distribution: &Distribution) -> Value {
+    let format = distribution.format.first().or(distribution.media_type.first());
+    let urls = match distribution.download_url.as_slice() {
+        [] => &distribution.access_url,
+        _ => &distribution.download_url,
+    };
+    json!({
+        "title": source::text(&distribution.title),
+        "format": format.map(|raw| vocabulary::format(raw).key),
+        "licence": distribution.license.first().map(|raw| vocabulary::licence(raw).key),
+        "urls": words(urls),
+    })
+}
+
+fn file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
+    let Some(edition) = file.newest() else { return json!({ "file": file.name }) };
+    let tables =
+        edition.tables.iter().enumerate().map(
+            |(index, table)| json!({ "table": index, "title": table.title, "rows": table.rows }),
+        );
+    if view.files.len() > DETAILED_FILES_MAX {
+        return json!({ "file": file.name, "tables": excerpt(tables, SECTION_BYTES_MAX) });
+    }
+    let earlier = file.editions.iter().skip(1);
+    let earlier = earlier.map(|it| json!({ "edition": it.file, "edition_date": it.issued_at }));
+    let path = format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name));
+    let facts = json!({
+        "bytes": edition.bytes,
+        "download_url": server.here.of(&path),
+        "tables": excerpt(tables, SECTION_BYTES_MAX),
+        "earlier_editions": excerpt(earlier, SECTION_BYTES_MAX),
+    });
+    merge(source::of_edition(&file.name, edition), facts)
+}

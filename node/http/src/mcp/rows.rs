@@ -1,0 +1,378 @@
+//! The tool that filters, sorts, groups and aggregates the rows of a table.
+//!
+//! Invariant: the arguments are translated to the API's parameters, and those are run. The URLs in
+//! a result therefore give the same rows.
+
+use dela_core::usage::UsageKind;
+use dela_tables::limits::FILTERS_MAX;
+use dela_tables::{BETWEEN, Function, Period, Request, TableFile};
+use rmcp::model::Tool;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::arguments::object_schema;
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
+use super::server::{Server, read_only_tool};
+use super::source::{self, merge};
+use super::table::{self, COLUMNS_MAX, Location};
+use crate::api::files::Shared;
+use crate::api::rows::Question;
+use crate::error::ApiError;
+use crate::middleware::usage::Use;
+use crate::request::blocking_query;
+use crate::url;
+
+pub(super) const NAME: &str = "query_rows";
+
+/// The default number of rows.
+const LIMIT: usize = 50;
+
+/// The maximum number of rows. About so many short rows fit in a result.
+const LIMIT_MAX: usize = 1_000;
+
+/// The maximum number of groupings, and of aggregates. It is more than a question needs, and keeps
+/// a grouped result within the limit for columns.
+const TERMS_MAX: usize = 16;
+
+/// The filter operators, and their names in the API. The API's `greater` and `less` include the
+/// limit, which a model would not expect.
+const OPERATORS: [(&str, &str); 15] = [
+    ("eq", "exact"),
+    ("ne", "differs"),
+    ("gt", "gt"),
+    ("gte", "gte"),
+    ("lt", "lt"),
+    ("lte", "lte"),
+    ("in", "in"),
+    ("not_in", "notin"),
+    ("contains", "contains"),
+    ("not_contains", "notcontains"),
+    ("starts_with", "startswith"),
+    ("ends_with", "endswith"),
+    ("matches", "matches"),
+    ("is_null", "isnull"),
+    ("is_not_null", "isnotnull"),
+];
+
+const DESCRIPTION: &str = "Filters, sorts, groups and aggregates the rows of a dataset's table. \
+    Get the column names from get_dataset first. total is the number of matching rows, or of \
+    groups. Aggregates cover all matching rows and sums are exact, so never add up rows yourself. \
+    Each row is a list of strings in the order of columns; numbers have a decimal point, and null \
+    is an empty cell. An aggregate's column is named COLUMN__FUNCTION, and the row count is \
+    __count. Example, the five largest suppliers in 2025: {\"dataset\": \"…\", \
+    \"filters\": [{\"column\": \"Datum\", \"op\": \"eq\", \"value\": \"2025\"}], \
+    \"group_by\": [{\"column\": \"Leverantör\"}], \
+    \"aggregates\": [{\"function\": \"sum\", \"column\": \"Belopp\"}], \
+    \"sort\": {\"column\": \"Belopp__sum\", \"direction\": \"desc\"}, \"limit\": 5}";
+
+fn text(description: &str) -> Value {
+    json!({ "type": "string", "description": description })
+}
+
+fn word(words: &[&str], description: &str) -> Value {
+    json!({ "type": "string", "enum": words, "description": description })
+}
+
+fn list(items: &Value, max: usize, description: &str) -> Value {
+    json!({ "type": "array", "items": items, "maxItems": max, "description": description })
+}
+
+fn filter_schema() -> Value {
+    let properties = json!({
+        "column": text("A column, or an aggregate such as Belopp__sum to filter the groups."),
+        "op": word(
+            &OPERATORS.map(|(name, _)| name),
+            "The default is eq. eq, ne, in and not_in compare whole values and are case-sensitive. \
+             contains, not_contains, starts_with and ends_with ignore case. matches takes a \
+             regular expression. is_null and is_not_null take no value.",
+        ),
+        "value": text(
+            "One value; for in and not_in, use values instead. Write numbers as 1234.5 and dates \
+             as 2025-03-31. In a date column, 2025 or 2025-03 means that whole period.",
+        ),
+        "values": {
+            "type": "array", "items": { "type": "string" },
+            "description": "The values for in and not_in.",
+        },
+    });
+    object_schema(&["column"], properties)
+}
+
+pub(super) fn tool() -> Tool {
+    let group = json!({
+        "column": text("The column to group by."),
+        "period": word(&Period::ALL.map(Period::word), "For dates: the period to group by."),
+    });
+    let aggregate = json!({
+        "function": word(&Function::ALL.map(Function::word), "The function to compute."),
+        "column": text("The column. Omit it with count to count rows instead of non-empty cells."),
+    });
+    let order = json!({
+        "column": text("A column of the result, such as Belopp, Belopp__sum or __count."),
+        "direction": word(&["asc", "desc"], "The default is asc."),
+    });
+    let more = json!({
+        "filters": list(&filter_schema(), FILTERS_MAX, "Conditions that must all hold."),
+        "search": text("Words that a row must contain, in any column and any case."),
+        "group_by": list(
+            &object_schema(&["column"], group),
+            TERMS_MAX,
+            "Returns one row for each distinct value or combination. Use it also to list the \
+             values of a column.",
+        ),
+        "aggregates": list(
+            &object_schema(&["function"], aggregate),
+            TERMS_MAX,
+            "Computed for each group, or without group_by for all matching rows.",
+        ),
+        "sort": merge(
+            object_schema(&["column"], order),
+            json!({ "description": "The one column to sort the result by." }),
+        ),
+        "columns": list(
+            &json!({ "type": "string" }),
+            COLUMNS_MAX,
+            "The columns of the result to return. The default is all.",
+        ),
+        "limit": {
+            "type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT,
+            "description": "The maximum number of rows. Fewer are returned if they are long.",
+        },
+        "offset": { "type": "integer", "minimum": 0, "description": "The number of rows to skip." },
+    });
+    let schema = object_schema(&["dataset"], merge(Location::properties(), more));
+    read_only_tool(NAME, "Query a table", DESCRIPTION, schema)
+}
+
+/// A parameter of the API.
+type Parameter = (String, String);
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Arguments {
+    #[serde(flatten)]
+    location: Location,
+    #[serde(flatten)]
+    query: TableQuery,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct TableQuery {
+    filters: Vec<Condition>,
+    search: String,
+    group_by: Vec<Grouping>,
+    aggregates: Vec<Aggregation>,
+    sort: Option<Order>,
+    columns: Vec<String>,
+    limit: Option<usize>,
+    offset: usize,
+}
+
+#[derive(Debug, Deserialize)]
+struct Condition {
+    column: String,
+    op: Option<String>,
+    #[serde(default)]
+    value: String,
+    #[serde(default)]
+    values: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Grouping {
+    column: String,
+    #[serde(default)]
+    period: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Aggregation {
+    function: String,
+    #[serde(default)]
+    column: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Order {
+    column: String,
+    direction: Option<String>,
+}
+
+impl Condition {
+    /// Translates the filter at `place`. The API ignores a filter with an empty value, so none may
+    /// be passed on.
+    fn parameter(&self, place: usize) -> Result<Parameter, ToolError> {
+        let op = self.op.as_deref().unwrap_or(if self.values.is_empty() { "eq" } else { "in" });
+        let invalid = |needs: &str, hint: &str| {
+            Err(ToolError::invalid(format!("filters[{place}]: {op} takes {needs}"), hint))
+        };
+        let (op, value) = match (op, self.value.as_str(), self.values.as_slice()) {
+            ("is_null" | "is_not_null", "", []) => (op, String::new()),
+            ("is_null" | "is_not_null", ..) => return invalid("no value", "omit value and values"),
+            // One value could not be told from a list if it has a comma.
+            ("in", "", [only]) if !only.is_empty() => ("eq", only.clone()),
+            ("not_in", "", [only]) if !only.is_empty() => ("ne", only.clone()),
+            ("in" | "not_in", "", values @ [_, _, ..]) => (op, join(values)),
+            ("in" | "not_in", ..) => {
+                return invalid(
+                    "a list in values, and no value",
+                    "write \"values\": [\"a\", \"b\"]",
+                );
+            }
+            (_, value, []) if !value.is_empty() => (op, value.to_owned()),
+            _ => {
+                let hint = "use in for several values, and is_null for empty cells";
+                return invalid("one non-empty value", hint);
+            }
+        };
+        let word = OPERATORS.iter().find(|(name, _)| *name == op).map_or(op, |(_, word)| *word);
+        Ok((format!("{}__{word}", self.column), value))
+    }
+}
+
+/// Joins values or column names with commas, or with the unit separator if one has a comma.
+fn join(items: &[String]) -> String {
+    let has_comma = items.iter().any(|item| item.contains(','));
+    items.join(String::from(if has_comma { BETWEEN } else { ',' }).as_str())
+}
+
+impl TableQuery {
+    /// Returns the API's parameters for everything but paging.
+    fn parameters(&self) -> Result<Vec<Parameter>, ToolError> {
+        let filters = self.filters.iter().enumerate().map(|(place, one)| one.parameter(place));
+        let mut all = filters.collect::<Result<Vec<_>, _>>()?;
+        if !self.search.is_empty() {
+            all.push(("_search".to_owned(), self.search.clone()));
+        }
+        for Grouping { column, period } in &self.group_by {
+            all.push((format!("{column}__groupby"), period.clone()));
+        }
+        for Aggregation { function, column } in &self.aggregates {
+            if column.is_empty() && function != "count" {
+                let hint = "add the column; only count can be used without one";
+                return Err(ToolError::invalid(format!("{function} has no column"), hint));
+            }
+            all.push((format!("{column}__{function}"), String::new()));
+        }
+        if let Some(Order { column, direction }) = &self.sort {
+            all.push((format!("{column}__sort"), direction.as_deref().unwrap_or("asc").to_owned()));
+        }
+        if !self.columns.is_empty() {
+            all.push(("_columns".to_owned(), join(&self.columns)));
+        }
+        Ok(all)
+    }
+
+    /// Rejects a group or aggregate that the API would read as a filter on a column of its name.
+    fn check_names(&self, table: &TableFile) -> Result<(), ToolError> {
+        let groups = self.group_by.iter().map(|one| format!("{}__groupby", one.column));
+        let aggregates =
+            self.aggregates.iter().map(|one| format!("{}__{}", one.column, one.function));
+        if groups.chain(aggregates).any(|name| table.field(&name).is_some()) {
+            let message = "the table already has a column with the name of this group or aggregate";
+            return Err(ToolError::invalid(message, "query that column, or download the file"));
+        }
+        Ok(())
+    }
+}
+
+pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
+    let Arguments { location, query } = arguments;
+    let parameters = query.parameters()?;
+    let view = location.view(&server.app).await?;
+    let shared = location.find(&server.app, &view).await?;
+    let file = Box::pin(server.app.table(&shared, location.index())).await?;
+    query.check_names(&file)?;
+    let mut paging = vec![("_limit".to_owned(), query.limit.unwrap_or(LIMIT).to_string())];
+    paging.extend((query.offset > 0).then(|| ("_after".to_owned(), query.offset.to_string())));
+    let urls = urls(server, &shared, location.index(), &parameters, &paging);
+    let rest = parameters.into_iter().chain(paging).collect();
+    let request = Question { rest, ..Question::default() }.request(&file)?;
+    let page = blocking_query(move || read(&file, &request)).await?;
+    server.usage.put(Use::Of(shared.dataset(), UsageKind::Table));
+    let source = merge(source::of_file(&server.here, &view, &shared), urls);
+    let end = query.offset.saturating_add(page.rows);
+    // The edition is included, so that a new upload cannot change the table between two pages.
+    let next = (end < page.total).then(|| json!({ "offset": end, "edition": shared.edition.file }));
+    Ok(Reply::new(page.total, merge(page.data, json!({ "source": source })))
+        .note_if(page.has_warnings, "Read the warnings, and pass on those that affect the answer.")
+        .note_if(
+            page.matching_rows == 0,
+            "No row matches. Check how the values are written, with group_by or contains.",
+        )
+        .note_if(
+            page.left_out > 0,
+            "A comparison skipped rows whose cell is not of the column's type; rows_left_out \
+             counts them.",
+        )
+        .note_if(page.columns > COLUMNS_MAX, "Not all columns are shown. Choose some with columns.")
+        .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
+        .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES)
+        .with_next(next))
+}
+
+/// Returns the URLs of the query's page, of its JSON, and of all its rows as CSV.
+fn urls(
+    server: &Server,
+    shared: &Shared,
+    index: usize,
+    parameters: &[Parameter],
+    paging: &[Parameter],
+) -> Value {
+    let (id, edition, number) =
+        (shared.dataset(), shared.edition.file.to_string(), index.to_string());
+    let link = |path: &str, more: &[Parameter]| {
+        let mut pairs = vec![("_file", shared.name.as_str()), ("_edition", edition.as_str())];
+        pairs.extend((index > 0).then_some(("_table", number.as_str())));
+        let rest = parameters.iter().chain(more);
+        pairs.extend(rest.map(|(name, value)| (name.as_str(), value.as_str())));
+        server.here.of(&url::with_query(path, pairs))
+    };
+    let api = format!("/api/v1/datasets/{id}/rows");
+    json!({
+        "page_url": link(&format!("/dataset/{id}/table"), &[]),
+        "api_url": link(&api, paging),
+        "csv_url": link(&api, &[("_format".to_owned(), "csv".to_owned())]),
+    })
+}
+
+/// The rows that fit in a result, with the counts that its notes depend on.
+#[derive(Debug)]
+struct ResultPage {
+    data: Value,
+    total: usize,
+    rows: usize,
+    columns: usize,
+    matching_rows: usize,
+    left_out: usize,
+    has_warnings: bool,
+}
+
+fn read(file: &TableFile, request: &Request) -> Result<ResultPage, ApiError> {
+    let mut cursor = file.run(request)?;
+    // One batch holds far more than a result. If it ends early, the result has a next page.
+    let batch = cursor.next_batch()?;
+    let fields = cursor.fields();
+    let rows = batch.map(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
+    let rows = rows.unwrap_or_default();
+    let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
+    // Warnings about the aggregates come first, because the list may be shortened.
+    let warnings = [cursor.result_warnings(), file.outline().warnings()].concat();
+    let data = json!({
+        "columns": fields.iter().take(COLUMNS_MAX).map(table::heading).collect::<Vec<_>>(),
+        "rows": rows,
+        "matching_rows": request.is_grouped().then_some(matching_rows),
+        "rows_left_out": (left_out > 0).then_some(left_out),
+        "schema_status": file.outline().status(),
+        "warnings": table::warnings(&warnings),
+    });
+    Ok(ResultPage {
+        data,
+        total: cursor.total(),
+        rows: rows.len(),
+        columns: fields.len(),
+        matching_rows,
+        left_out,
+        has_warnings: !warnings.is_empty(),
+    })
+}

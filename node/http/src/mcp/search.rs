@@ -1,0 +1,157 @@
+//! The tool that searches for datasets, through the API's own handler.
+
+use axum::Json;
+use axum::extract::State;
+use dela_protocol::api::{DatasetSummary, Extended};
+use dela_protocol::edition::DataFile;
+use rmcp::model::Tool;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::arguments::object_schema;
+use super::reply::{Reply, ToolError, excerpt};
+use super::server::{Server, read_only_tool};
+use super::source;
+use crate::api::datasets;
+use crate::error::ApiError;
+use crate::public_url::PublicAddress;
+use crate::request::{Parameters, blocking};
+use crate::url;
+
+pub(super) const NAME: &str = "search_datasets";
+
+/// The default number of hits.
+const LIMIT: usize = 10;
+
+/// The maximum number of hits. A typical hit takes 1 KiB of the model's context.
+const LIMIT_MAX: usize = 25;
+
+/// The maximum size of a hit's column names or formats: about 25 names.
+const NAMES_BYTES_MAX: usize = 400;
+
+pub(super) fn tool() -> Tool {
+    let description = "Searches the titles, descriptions, keywords and column names of all \
+        agencies' datasets, but not the cells of their tables. Hits with has_table true can be \
+        queried with query_rows; the others only link to data elsewhere. Without a query, it lists \
+        the datasets that match the filters.";
+    let text = |description: &str| json!({ "type": "string", "description": description });
+    let properties = json!({
+        "query": text("One to three keywords for the subject, such as \"leverantörsfakturor\". \
+            Most descriptions are in Swedish, so try Swedish words first."),
+        "agency": text("Only this agency: its id or full name, as get_overview lists them."),
+        "theme": text("Only this EU data theme, such as ENVI or TRAN."),
+        "format": text("Only datasets in this format, such as CSV."),
+        "licence": text("Only datasets with this licence, such as CC0-1.0."),
+        "has_table": {
+            "type": "boolean",
+            "description": "If true, only datasets that query_rows can read. Use it if you need \
+                figures.",
+        },
+        "sort": {
+            "type": "string",
+            "enum": datasets::SORTS.map(|(name, _)| name),
+            "description": "The order. The default is relevance; modified is newest first.",
+        },
+        "limit": {
+            "type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT,
+            "description": "The number of hits to return.",
+        },
+        "after": text("To get the next page: the value in next."),
+    });
+    read_only_tool(NAME, "Search datasets", description, object_schema(&[], properties))
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Arguments {
+    query: String,
+    agency: String,
+    theme: String,
+    format: String,
+    licence: String,
+    has_table: bool,
+    sort: String,
+    limit: Option<usize>,
+    after: String,
+}
+
+impl Arguments {
+    /// Returns the parameters that the API and the search page have in common.
+    fn parameters(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = [
+            ("q", self.query.as_str()),
+            ("agency", self.agency.as_str()),
+            ("theme", self.theme.as_str()),
+            ("format", self.format.as_str()),
+            ("licence", self.licence.as_str()),
+            ("has_table", if self.has_table { "true" } else { "" }),
+            ("sort", self.sort.as_str()),
+        ];
+        all.into_iter().filter(|(_, value)| !value.is_empty())
+    }
+}
+
+pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
+    let limit = arguments.limit.unwrap_or(LIMIT).to_string();
+    let paging = [("limit", limit.as_str()), ("after", arguments.after.as_str())];
+    let paging = paging.into_iter().filter(|(_, value)| !value.is_empty());
+    let query = url::query(arguments.parameters().chain(paging));
+    let Json(Extended { base: page, more }) =
+        datasets::search(State(server.app.clone()), Parameters::read(&query)?).await?;
+    let (index, here, summaries) = (server.app.index.clone(), server.here.clone(), page.datasets);
+    let hits = blocking(move || {
+        let hits = summaries.iter().map(|summary| -> Result<Value, ApiError> {
+            Ok(hit(&here, summary, &index.public_files(&summary.agency, &summary.id)?))
+        });
+        hits.collect::<Result<Vec<Value>, ApiError>>()
+    })
+    .await?;
+    let data = json!({
+        "datasets": hits,
+        "hits_with_all_words": page.with_all_words,
+        "corrected_query": page.corrected,
+        "page_url": server.here.of(&url::with_query("/search", arguments.parameters())),
+        "api_url": server.here.of(&format!("/api/v1/datasets?{query}")),
+    });
+    let data = source::merge(data, json!(more));
+    let has_unmatched_filter = data.get("unmatched_filters").is_some();
+    Ok(Reply::new(page.total, data)
+        .note_if(
+            page.total == 0,
+            "No dataset matches. Try fewer or more general words, Swedish words, or fewer filters.",
+        )
+        .note_if(has_unmatched_filter, "No dataset has the filter values in unmatched_filters.")
+        .note_if(
+            page.corrected.is_some(),
+            "No dataset has the words as written. These hits are for corrected_query, which may \
+             mean something else.",
+        )
+        .note_if(
+            page.with_all_words.is_some(),
+            "Only hits_with_all_words of the hits have all the words, and by relevance they come \
+             first. The others lack a word or have a synonym, and may be about something else.",
+        )
+        .with_next(page.next.map(|after| json!({ "after": after }))))
+}
+
+/// Describes a dataset and the table that `query_rows` reads by default.
+fn hit(here: &PublicAddress, summary: &DatasetSummary, files: &[DataFile]) -> Value {
+    let file = files.iter().find(|file| file.has_table());
+    let main_table = file.and_then(|file| {
+        let edition = file.newest()?;
+        let table = edition.tables.first()?;
+        let columns = table.columns.iter().map(|column| column.name.as_str());
+        let facts = json!({ "rows": table.rows, "columns": excerpt(columns, NAMES_BYTES_MAX) });
+        Some(source::merge(source::of_edition(&file.name, edition), facts))
+    });
+    let tables: usize = files.iter().filter_map(DataFile::newest).map(|it| it.tables.len()).sum();
+    let facts = json!({
+        "kind": summary.kind,
+        "description": source::text(&summary.description),
+        "formats": excerpt(summary.formats.iter().map(String::as_str), NAMES_BYTES_MAX),
+        "has_table": tables > 0,
+        "table_count": (tables > 1).then_some(tables),
+        "main_table": main_table,
+    });
+    source::merge(source::of_dataset(here, summary), facts)
+}

@@ -1,0 +1,73 @@
+//! The facts that an assistant needs in order to cite a dataset or a query.
+
+use dela_catalogue::language::Language;
+use dela_catalogue::vocabulary;
+use dela_protocol::api::{DatasetSummary, DatasetView};
+use dela_protocol::dcat::Text;
+use dela_protocol::edition::Edition;
+use serde_json::{Value, json};
+
+use crate::api::files::Shared;
+use crate::api::tables::citation;
+use crate::public_url::PublicAddress;
+
+/// The value of `licence` if the publisher has stated none.
+const NO_LICENCE: &str = "none stated";
+
+/// The note for a result about a dataset without a licence.
+pub(super) const NOTE_NO_LICENCE: &str =
+    "The publisher has stated no licence. Do not tell the user that the data may be reused freely.";
+
+/// The note for a result about a dataset with several licences.
+pub(super) const NOTE_LICENCES: &str = "The dataset and its distributions have different \
+    licences. get_dataset lists the licence of each distribution.";
+
+/// Returns a text in Swedish, the language of the data and its column names, or else in English.
+pub(super) fn text(texts: &[Text]) -> Option<&str> {
+    Text::in_languages(texts, &["sv", "en"])
+}
+
+/// Returns a dataset's title, publisher, licence and URLs.
+pub(super) fn of_dataset(here: &PublicAddress, summary: &DatasetSummary) -> Value {
+    let (licence, licence_url) = match summary.licences.as_slice() {
+        [] => (NO_LICENCE.to_owned(), None),
+        [only] => (only.clone(), vocabulary::licence_iri(only)),
+        several => (several.join(", "), None),
+    };
+    let (publisher, shared_by) = match summary.publisher.as_slice() {
+        [] => (summary.agency_name.clone(), None),
+        others => (others.join(", "), Some(&summary.agency_name)),
+    };
+    json!({
+        "id": summary.id,
+        "title": text(&summary.title).unwrap_or(&summary.iri),
+        "publisher": publisher,
+        "shared_by": shared_by,
+        "licence": licence,
+        "licence_url": licence_url,
+        "modified": summary.modified,
+        "page_url": here.of(&format!("/dataset/{}", summary.id)),
+        "api_url": here.of(&format!("/api/v1/datasets/{}", summary.id)),
+    })
+}
+
+/// Returns the name, hash and date of a file's edition.
+pub(super) fn of_edition(name: &str, edition: &Edition) -> Value {
+    json!({ "file": name, "edition": edition.file, "edition_date": edition.issued_at })
+}
+
+/// Returns the facts about a dataset and one edition of its files, with a ready-made citation.
+pub(super) fn of_file(here: &PublicAddress, view: &DatasetView, shared: &Shared) -> Value {
+    let file = view.files.iter().find(|file| file.name == shared.name);
+    let cite = |file| citation(&here.of(""), view, file, &shared.edition, Language::English);
+    let source = merge(of_dataset(here, &view.summary), of_edition(&shared.name, &shared.edition));
+    merge(source, json!({ "citation": file.map(cite) }))
+}
+
+/// Adds the fields of one object to another, and replaces those that it already has.
+pub(super) fn merge(mut object: Value, more: Value) -> Value {
+    if let (Some(fields), Value::Object(more)) = (object.as_object_mut(), more) {
+        fields.extend(more);
+    }
+    object
+}

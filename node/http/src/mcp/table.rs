@@ -1,0 +1,293 @@
+//! Finds the table that a tool call names, and describes its columns, rows and warnings.
+
+use axum::http::StatusCode;
+use dela_core::query::DatasetName;
+use dela_protocol::api::DatasetView;
+use dela_protocol::id::FileId;
+use dela_tables::schema::{ColumnSchema, Status, Summing};
+use dela_tables::{Batch, Field, Kind, Query, Request, Role, TableFile, Warning, plain_cell};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
+use crate::api::files::{self, Shared};
+use crate::api::{datasets, rows};
+use crate::app::App;
+use crate::error::ApiError;
+use crate::request::blocking;
+
+/// The maximum number of columns in a result, so that one row of long cells stays near the limit
+/// for a list.
+pub(super) const COLUMNS_MAX: usize = 60;
+
+/// A column with at most so many distinct values has them listed: counties, months or departments.
+const VALUES_MAX: usize = 40;
+
+/// The maximum size of the values, totals or units of one column.
+const VALUES_BYTES_MAX: usize = 1_500;
+
+/// The maximum size of the warnings, the remarks or the first rows of a table.
+const SECTION_BYTES_MAX: usize = 4 * 1024;
+
+/// The number of rows that are shown as examples.
+const FIRST_ROWS: usize = 3;
+
+/// The number of time columns whose range is computed. Each takes a pass over the table.
+const RANGES_MAX: usize = 4;
+
+/// The arguments that name a table.
+#[derive(Debug, Deserialize)]
+pub(super) struct Location {
+    dataset: String,
+    #[serde(default)]
+    file: String,
+    table: Option<usize>,
+    #[serde(default)]
+    edition: String,
+}
+
+impl Location {
+    /// Returns the JSON Schemas of these arguments.
+    pub(super) fn properties() -> Value {
+        json!({
+            "dataset": {
+                "type": "string",
+                "description": "The dataset's id from search_datasets, or its IRI.",
+            },
+            "file": {
+                "type": "string",
+                "description": "The name of a file in the dataset. The default is the first file \
+                    that has a table.",
+            },
+            "table": {
+                "type": "integer", "minimum": 0,
+                "description": "The index of a table or sheet in the file. The default is 0.",
+            },
+            "edition": {
+                "type": "string",
+                "description": "The hash of one edition of the file. The default is the newest.",
+            },
+        })
+    }
+
+    /// Returns whether the caller chose a table, and did not only name the dataset.
+    pub(super) fn names_a_table(&self) -> bool {
+        !self.file.is_empty() || self.index() > 0 || !self.edition.is_empty()
+    }
+
+    /// Returns the index of the table in its file.
+    pub(super) fn index(&self) -> usize {
+        self.table.unwrap_or_default()
+    }
+
+    /// Looks up the dataset.
+    pub(super) async fn view(&self, app: &App) -> Result<DatasetView, ToolError> {
+        let name = datasets::name(self.dataset.trim()).map_err(|_| {
+            ToolError::invalid("dataset is not an id or an IRI", "use an id from search_datasets")
+        })?;
+        let index = app.index.clone();
+        Ok(blocking(move || index.dataset(&name)).await?)
+    }
+
+    /// Finds the edition of the file.
+    pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Shared, ToolError> {
+        let edition = (!self.edition.is_empty()).then(|| self.edition.parse::<FileId>());
+        let edition = edition.transpose().map_err(|_| {
+            let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
+            ToolError::invalid("edition is not the hash of an edition", hint)
+        })?;
+        let file = (!self.file.is_empty()).then(|| self.file.clone());
+        let (app, dataset) = (app.clone(), DatasetName::Id(view.summary.id));
+        let find = move || files::edition(&app, &dataset, file.as_deref(), edition.as_ref());
+        Ok(blocking(find).await?)
+    }
+}
+
+/// The schema of a table, or one page of its columns.
+#[derive(Debug)]
+pub(super) struct Description {
+    pub(super) facts: Value,
+    status: Status,
+    is_outline: bool,
+    next_column: Option<usize>,
+}
+
+impl Description {
+    /// Adds the notes about the table to a result.
+    pub(super) fn annotate(self, reply: Reply) -> Reply {
+        reply
+            .note_if(
+                self.status == Status::Inferred,
+                "The publisher has not confirmed this schema. Types were inferred, and nobody has \
+                 stated what may be summed. Before you sum, check for rows that are totals of \
+                 other rows, and for numbers that are shares, codes or stocks.",
+            )
+            .note_if(
+                self.is_outline,
+                "The file is not available on this node yet, so the table has only its outline. \
+                 Repeat the call in a minute.",
+            )
+            .with_next(self.next_column.map(|offset| json!({ "column_offset": offset })))
+    }
+}
+
+/// Returns whether a table may become available later.
+pub(super) fn is_temporary(error: &ApiError) -> bool {
+    matches!(error.status(), StatusCode::SERVICE_UNAVAILABLE | StatusCode::REQUEST_TIMEOUT)
+}
+
+/// Describes a stored table, from the column at `offset`. It reads the disk.
+pub(super) fn describe(
+    table: &TableFile,
+    index: usize,
+    offset: usize,
+) -> Result<Description, ApiError> {
+    let (outline, fields) = (table.outline(), table.fields());
+    let (mut columns, mut ranges) = (Vec::new(), 0);
+    let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
+    for (field, schema) in page {
+        let mut described = column(field, schema, outline.status());
+        let is_time = field.column().kind() == Kind::Date || field.role() == Role::Time;
+        if field.distinct() <= VALUES_MAX && field.role() != Role::Measure {
+            let values = table.values(field.key(), VALUES_MAX)?;
+            let values = values.iter().map(|value| cell(field, value));
+            described["values"] = excerpt(values, VALUES_BYTES_MAX);
+        } else if is_time && field.column().kind() != Kind::Text && ranges < RANGES_MAX {
+            described["range"] = range(table, field)?;
+            ranges += 1;
+        }
+        columns.push(described);
+    }
+    let columns = fit(columns, LIST_BYTES_MAX / 2);
+    let shown = fields.iter().skip(offset).take(columns.len());
+    let shown: Vec<String> = shown.map(|field| field.key().to_owned()).collect();
+    let first_rows = if shown.is_empty() {
+        Vec::new()
+    } else {
+        let query = Query { columns: shown, limit: FIRST_ROWS, ..Query::default() };
+        first_batch(table, &Request::from(query))?
+    };
+    let end = offset.saturating_add(columns.len());
+    let remarks: Vec<&str> = outline.remarks().map(|remark| remark.english.as_str()).collect();
+    let facts = json!({
+        "table": index,
+        "title": outline.title(),
+        "rows": table.rows(),
+        "column_count": fields.len(),
+        "columns": columns,
+        "first_rows": fit(first_rows, SECTION_BYTES_MAX),
+        "primary_key": excerpt(outline.primary_key().iter().map(String::as_str), VALUES_BYTES_MAX),
+        "schema_status": outline.status(),
+        "warnings": warnings(outline.warnings()),
+        "remarks": excerpt(remarks, SECTION_BYTES_MAX),
+    });
+    let next_column = (end < fields.len()).then_some(end);
+    Ok(Description { facts, status: outline.status(), is_outline: false, next_column })
+}
+
+/// Describes a table by what its publisher has signed, without its file.
+pub(super) fn outline(
+    app: &App,
+    shared: &Shared,
+    index: usize,
+    offset: usize,
+) -> Result<Option<Description>, ApiError> {
+    let Shared { named, name, edition } = shared;
+    let Some(table) = edition.tables.get(index) else { return Ok(None) };
+    let signed = app.edition_schema(named.agency, named.dataset, name, &edition.file)?;
+    let schema = signed.and_then(|signed| signed.tables.into_iter().nth(index)).unwrap_or_default();
+    let columns = table.columns.iter().skip(offset).take(COLUMNS_MAX).map(|column| {
+        json!({
+            "name": column.name,
+            "type": column.kind,
+            "unit": column.unit,
+            "description": column.description,
+        })
+    });
+    let columns = fit(columns, LIST_BYTES_MAX / 2);
+    let end = offset.saturating_add(columns.len());
+    let facts = json!({
+        "table": index,
+        "title": table.title,
+        "rows": table.rows,
+        "columns": columns,
+        "schema_status": schema.status,
+        "warnings": warnings(&schema.warnings),
+    });
+    let next_column = (end < table.columns.len()).then_some(end);
+    Ok(Some(Description { facts, status: schema.status, is_outline: true, next_column }))
+}
+
+/// Returns the facts that are needed to read a column's cells.
+pub(super) fn heading(field: &Field) -> Value {
+    let column = field.column();
+    json!({ "name": field.key(), "type": column.kind(), "unit": column.unit() })
+}
+
+fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
+    let (column, meaning) = (field.column(), &schema.meaning);
+    let may_be_summed = match meaning.summing {
+        Summing::Always => "yes",
+        Summing::WithinPeriods => "only within one period",
+        _ if status == Status::Inferred => "not stated",
+        _ => "no",
+    };
+    let units = meaning.units.iter().map(|(value, unit)| json!({ "value": value, "unit": unit }));
+    let mut described = heading(field);
+    for (name, value) in [
+        ("title", json!(column.title())),
+        ("description", json!(column.description())),
+        ("role", json!(meaning.role)),
+        ("distinct_values", json!(field.distinct())),
+        ("cells_of_another_type", json!((field.odd_cells() > 0).then_some(field.odd_cells()))),
+        ("may_be_summed", json!((column.kind() == Kind::Number).then_some(may_be_summed))),
+        ("total_values", excerpt(meaning.totals.iter().map(String::as_str), VALUES_BYTES_MAX)),
+        ("never_add_across_values", json!(meaning.never_added.then_some(true))),
+        ("unit_by_value", excerpt(units, VALUES_BYTES_MAX)),
+        ("month_before_day", json!(schema.month_first)),
+    ] {
+        described[name] = value;
+    }
+    described
+}
+
+/// Returns the first and last value of a time column.
+fn range(table: &TableFile, field: &Field) -> Result<Value, ApiError> {
+    let names = ["min", "max"].map(|function| format!("{}__{function}", field.key()));
+    let request = table.request(names.iter().map(|name| (name.as_str(), "")));
+    let request = request.map_err(|error| rows::refused(&error.0))?;
+    let range = first_batch(table, &request)?.into_iter().next();
+    // Another column may have such a name, and then the request is no aggregate.
+    Ok(range.filter(|_| request.aggregates.len() == names.len()).unwrap_or_default())
+}
+
+fn first_batch(table: &TableFile, request: &Request) -> Result<Vec<Value>, ApiError> {
+    let mut cursor = table.run(request)?;
+    let batch = cursor.next_batch()?;
+    Ok(batch
+        .map(|batch| cells(&batch, cursor.fields()).take(FIRST_ROWS).collect())
+        .unwrap_or_default())
+}
+
+/// Returns each row of a batch as a list of its first cells.
+pub(super) fn cells<'a>(batch: &'a Batch, fields: &'a [Field]) -> impl Iterator<Item = Value> + 'a {
+    let table = batch.table();
+    (0..table.rows()).map(move |row| {
+        let cells = table.row(row).zip(fields).take(COLUMNS_MAX);
+        cells.map(|(text, field)| cell(field, text)).collect::<Value>()
+    })
+}
+
+/// Returns a cell as text. A JSON number would be rounded by clients that parse it as a float.
+fn cell(field: &Field, text: &str) -> Value {
+    if text.is_empty() { Value::Null } else { plain_cell(field.column(), text).into() }
+}
+
+/// Lists warnings in English.
+pub(super) fn warnings(warnings: &[Warning]) -> Value {
+    let listed = warnings.iter().map(|warning| {
+        let Warning { code, column, message, .. } = warning;
+        json!({ "code": code, "column": column, "message": message.english })
+    });
+    excerpt(listed, SECTION_BYTES_MAX)
+}
