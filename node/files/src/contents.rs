@@ -43,7 +43,10 @@ impl Contents {
         from.read_exact(&mut length)?;
         let length = u32::from_be_bytes(length);
         if length > HEAD_BYTES_MAX {
-            return Err(io::Error::other("the header of the parsed tables is too long"));
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidData,
+                "the header of the tables is too long",
+            ));
         }
         let mut head = vec![0; usize::try_from(length).unwrap_or(usize::MAX)];
         from.read_exact(&mut head)?;

@@ -1,37 +1,37 @@
-//! The parsed tables beside a stored file, and a cache of those that were queried recently.
+//! The parsed tables beside a stored file, and a cache of the handles of those queried recently.
 //!
 //! Invariant: a table is returned only for the key of the instructions that it was read by. Two
 //! datasets may name the same bytes with different schemas, and neither gets the other's rows.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io::{self, Seek as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use dela_protocol::id::FileId;
-use dela_tables::{Refusal, Table};
+use dela_tables::{Damaged, Refusal, Storage, TableFile};
 
 use crate::{Contents, Draft, Files, TABLES, with_end};
 
-/// The size of the cache: one table of 300,000 rows and ten columns.
+/// The memory of the cached handles: that of one table with the most columns.
 const CACHE_BYTES_MAX: usize = 24 * 1024 * 1024;
+
+/// The most cached handles, each of which keeps a file open.
+const CACHED_MAX: usize = 32;
 
 /// How long a table stays in the cache after its last use.
 const CACHED_FOR: Duration = Duration::from_secs(60);
-
-/// The largest stored table that is loaded: two million rows of ten columns. In memory it takes up
-/// to four times as much.
-const TABLE_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 /// The result of looking for a table.
 #[derive(Debug)]
 pub enum StoredTable {
     /// The table.
-    Found(Arc<Table>),
+    Found(TableFile),
     /// The file has no table with this index. Gives the reason if it has none at all.
     Absent(Option<Refusal>),
-    /// The stored tables were read by other instructions, so the file must be read again.
+    /// The stored tables were read by other instructions or are damaged, so the file must be read again.
     Outdated,
 }
 
@@ -43,9 +43,8 @@ struct CachedTable {
     file: FileId,
     key: String,
     index: usize,
-    bytes: usize,
     used_at: Instant,
-    table: Arc<Table>,
+    table: TableFile,
 }
 
 impl TableCache {
@@ -63,7 +62,9 @@ impl TableCache {
         let mut entries = self.entries();
         entries.push(new);
         entries.sort_by_key(|one| one.used_at);
-        while entries.iter().map(|one| one.bytes).sum::<usize>() > CACHE_BYTES_MAX {
+        let bytes =
+            |all: &[CachedTable]| all.iter().map(|one| one.table.handle_bytes()).sum::<usize>();
+        while entries.len() > CACHED_MAX || bytes(&entries) > CACHE_BYTES_MAX {
             entries.remove(0);
         }
     }
@@ -71,13 +72,13 @@ impl TableCache {
 
 impl Files {
     /// Returns a table if it is in the cache.
-    pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<Arc<Table>> {
+    pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<TableFile> {
         let mut entries = self.ready.entries();
         let is_it =
             |one: &&mut CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
         let one = entries.iter_mut().find(is_it)?;
         one.used_at = Instant::now();
-        Some(Arc::clone(&one.table))
+        Some(one.table.clone())
     }
 
     /// Returns the size of the stored tables of a file, if it is here.
@@ -85,9 +86,9 @@ impl Files {
         with_end(&self.place(file), TABLES).metadata().ok().map(|metadata| metadata.len())
     }
 
-    /// Loads a table of a stored file.
+    /// Opens a table of a stored file.
     pub fn table(&self, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        self.load(&with_end(&self.place(file), TABLES), file, key, index)
+        self.open_table(&with_end(&self.place(file), TABLES), file, key, index)
     }
 
     /// Replaces the stored tables of a file with newly read ones, and returns one of those.
@@ -98,7 +99,7 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
-        let table = self.load(tables.path(), file, key, index);
+        let table = self.open_table(tables.path(), file, key, index);
         let stored = with_end(&self.place(file), TABLES);
         File::open(tables.path())?.sync_all()?;
         fs::rename(tables.path(), &stored)?;
@@ -110,45 +111,65 @@ impl Files {
         table
     }
 
-    fn load(&self, path: &Path, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        let (stored, bytes) = read(path, key, index)?;
+    fn open_table(
+        &self,
+        path: &Path,
+        file: &FileId,
+        key: &str,
+        index: usize,
+    ) -> io::Result<StoredTable> {
+        let stored = open(path, key, index)?;
         if let StoredTable::Found(table) = &stored {
             self.ready.insert(CachedTable {
                 file: *file,
                 key: key.to_owned(),
                 index,
-                // In memory each cell has the number of its value.
-                bytes: bytes + 4 * table.rows() * table.columns().len(),
                 used_at: Instant::now(),
-                table: Arc::clone(table),
+                table: table.clone(),
             });
         }
         Ok(stored)
     }
 }
 
-/// Loads a table from the reader's output, which is not stored yet.
+/// Opens a table in the reader's output, which is not stored yet.
 pub fn table_in(tables: &Draft, key: &str, index: usize) -> io::Result<StoredTable> {
-    Ok(read(tables.path(), key, index)?.0)
+    open(tables.path(), key, index)
 }
 
-/// Returns a table and its stored size.
-fn read(path: &Path, key: &str, index: usize) -> io::Result<(StoredTable, usize)> {
-    let mut packed = File::open(path)?;
-    let contents = Contents::read(&mut packed)?;
-    if contents.key != key {
-        return Ok((StoredTable::Outdated, 0));
+/// An open file of tables. It stays readable if it is replaced or removed meanwhile.
+#[derive(Debug)]
+struct OpenFile(File);
+
+impl Storage for OpenFile {
+    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+        self.0.read_exact_at(buffer, offset)
     }
-    let Some(length) = contents.lengths.get(index).copied() else {
-        return Ok((StoredTable::Absent(contents.refusal), 0));
-    };
-    if length > TABLE_BYTES_MAX {
-        return Err(io::ErrorKind::FileTooLarge.into());
+}
+
+fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
+    use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
+    let found = File::open(path).and_then(|mut file| {
+        let contents = Contents::read(&mut file)?;
+        if contents.key != key {
+            return Ok(StoredTable::Outdated);
+        }
+        let Some(length) = contents.lengths.get(index) else {
+            return Ok(StoredTable::Absent(contents.refusal));
+        };
+        let before = contents.lengths.iter().copied().take(index);
+        let start = before.fold(file.stream_position()?, u64::saturating_add);
+        let range = start..start.saturating_add(*length);
+        if range.end > file.metadata()?.len() {
+            return Err(Damaged::Content.into());
+        }
+        TableFile::open(Arc::new(OpenFile(file)), range).map(StoredTable::Found)
+    });
+    match found {
+        // The tables are derived from their file, so reading that again repairs them.
+        Err(error) if matches!(error.kind(), InvalidData | UnexpectedEof | NotFound) => {
+            Ok(StoredTable::Outdated)
+        }
+        found => found,
     }
-    let before: u64 = contents.lengths.iter().take(index).sum();
-    packed.seek(SeekFrom::Current(i64::try_from(before).unwrap_or(i64::MAX)))?;
-    let mut bytes = Vec::new();
-    packed.take(length).read_to_end(&mut bytes)?;
-    let table = Table::decode(&bytes).map_err(io::Error::other)?;
-    Ok((StoredTable::Found(Arc::new(table)), bytes.len()))
 }

@@ -131,6 +131,9 @@ pub(crate) struct Limits {
     /// Answers that may be as long as a whole catalogue, while they are made: with
     /// its graph, one of the largest Swedish publisher takes a hundred megabytes.
     pub(crate) large: ConcurrencyLimit,
+    /// Steps of table queries and downloads. Most take a few megabytes, and the largest grouping
+    /// 50. They use the processor throughout, so more at once would not be faster.
+    pub(crate) queries: ConcurrencyLimit,
     /// Files of strangers that are checked: each may take a reader's gigabyte.
     pub(crate) checks: ConcurrencyLimit,
     /// Kibibytes of what clients send, from its first byte until it has been dealt
@@ -150,6 +153,7 @@ impl Default for Limits {
         Self {
             work: ConcurrencyLimit::new(32, 16),
             large: ConcurrencyLimit::new(1, 1),
+            queries: ConcurrencyLimit::new(4, 2),
             checks: ConcurrencyLimit::new(2, 1),
             sent: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             answered: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),

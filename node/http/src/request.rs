@@ -313,6 +313,17 @@ where
     in_turn(turn(|all| &all.large).await?, work).await
 }
 
+/// The same for a query of a stored table.
+pub(crate) async fn blocking_query<T, E>(
+    work: impl FnOnce() -> Result<T, E> + Send + 'static,
+) -> Result<T, ApiError>
+where
+    T: Send + 'static,
+    E: Into<ApiError> + Send + 'static,
+{
+    in_turn(turn(|all| &all.queries).await?, work).await
+}
+
 async fn in_turn<T, E>(
     turn: Option<Permit>,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,

@@ -35,7 +35,7 @@ use object::Object;
 use report::Report;
 
 pub use crate::limits::SCHEMA_BYTES_MAX;
-pub use export::export;
+pub use export::{export, export_stored};
 
 /// The contents of a schema file.
 #[derive(Debug, Clone, PartialEq, Eq)]

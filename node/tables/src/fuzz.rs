@@ -6,13 +6,15 @@
 //! Invariant: a target panics only if a parser violates one of its invariants.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use flate2::Crc;
 
 use crate::pxweb::{self, Identity, Plan, ServerLimits};
 use crate::schema::TableSchema;
 use crate::{
-    Csv, Hint, Query, Table, Unreadable, check_privacy, exchange, read, read_with, write_csv,
+    Csv, Hint, Query, Table, TableFile, Unreadable, check_privacy, exchange, read, read_with,
+    write_csv,
 };
 
 /// Every target by its name, which is also the name of its fuzzer and of its corpus.
@@ -166,6 +168,23 @@ pub fn table_packed(data: &[u8]) {
     }
     for table in [data, &changed].into_iter().filter_map(|bytes| Table::decode(bytes).ok()) {
         check_table(&table);
+    }
+    let range = 0..changed.len() as u64;
+    if let Ok(file) = TableFile::open(Arc::new(changed), range) {
+        query_stored(&file);
+    }
+}
+
+/// Runs each kind of request. A damaged table may refuse any of them.
+fn query_stored(file: &TableFile) {
+    for field in file.fields().iter().take(4) {
+        let words = ["sort", "groupby", "count", "sum", "avg", "min", "isnotnull", "greater"];
+        for (word, value) in words.into_iter().map(|word| (word, "1")).chain([("groupby", "year")])
+        {
+            let name = format!("{}__{word}", field.key());
+            let request = file.request([(&*name, value), ("_search", "1")]).unwrap_or_default();
+            drop(file.run(&request).and_then(|mut cursor| cursor.next_batch()));
+        }
     }
 }
 

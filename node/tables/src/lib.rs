@@ -12,10 +12,10 @@
 //! A [`Table`] stores each value exactly as written. The type of a column ([`Kind`]) is inferred
 //! from all rows and affects only sorting and filtering: `0164` never becomes 164.
 //!
-//! [`Table::encode`] serialises a table, [`Table::decode`] loads it, and [`Table::query`] runs a
-//! query. Filtering and sorting 300,000 rows takes milliseconds, because each column stores its
-//! distinct values in order and each row holds only indices. [`write_csv`] and [`write_json`] write
-//! the result.
+//! [`Table::query`] filters and sorts a table in memory. [`Table::encode`] stores it, and
+//! [`TableFile`] filters, sorts and groups the stored form without loading it. Both are fast because
+//! each column stores its distinct values in order and each row holds only indices. [`write_csv`]
+//! and [`write_json`] write the result.
 //!
 //! [`Table::chart`] computes a chart of some rows, and [`Table::places`] locates them for a map.
 //! Both select suitable columns automatically.
@@ -60,16 +60,19 @@
 #![cfg_attr(not(test), warn(clippy::indexing_slicing))]
 
 mod about;
+mod bits;
 mod chart;
 mod column;
 mod date;
 pub mod diff;
 pub mod exchange;
+mod field;
 mod findings;
 mod formula;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
 mod grid;
+mod group;
 mod kind;
 pub mod limits;
 mod marks;
@@ -88,28 +91,36 @@ mod role;
 pub mod schema;
 mod sentence;
 mod step;
+mod stored;
 mod summary;
 mod table;
+mod value;
 mod warning;
 mod write;
 
 pub use about::{About, about};
 pub use chart::{Chart, ChartSeries};
 pub use column::Column;
+pub use field::Field;
 pub use findings::{Finding, findings};
 pub use formula::spreadsheet_field;
 pub use kind::Kind;
 pub use packed::Damaged;
 pub use place::{Places, Position};
 pub use privacy::{PrivacyReport, check_privacy, has_identity_number, mask_identity_numbers};
-pub use query::{BETWEEN, Comparison, Filter, Page, Query, Unanswerable};
+pub use query::{
+    Aggregate, BETWEEN, Comparison, Filter, Function, GroupBy, Page, Period, Query, Request,
+    Unanswerable, is_grouping_parameter,
+};
 pub use rank::Rank;
 pub use read::{Hint, Unreadable, read, read_cells, read_with, unpacked_bytes_max};
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};
 pub use step::Step;
+pub use stored::{Batch, Cursor, QueryError, Storage, TableFile};
 pub use summary::{How, Series, Summary, Wish};
 pub use table::{HeadRow, Hidden, Table};
+pub use value::{Value, ValueType};
 pub use warning::Warning;
 pub use write::{
     Csv, plain_cell, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,

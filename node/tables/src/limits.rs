@@ -242,3 +242,36 @@ pub const EXPRESSION_BYTES_MAX: usize = 64 * 1024;
 /// The most bytes of all expressions of one question, each multiplied by those it is tried
 /// on: in the worst case every state of it is tried at every letter, which is some seconds.
 pub const EXPRESSION_WORK_MAX: usize = 1 << 34;
+
+/// The most memory of a table that is loaded whole, for a chart or a difference: 600,000 rows of a
+/// ledger. Queries have no such limit.
+pub const LOADED_BYTES_MAX: u64 = 72 * 1024 * 1024;
+
+/// The longest head of a stored table: 2 kB for each of the most columns.
+pub const STORED_HEAD_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The longest cell or row that a query reads. A detailed outline of Sweden takes a third.
+pub const CELL_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The most text in a batch of rows, unless one row has more.
+pub const BATCH_BYTES: usize = 8 * 1024 * 1024;
+
+/// The most cells in a batch of rows. Each takes up to 24 bytes while it is read.
+pub const BATCH_CELLS: usize = 512 * 1024;
+
+/// The most distinct numbers that a sum parses, which takes under a millisecond. A column with more
+/// stores the number in each row.
+pub const PARSED_NUMBERS_MAX: u32 = 16 * 1024;
+
+/// The most digits of numbers that are summed exactly, with as many decimals as the column's
+/// longest. The sum of the most rows then fits the 38 digits of 128 bits.
+pub const EXACT_DIGITS_MAX: u8 = 29;
+
+/// The most groups of a result: 6,000 suppliers by month for three years.
+pub const GROUPS_MAX: usize = 250_000;
+
+/// The most cells of a grouped result, which is held in memory.
+pub const GROUP_CELLS_MAX: usize = 1_000_000;
+
+/// The most text in the names of the groups of a result, and in its minima and maxima.
+pub const GROUP_TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;

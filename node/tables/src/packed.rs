@@ -1,24 +1,34 @@
-//! The binary serialisation of a table, written once after parsing and then loaded for queries.
+//! The stored form of a table, written once after parsing and then queried in place.
 //!
-//! Invariant: decoding returns the table that was encoded, or an error. The bytes may come from a
-//! process that has parsed malicious files, so every field is validated.
+//! A JSON head is followed by four arrays for each column: the end of each distinct value, the text
+//! of those values, the code of each row and, for a column with many distinct numbers, the amount in
+//! each row. Numbers are little-endian and have a fixed width, so any cell can be found by its row.
+//!
+//! Invariant: the bytes may come from a process that has parsed malicious files, so the head is
+//! validated here, and the arrays as they are read.
 
+use core::ops::Range;
 use std::collections::BTreeSet;
+use std::io;
 
 use serde::{Deserialize, Serialize};
 
 use crate::column::{Column, Heading, Values};
+use crate::field::{Facts, Field};
 use crate::kind::Kind;
 use crate::kind::infer::{Clues, Notation};
-use crate::limits::{CELLS_MAX, COLUMNS_MAX};
-use crate::read::zip::place;
-use crate::schema::{ChartChoice, Dialect, Meaning, Status};
+use crate::limits::{
+    CELLS_MAX, COLUMNS_MAX, EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX, STORED_HEAD_BYTES_MAX,
+};
+use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::sentence::Sentence;
+use crate::stored::Storage;
 use crate::table::{HeadRow, Hidden, Table};
+use crate::value::Amount;
 use crate::warning::Warning;
 
-/// What such bytes begin with. Another form gets another number.
-const BEGINNING: &[u8] = b"dela table 2\n";
+/// The first bytes. Another format gets another number.
+const BEGINNING: &[u8; 13] = b"dela table 3\n";
 
 /// Why bytes are no table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -31,11 +41,18 @@ pub enum Damaged {
     Content,
 }
 
-/// All but the values.
+impl From<Damaged> for io::Error {
+    fn from(damage: Damaged) -> Self {
+        Self::new(io::ErrorKind::InvalidData, damage)
+    }
+}
+
+/// Everything but the arrays.
 #[derive(Serialize, Deserialize)]
 struct Head<T> {
     /// The table without its columns.
     table: T,
+    schema: TableSchema,
     columns: Vec<ColumnHead>,
 }
 
@@ -71,40 +88,173 @@ struct Fields(#[serde(with = "TableFields")] Table);
 struct ColumnHead {
     name: String,
     key: String,
+    #[serde(default, skip_serializing_if = "is_default")]
     unit: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     description: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     meaning: Meaning,
+    #[serde(default, skip_serializing_if = "is_default")]
     declared: Option<Kind>,
     kind: Kind,
+    #[serde(default, skip_serializing_if = "is_default")]
     notation: Notation,
     clues: Clues,
+    #[serde(default, skip_serializing_if = "is_default")]
     header: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     file_unit: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     title: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     missing_values: BTreeSet<String>,
-    /// The numbers of distinct, ranked and odd values, and the total length of the values.
-    values: usize,
     ranked: u32,
+    #[serde(default, skip_serializing_if = "is_default")]
     odd: u32,
-    bytes: usize,
-    /// For how many rows there is a number, and that of all others.
-    codes: usize,
-    rest: u32,
+    facts: Facts,
+    extent: Extent,
 }
 
-/// Returns how many bytes the number of a value takes.
-const fn width(values: usize) -> usize {
-    match values {
-        0..=0x100 => 1,
-        0x101..=0x1_0000 => 2,
-        _ => 4,
+/// Keeps the head of a wide table short.
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// The position and the lengths of a column's arrays.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Extent {
+    /// Where the first array begins.
+    #[serde(skip)]
+    pub(crate) ends_at: u64,
+    /// The number of distinct values, and their total length.
+    pub(crate) values: u32,
+    pub(crate) text_bytes: u32,
+    /// How many rows have a code, and the code of all later rows.
+    pub(crate) coded_rows: u32,
+    pub(crate) rest: u32,
+    /// The bytes of each amount: 4, 8 or 16, or 0 if none are stored. The least number of that
+    /// width stands for no amount.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) amount_width: u8,
+}
+
+impl Extent {
+    /// Returns the bytes of each code.
+    pub(crate) const fn code_width(&self) -> u8 {
+        match self.values {
+            0..=0x100 => 1,
+            0x101..=0x1_0000 => 2,
+            _ => 4,
+        }
+    }
+
+    pub(crate) fn text_at(&self) -> u64 {
+        self.ends_at + 4 * u64::from(self.values)
+    }
+
+    pub(crate) fn codes_at(&self) -> u64 {
+        self.text_at() + u64::from(self.text_bytes)
+    }
+
+    pub(crate) fn amounts_at(&self) -> u64 {
+        self.codes_at() + u64::from(self.coded_rows) * u64::from(self.code_width())
+    }
+
+    fn end(&self) -> u64 {
+        self.amounts_at() + u64::from(self.coded_rows) * u64::from(self.amount_width)
     }
 }
 
+/// The validated head of a stored table.
+#[derive(Debug)]
+pub(crate) struct Layout {
+    /// The table without its rows.
+    pub(crate) outline: Table,
+    pub(crate) schema: TableSchema,
+    pub(crate) rows: usize,
+    pub(crate) fields: Vec<Field>,
+    pub(crate) extents: Vec<Extent>,
+    pub(crate) head_bytes: usize,
+}
+
 impl Table {
-    /// Writes the table as bytes, shorter than its file where values repeat.
+    /// Writes the table in its stored form, which [`TableFile`](crate::TableFile) queries.
     pub fn encode(&self) -> Vec<u8> {
-        let columns = self.columns.iter().map(|column| ColumnHead {
+        let (columns, amounts): (Vec<_>, Vec<_>) = self.columns.iter().map(ColumnHead::of).unzip();
+        let head = Head { table: FieldsOf(self), schema: self.schema(), columns };
+        let json = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
+        let mut bytes = BEGINNING.to_vec();
+        bytes.extend(u64::try_from(json.len()).unwrap_or(u64::MAX).to_le_bytes());
+        bytes.extend(json);
+        let arrays: u64 = head.columns.iter().map(|column| column.extent.end()).sum();
+        bytes.reserve_exact(usize::try_from(arrays).unwrap_or_default());
+        for ((column, head), amounts) in self.columns.iter().zip(&head.columns).zip(amounts) {
+            append::<4, 4>(&mut bytes, &column.values.ends, u32::to_le_bytes);
+            bytes.extend(column.values.text.as_bytes());
+            match head.extent.code_width() {
+                1 => append::<1, 4>(&mut bytes, &column.codes, u32::to_le_bytes),
+                2 => append::<2, 4>(&mut bytes, &column.codes, u32::to_le_bytes),
+                _ => append::<4, 4>(&mut bytes, &column.codes, u32::to_le_bytes),
+            }
+            match head.extent.amount_width {
+                0 => {}
+                4 => append_amounts::<4>(&mut bytes, &column.codes, &amounts),
+                8 => append_amounts::<8>(&mut bytes, &column.codes, &amounts),
+                _ => append_amounts::<16>(&mut bytes, &column.codes, &amounts),
+            }
+        }
+        bytes
+    }
+
+    /// Reads a table that [`Table::encode`] wrote.
+    pub fn decode(bytes: &[u8]) -> Result<Self, Damaged> {
+        if !bytes.starts_with(BEGINNING) {
+            return Err(Damaged::Form);
+        }
+        let layout = Layout::read(&bytes, 0..bytes.len() as u64);
+        layout.and_then(|layout| layout.load(&bytes)).map_err(|_| Damaged::Content)
+    }
+}
+
+/// Appends the first `WIDTH` bytes that `encode` gives for each number.
+fn append<const WIDTH: usize, const ALL: usize>(
+    bytes: &mut Vec<u8>,
+    numbers: &[u32],
+    encode: impl Fn(u32) -> [u8; ALL],
+) {
+    let start = bytes.len();
+    bytes.resize(start + numbers.len() * WIDTH, 0);
+    let (slots, _) = bytes.split_at_mut(start).1.as_chunks_mut::<WIDTH>();
+    for (slot, number) in slots.iter_mut().zip(numbers) {
+        *slot = encode(*number).first_chunk().copied().unwrap_or(*slot);
+    }
+}
+
+fn append_amounts<const WIDTH: usize>(bytes: &mut Vec<u8>, codes: &[u32], amounts: &[Amount]) {
+    let none = Amount::MIN >> (128 - 8 * WIDTH);
+    let narrow =
+        |amount: &Amount| amount.to_le_bytes().first_chunk().copied().unwrap_or([0; WIDTH]);
+    // Rows look these up in no order, so a smaller table is much faster.
+    let (narrowed, none): (Vec<_>, _) = (amounts.iter().map(narrow).collect(), narrow(&none));
+    append::<WIDTH, WIDTH>(bytes, codes, |code| *narrowed.get(code as usize).unwrap_or(&none));
+}
+
+impl ColumnHead {
+    /// Describes a column, and returns the amount of each value if amounts are to be stored.
+    fn of(column: &Column) -> (Self, Vec<Amount>) {
+        let (value_type, mut amounts) = column.typed_values();
+        if column.ranked <= PARSED_NUMBERS_MAX {
+            amounts = Vec::new();
+        }
+        let greatest = amounts.iter().map(|amount| amount.unsigned_abs()).max();
+        let amount_width = match greatest {
+            None => 0,
+            Some(greatest) if i32::try_from(greatest).is_ok() => 4,
+            Some(greatest) if i64::try_from(greatest).is_ok() => 8,
+            Some(_) => 16,
+        };
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let head = Self {
             name: column.heading.name.clone(),
             key: column.key.clone(),
             unit: column.heading.unit.clone(),
@@ -118,100 +268,96 @@ impl Table {
             file_unit: column.file_unit.clone(),
             title: column.title.clone(),
             missing_values: column.missing_values.clone(),
-            values: column.values.ends.len(),
             ranked: column.ranked,
             odd: column.odd,
-            bytes: column.values.text.len(),
-            codes: column.codes.len(),
-            rest: column.rest,
-        });
-        let head = Head { table: FieldsOf(self), columns: columns.collect() };
-        let head = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
-        let mut bytes = BEGINNING.to_vec();
-        bytes.extend(u64::try_from(head.len()).unwrap_or(u64::MAX).to_le_bytes());
-        bytes.extend(head);
-        for column in &self.columns {
-            let width = width(column.values.ends.len());
-            bytes.extend(column.values.ends.iter().flat_map(|end| end.to_le_bytes()));
-            bytes.extend(column.values.text.as_bytes());
-            for code in &column.codes {
-                bytes.extend(code.to_le_bytes().iter().take(width));
-            }
-        }
-        bytes
-    }
-
-    /// Reads a table that [`Table::encode`] wrote.
-    pub fn decode(bytes: &[u8]) -> Result<Self, Damaged> {
-        let mut rest = Rest(bytes.strip_prefix(BEGINNING).ok_or(Damaged::Form)?);
-        let length = rest.take(8).and_then(|length| place::<8>(length, 0));
-        let head = length.and_then(|length| rest.take(length)).ok_or(Damaged::Content)?;
-        let head: Head<Fields> = serde_json::from_slice(head).map_err(|_| Damaged::Content)?;
-        let Head { table: Fields(table), columns } = head;
-        if columns.len() > COLUMNS_MAX || table.rows > CELLS_MAX {
-            return Err(Damaged::Content);
-        }
-        let columns = columns.into_iter().map(|column| rest.column(column, table.rows));
-        let columns = columns.collect::<Option<Vec<Column>>>().ok_or(Damaged::Content)?;
-        if !rest.0.is_empty() {
-            return Err(Damaged::Content);
-        }
-        Ok(Self { columns, ..table })
-    }
-}
-
-/// Bytes that are not read yet.
-struct Rest<'a>(&'a [u8]);
-
-impl<'a> Rest<'a> {
-    fn take(&mut self, count: usize) -> Option<&'a [u8]> {
-        let (taken, rest) = self.0.split_at_checked(count)?;
-        self.0 = rest;
-        Some(taken)
-    }
-
-    fn column(&mut self, head: ColumnHead, rows: usize) -> Option<Column> {
-        let ends = self.take(head.values.checked_mul(4)?)?;
-        let ends: Vec<u32> = ends.chunks_exact(4).filter_map(little).collect();
-        let text = core::str::from_utf8(self.take(head.bytes)?).ok()?.to_owned();
-        let width = width(head.values);
-        let codes = self.take(head.codes.checked_mul(width)?)?;
-        let codes: Vec<u32> = codes.chunks_exact(width).filter_map(little).collect();
-        let is_whole = ends.is_sorted()
-            && ends.iter().all(|end| text.is_char_boundary(*end as usize))
-            && codes.iter().all(|code| (*code as usize) < head.values)
-            && head.ranked.checked_add(head.odd)? as usize <= head.values
-            && (codes.len() == rows || (codes.len() < rows && (head.rest as usize) < head.values));
-        let heading = Heading {
-            name: head.name,
-            unit: head.unit,
-            description: head.description,
-            meaning: head.meaning,
-            declared: head.declared,
+            facts: Facts::of(column, value_type),
+            extent: Extent {
+                ends_at: 0,
+                values: column.values.len(),
+                text_bytes: count(column.values.text.len()),
+                coded_rows: count(column.codes.len()),
+                rest: column.rest,
+                amount_width,
+            },
         };
-        is_whole.then_some(Column {
-            heading,
-            key: head.key,
-            kind: head.kind,
-            writing: head.notation.writing(),
-            notation: head.notation,
-            clues: head.clues,
-            header: head.header,
-            file_unit: head.file_unit,
-            title: head.title,
-            missing_values: head.missing_values,
-            values: Values { text, ends },
-            codes,
-            rest: head.rest,
-            ranked: head.ranked,
-            odd: head.odd,
-        })
+        (head, amounts)
+    }
+
+    fn is_sound(&self, rows: usize) -> bool {
+        let Extent { values, coded_rows, rest, amount_width, .. } = self.extent;
+        let (coded_rows, has_amounts) = (coded_rows as usize, amount_width > 0);
+        self.ranked.checked_add(self.odd).is_some_and(|count| count <= values)
+            && (coded_rows == rows || (coded_rows < rows && rest < values))
+            && [0, 4, 8, 16].contains(&amount_width)
+            && has_amounts == (self.kind == Kind::Number && self.ranked > PARSED_NUMBERS_MAX)
+            && self.facts.distinct == values
+            && self.facts.value_type.scale().is_none_or(|scale| scale <= EXACT_DIGITS_MAX)
+    }
+
+    fn into_field(self) -> Field {
+        let heading = Heading {
+            name: self.name,
+            unit: self.unit,
+            description: self.description,
+            meaning: self.meaning,
+            declared: self.declared,
+        };
+        let column = Column {
+            key: self.key,
+            kind: self.kind,
+            writing: self.notation.writing(),
+            notation: self.notation,
+            clues: self.clues,
+            header: self.header,
+            file_unit: self.file_unit,
+            title: self.title,
+            missing_values: self.missing_values,
+            ranked: self.ranked,
+            odd: self.odd,
+            ..Column::unsorted(heading, Values::default(), Vec::new(), false)
+        };
+        Field::new(column, self.facts)
     }
 }
 
-/// Reads a number of up to four bytes.
-fn little(bytes: &[u8]) -> Option<u32> {
-    let mut four = [0; 4];
-    four.get_mut(..bytes.len())?.copy_from_slice(bytes);
-    Some(u32::from_le_bytes(four))
+impl Layout {
+    /// Reads the head of the table that takes this range of the storage.
+    pub(crate) fn read(storage: &dyn Storage, range: Range<u64>) -> io::Result<Self> {
+        let (mut beginning, mut length) = ([0; BEGINNING.len()], [0; 8]);
+        storage.read_at(range.start, &mut beginning)?;
+        if beginning != *BEGINNING {
+            return Err(Damaged::Form.into());
+        }
+        let length_at = range.start + beginning.len() as u64;
+        storage.read_at(length_at, &mut length)?;
+        let length = u64::from_le_bytes(length);
+        let head_bytes = usize::try_from(length).unwrap_or(usize::MAX);
+        if head_bytes > STORED_HEAD_BYTES_MAX || length > range.end.saturating_sub(length_at) {
+            return Err(Damaged::Content.into());
+        }
+        let mut json = vec![0; head_bytes];
+        storage.read_at(length_at + 8, &mut json)?;
+        let head: Head<Fields> = serde_json::from_slice(&json).map_err(|_| Damaged::Content)?;
+        let Head { table: Fields(mut outline), schema, columns } = head;
+        let rows = core::mem::take(&mut outline.rows);
+        let is_sound = columns.len() <= COLUMNS_MAX
+            && rows <= CELLS_MAX
+            && columns.iter().all(|column| column.is_sound(rows));
+        if !is_sound {
+            return Err(Damaged::Content.into());
+        }
+        let (mut fields, mut extents, mut at) = (Vec::new(), Vec::new(), length_at + 8 + length);
+        for column in columns {
+            let extent = Extent { ends_at: at, ..column.extent };
+            at = extent.end();
+            let field = column.into_field();
+            outline.columns.push(field.column.with_cells(Values::default(), Vec::new(), (0, 0)));
+            fields.push(field);
+            extents.push(extent);
+        }
+        if at != range.end {
+            return Err(Damaged::Content.into());
+        }
+        Ok(Self { outline, schema, rows, fields, extents, head_bytes })
+    }
 }

@@ -8,13 +8,15 @@
 
 mod columns;
 mod compare;
+mod filter;
+mod request;
 
-use regex::{Regex, RegexBuilder};
-use unicode_normalization::UnicodeNormalization as _;
+pub(crate) use compare::first_where;
+pub use request::{Aggregate, Function, GroupBy, Period, Request, is_grouping_parameter};
 
 use crate::column::Column;
-use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
 use crate::sentence::{Refusal, excerpt, say};
+use crate::stored::scan::Scan;
 use crate::table::Table;
 
 /// How a value is compared.
@@ -190,92 +192,6 @@ impl Filter {
         let (column, comparison) = parts.unwrap_or((name, Comparison::Exact));
         Self { column: column.to_owned(), comparison, value: value.to_owned() }
     }
-
-    /// Returns for each different value of a column whether it is wanted. A regular
-    /// expression has at most so many bytes.
-    fn wanted(&self, column: &Column, expression_bytes: usize) -> Result<Vec<bool>, Unanswerable> {
-        let mut wanted = vec![false; column.values.ends.len()];
-        let by_text = |wanted: &mut [bool], holds: &dyn Fn(&str) -> bool| {
-            for (wanted, value) in wanted.iter_mut().zip(column.different()) {
-                *wanted = holds(value);
-            }
-        };
-        // Cells are stored in this form.
-        let operand: String = self.value.nfc().collect();
-        let lowercase = operand.to_lowercase();
-        match self.comparison {
-            Comparison::Exact | Comparison::Differs => {
-                compare::mark_equal(column, [&*operand], &mut wanted)?;
-            }
-            Comparison::In | Comparison::NotIn => {
-                let between = if operand.contains(BETWEEN) { BETWEEN } else { ',' };
-                compare::mark_equal(column, operand.split(between), &mut wanted)?;
-            }
-            Comparison::Contains | Comparison::NotContains => {
-                by_text(&mut wanted, &|value| value.to_lowercase().contains(&lowercase));
-            }
-            Comparison::StartsWith => {
-                by_text(&mut wanted, &|value| value.to_lowercase().starts_with(&lowercase));
-            }
-            Comparison::EndsWith => {
-                by_text(&mut wanted, &|value| value.to_lowercase().ends_with(&lowercase));
-            }
-            Comparison::Matches => {
-                let expression = Self::expression(&operand, expression_bytes)?;
-                by_text(&mut wanted, &|value| expression.is_match(value));
-            }
-            Comparison::IsNull | Comparison::IsNotNull => {
-                compare::mark(column.odd_codes().end..column.values.len(), &mut wanted);
-            }
-            Comparison::Greater
-            | Comparison::Less
-            | Comparison::StrictlyGreater
-            | Comparison::StrictlyLess => {
-                compare::mark_ordered(column, self.comparison, &operand, &mut wanted)?;
-            }
-        }
-        let is_turned = matches!(
-            self.comparison,
-            Comparison::Differs
-                | Comparison::NotContains
-                | Comparison::NotIn
-                | Comparison::IsNotNull
-        );
-        if is_turned {
-            for wanted in &mut wanted {
-                *wanted = !*wanted;
-            }
-        }
-        Ok(wanted)
-    }
-
-    fn expression(pattern: &str, bytes_max: usize) -> Result<Regex, Unanswerable> {
-        RegexBuilder::new(pattern).size_limit(bytes_max).build().map_err(|error| {
-            let value = excerpt(pattern);
-            let message = match error {
-                regex::Error::CompiledTooBig(_) => say(
-                    format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
-                    format!(
-                        "the regular expression “{value}” is too large for a column with this \
-                         many values"
-                    ),
-                ),
-                _ => say(
-                    format!("”{value}” är inte ett giltigt reguljärt uttryck."),
-                    format!("“{value}” is not a valid regular expression"),
-                ),
-            };
-            Unanswerable(Refusal::with_hint(
-                message,
-                say(
-                    "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före specialtecken som ska \
-                     tolkas bokstavligt.",
-                    "for example, use ^Å or ^(2024|2025)$; put \\ before a special character to \
-                     match it literally",
-                ),
-            ))
-        })
-    }
 }
 
 /// Rows that answer a question.
@@ -284,6 +200,8 @@ pub struct Page<'t> {
     table: &'t Table,
     columns: Vec<usize>,
     rows: Vec<u32>,
+    /// The numbers of the rows in another table, if `table` is a batch of that one.
+    places: Option<Vec<u32>>,
     left_out: usize,
     /// How many rows answer the question in all.
     pub total: usize,
@@ -292,6 +210,21 @@ pub struct Page<'t> {
 }
 
 impl<'t> Page<'t> {
+    /// Returns all of a batch's table, whose rows have these numbers in their source.
+    pub(crate) fn whole(table: &'t Table, places: Vec<u32>) -> Self {
+        let (columns, rows) =
+            ((0..table.columns.len()).collect(), (0..).take(table.rows).collect());
+        Self {
+            table,
+            columns,
+            rows,
+            places: Some(places),
+            left_out: 0,
+            total: table.rows,
+            next: None,
+        }
+    }
+
     /// Returns the columns that were asked for.
     pub fn columns(&self) -> impl ExactSizeIterator<Item = &'t Column> + '_ {
         self.columns
@@ -318,110 +251,30 @@ impl<'t> Page<'t> {
 
     /// Returns the number of each row in its table, from zero.
     pub fn places(&self) -> &[u32] {
-        &self.rows
+        self.places.as_ref().unwrap_or(&self.rows)
     }
 }
 
 impl Table {
-    fn demand_column(&self, name: &str) -> Result<usize, Unanswerable> {
-        self.column_index(name).ok_or_else(|| {
-            let names: Vec<&str> = self.columns.iter().map(Column::key).collect();
-            let (name, names) = (excerpt(name), excerpt(&names.join(", ")));
-            Unanswerable(Refusal::with_hint(
-                say(
-                    format!("Det finns ingen kolumn ”{name}”."),
-                    format!("there is no column “{name}”"),
-                ),
-                say(format!("Kolumnerna är: {names}"), format!("the columns are: {names}")),
-            ))
-        })
+    pub(crate) fn demand_column(&self, name: &str) -> Result<usize, Unanswerable> {
+        self.column_index(name).ok_or_else(|| self.no_column(name))
     }
 
-    /// Keeps the rows that have all words.
-    fn search(&self, text: &str, rows: &mut Vec<u32>) -> Result<(), Unanswerable> {
-        let text: String = text.nfc().collect();
-        let words: Vec<String> = text.split_whitespace().map(str::to_lowercase).collect();
-        if words.len() > SEARCH_WORDS_MAX {
-            return Err(too_many(SEARCH_WORDS_MAX, "ord", "words"));
-        }
-        if words.is_empty() {
-            return Ok(());
-        }
-        // A bit for each word: which of them a value has.
-        let bits = |value: &str| -> u32 {
-            let value = value.to_lowercase();
-            let has = words.iter().zip(0..).filter(|(word, _)| value.contains(word.as_str()));
-            has.fold(0, |bits, (_, place)| bits | 1 << place)
-        };
-        let all = bits(&words.join(" "));
-        let columns = self.columns.iter();
-        let columns: Vec<(&Column, Vec<u32>)> =
-            columns.map(|column| (column, column.different().map(bits).collect())).collect();
-        rows.retain(|row| {
-            let of_row = columns
-                .iter()
-                .filter_map(|(column, has)| has.get(column.code(*row as usize) as usize));
-            of_row.fold(0, |bits, its| bits | its) == all
-        });
-        Ok(())
-    }
-
-    /// Returns how large each regular expression may be: the more text they are tried on, all
-    /// together, the smaller.
-    fn expression_bytes_max(&self, query: &Query) -> usize {
-        let tried = query.filters.iter().filter(|one| one.comparison == Comparison::Matches);
-        let columns = tried.filter_map(|filter| self.column(&filter.column));
-        let text: usize = columns.map(|column| column.values.text.len()).sum();
-        (EXPRESSION_WORK_MAX / text.max(1)).min(EXPRESSION_BYTES_MAX)
+    pub(crate) fn no_column(&self, name: &str) -> Unanswerable {
+        let names: Vec<&str> = self.columns.iter().map(Column::key).collect();
+        let (name, names) = (excerpt(name), excerpt(&names.join(", ")));
+        Unanswerable(Refusal::with_hint(
+            say(
+                format!("Det finns ingen kolumn ”{name}”."),
+                format!("there is no column “{name}”"),
+            ),
+            say(format!("Kolumnerna är: {names}"), format!("the columns are: {names}")),
+        ))
     }
 
     /// Returns the numbers of all rows that match a query, in the order of the file.
     pub fn matching(&self, query: &Query) -> Result<Vec<u32>, Unanswerable> {
-        self.filter_rows(query, (0..u32::try_from(self.rows).unwrap_or(u32::MAX)).collect(), false)
-    }
-
-    /// Keeps the rows that match a query. With `passes_odd`, odd cells pass order comparisons.
-    fn filter_rows(
-        &self,
-        query: &Query,
-        mut rows: Vec<u32>,
-        passes_odd: bool,
-    ) -> Result<Vec<u32>, Unanswerable> {
-        if query.filters.len() > FILTERS_MAX {
-            return Err(too_many(FILTERS_MAX, "villkor", "conditions"));
-        }
-        self.search(&query.search, &mut rows)?;
-        let expression_bytes = self.expression_bytes_max(query);
-        for filter in &query.filters {
-            let Some(column) = self.columns.get(self.demand_column(&filter.column)?) else {
-                continue;
-            };
-            let mut wanted = filter.wanted(column, expression_bytes)?;
-            if passes_odd && filter.comparison.is_order() {
-                compare::mark(column.odd_codes(), &mut wanted);
-            }
-            rows.retain(|row| {
-                let code = column.code(*row as usize);
-                wanted.get(code as usize).copied().unwrap_or_default()
-            });
-        }
-        Ok(rows)
-    }
-
-    /// Counts the rows that fail a query only because an order comparison meets an odd cell.
-    fn count_left_out(&self, query: &Query) -> Result<usize, Unanswerable> {
-        let ordered =
-            query.filters.iter().take(FILTERS_MAX).filter(|one| one.comparison.is_order());
-        let columns = ordered.filter_map(|filter| self.column(&filter.column));
-        let columns: Vec<&Column> = columns.filter(|column| column.odd > 0).collect();
-        if columns.is_empty() {
-            return Ok(0);
-        }
-        let has_odd = |row: &u32| {
-            columns.iter().any(|column| column.odd_codes().contains(&column.code(*row as usize)))
-        };
-        let rows = (0..u32::try_from(self.rows).unwrap_or(u32::MAX)).filter(has_odd).collect();
-        Ok(self.filter_rows(query, rows, true)?.len())
+        Ok(Scan::in_memory(self).matching(query)?.iter_from(0).collect())
     }
 
     /// Answers a question.
@@ -432,7 +285,7 @@ impl Table {
     /// Answers a question of which the rows were found.
     pub fn page(&self, query: &Query, mut rows: Vec<u32>) -> Result<Page<'_>, Unanswerable> {
         let columns = self.select_columns(&query.columns)?;
-        let left_out = self.count_left_out(query)?;
+        let left_out = Scan::in_memory(self).count_left_out(query)?;
         let total = rows.len();
         let begin = query.after.min(total);
         let end = begin.saturating_add(query.limit).min(total);
@@ -443,11 +296,11 @@ impl Table {
         }
         let rows = rows.get(begin..end).unwrap_or_default().to_vec();
         let next = (end < total).then_some(end);
-        Ok(Page { table: self, columns, rows, left_out, total, next })
+        Ok(Page { table: self, columns, rows, places: None, left_out, total, next })
     }
 }
 
-fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerable {
+pub(crate) fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerable {
     Unanswerable(Refusal::new(say(
         format!("Fler än {most} {swedish} på en gång."),
         format!("the query has more than {most} {english}"),

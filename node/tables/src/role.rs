@@ -330,7 +330,7 @@ fn is_year_span(text: &str) -> bool {
 }
 
 /// Returns whether a value looks like a total: `Totalt`, `00 Riket`, `Båda könen`, `00+`.
-fn is_total(text: &str) -> bool {
+pub(crate) fn is_total(text: &str) -> bool {
     let text = text.trim();
     let after_zeros = text.trim_start_matches('0');
     let zeros = text.len() - after_zeros.len();

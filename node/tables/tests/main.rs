@@ -13,11 +13,13 @@ mod files;
 mod formats;
 #[cfg(feature = "fuzz")]
 mod fuzz;
+mod groups;
 mod layouts;
 mod old_workbooks;
 mod privacy;
 mod questions;
 mod schemas;
+mod stored;
 mod summaries;
 mod traps;
 mod workbooks;

@@ -13,9 +13,9 @@ use dela_protocol::api::Finding;
 use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
-use dela_tables::Table;
 use dela_tables::diff::{self, Difference};
 use dela_tables::schema::{Status, TableSchema};
+use dela_tables::{Table, TableFile};
 
 use super::editions::add;
 use super::{PublishError, Publisher, blocking, file_warnings};
@@ -75,8 +75,14 @@ impl ReadFile {
         &self.name
     }
 
-    /// Loads one of its tables. Reads the disk.
+    /// Loads one of its tables. Reads the disk, and fails if the table does not fit in memory.
     pub fn table(&self, index: usize) -> io::Result<Option<Arc<Table>>> {
+        let load = |file: TableFile| file.load().map(Arc::new).map_err(io::Error::other);
+        self.table_file(index)?.map(load).transpose()
+    }
+
+    /// Opens one of its tables. Reads the disk.
+    pub fn table_file(&self, index: usize) -> io::Result<Option<TableFile>> {
         Ok(match table_in(&self.tables, &self.contents.key, index)? {
             StoredTable::Found(table) => Some(table),
             StoredTable::Absent(_) | StoredTable::Outdated => None,
@@ -92,7 +98,8 @@ impl ReadFile {
         if self.contents.schema.is_some() {
             return self.schemas().to_vec();
         }
-        (0..).map_while(|index| self.table(index).ok().flatten()).map(|it| it.schema()).collect()
+        let tables = (0..).map_while(|index| self.table_file(index).ok().flatten());
+        tables.map(|table| table.schema().clone()).collect()
     }
 
     /// Returns the warnings that do not stop the file.
@@ -335,7 +342,8 @@ impl Publisher {
         let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
         let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
         blocking(move || {
-            file.difference = file.table(0).ok().flatten().map(|new| diff::compare(&old, &new));
+            let new = old.fits_in_memory().then(|| file.table(0).ok().flatten()).flatten();
+            file.difference = new.and_then(|new| Some(diff::compare(&old.load().ok()?, &new)));
             let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
             if let Some(schema) = &mut file.contents.schema {
                 schema.changes = whole.map(|difference| Changes::new(since, difference.counts));

@@ -23,7 +23,9 @@ use super::{datasets, files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::limits::IMPORT_TIMEOUT;
-use crate::request::{Parameters, Segment, blocking, blocking_large, body, in_time, to_the_end};
+use crate::request::{
+    Parameters, Segment, blocking, blocking_large, blocking_query, body, in_time, to_the_end,
+};
 use crate::response::conditional::Preconditions;
 
 /// How many tables of a file have their schema in a report.
@@ -152,7 +154,7 @@ pub(crate) async fn get(
     question.allow_only(&["_edition"])?;
     let shared = question.find(&app, datasets::name(&id)?).await?;
     let table = Box::pin(app.table(&shared, question.table)).await?;
-    blocking(move || Ok::<_, ApiError>(Json(exchange::export(&table)))).await
+    blocking_query(move || exchange::export_stored(&table).map(Json)).await
 }
 
 /// Confirm or correct the schema of a dataset's table

@@ -1,4 +1,4 @@
-//! Loads the tables of shared files by their signed schemas, compares editions and cites them.
+//! Opens the tables of shared files by their signed schemas, compares editions and cites them.
 
 use std::io;
 use std::sync::Arc;
@@ -14,13 +14,13 @@ use dela_protocol::dcat::Text;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_tables::diff::{self, Difference};
-use dela_tables::{Refusal, Table};
+use dela_tables::{QueryError, Refusal, Table, TableFile};
 
 use super::files::{self, Shared};
 use super::rows::Question;
 use crate::app::App;
 use crate::error::{ApiError, Kind};
-use crate::request::{blocking, blocking_large};
+use crate::request::{blocking, blocking_large, blocking_query};
 use crate::url;
 
 /// The largest file that a visit to its dataset's page fetches, and the largest stored table that
@@ -43,11 +43,7 @@ impl App {
     }
 
     /// Returns a table of an edition. The file is fetched, or read again, if that is needed.
-    pub(crate) async fn table(
-        &self,
-        shared: &Shared,
-        index: usize,
-    ) -> Result<Arc<Table>, ApiError> {
+    pub(crate) async fn table(&self, shared: &Shared, index: usize) -> Result<TableFile, ApiError> {
         let (files, file) = (self.shelf(shared).await?, shared.edition.file);
         let (app, wanted) = (self.clone(), shared.clone());
         let how = move || instructions(&app.index, wanted.named, &wanted.name, &wanted.edition);
@@ -57,8 +53,8 @@ impl App {
             return Ok(table);
         }
         let stored = files.clone();
-        let load = move || stored.table(&file, &key, index).map_err(|error| unread(&error));
-        let mut table = blocking_large(load).await?;
+        let open = move || stored.table(&file, &key, index).map_err(|error| unread(&error));
+        let mut table = blocking_query(open).await?;
         if matches!(table, StoredTable::Outdated) {
             let edition = (shared.name.as_str(), &shared.edition);
             let read = self.publisher.tables().read_again(&files, edition, how, index).await;
@@ -80,33 +76,36 @@ impl App {
         self.small_table(shared).await
     }
 
-    /// Returns the main table of an edition if it is cached, or small and quickly fetched.
+    /// Loads the main table of an edition if it is small, and here or quickly fetched.
     pub(crate) async fn small_table(&self, shared: Shared) -> Option<Arc<Table>> {
-        let (app, wanted) = (self.clone(), shared.clone());
+        let (app, file) = (self.clone(), shared.edition.file);
         let look = move || {
-            let Shared { named, name, edition } = &wanted;
-            let key = instructions(&app.index, *named, name, edition)?.key();
             let copies = app.file_cache.as_ref().map(dela_core::files::cache::FileCache::files);
-            let folders = || [Some(app.publisher.files()), copies].into_iter().flatten();
-            let cached = folders().find_map(|files| files.cached_table(&edition.file, &key, 0));
-            let stored = folders().find_map(|files| files.table_bytes(&edition.file));
-            Ok::<_, IndexError>((cached, stored.unwrap_or(edition.bytes)))
+            let mut folders = [Some(app.publisher.files()), copies].into_iter().flatten();
+            Ok::<_, ApiError>(folders.find_map(|files| files.table_bytes(&file)))
         };
-        let (cached, bytes) = blocking(look).await.ok()?;
-        if cached.is_some() || bytes > PAGE_BYTES_MAX || shared.edition.tables.is_empty() {
-            return cached;
+        let bytes = blocking(look).await.ok()?.unwrap_or(shared.edition.bytes);
+        if bytes > PAGE_BYTES_MAX || shared.edition.tables.is_empty() {
+            return None;
         }
-        tokio::time::timeout(PAGE_WAIT, Box::pin(self.table(&shared, 0))).await.ok()?.ok()
+        let table = tokio::time::timeout(PAGE_WAIT, Box::pin(self.table(&shared, 0)));
+        let table = table.await.ok()?.ok()?;
+        blocking(move || table.load().map(Arc::new)).await.ok()
     }
 }
 
-/// Says why a stored table cannot be loaded.
+impl From<QueryError> for ApiError {
+    fn from(error: QueryError) -> Self {
+        match error {
+            QueryError::Refused(refusal) => super::rows::refused(&refusal),
+            other => Self::internal(&other),
+        }
+    }
+}
+
+/// Says why a stored table cannot be opened.
 fn unread(error: &io::Error) -> ApiError {
     match error.kind() {
-        io::ErrorKind::FileTooLarge => {
-            let hint = "download the file instead";
-            ApiError::new(Kind::BadRequest, "the table is too large to query on a node", hint)
-        }
         io::ErrorKind::NotFound => {
             let detail = "the file was just removed from this node";
             ApiError::new(Kind::Unavailable, detail, "retry the request")
@@ -159,7 +158,8 @@ pub(crate) async fn difference(
     .await?;
     let before = app.table(&old, question.table).await?;
     let after = app.table(&new, question.table).await?;
-    let difference = blocking_large(move || Ok::<_, ApiError>(diff::compare(&before, &after)));
+    let difference =
+        blocking_large(move || Ok::<_, QueryError>(diff::compare(&before.load()?, &after.load()?)));
     let difference = difference.await?;
     Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference })
 }

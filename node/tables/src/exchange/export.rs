@@ -3,18 +3,21 @@
 //! Invariant: a field gets a standard type only if every cell of the plain CSV export is valid for
 //! it, missing, or marked as odd. Otherwise it is a string with a `dela:kind`.
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
+use std::collections::{BTreeSet, HashSet};
 
 use serde_json::{Map, Value, json};
 
 use super::extension::{self, properties};
 use super::{dates, field};
-use crate::column::Column;
+use crate::column::{Column, Values};
 use crate::kind::Kind;
 use crate::kind::infer::Doubt;
 use crate::number;
-use crate::schema::ColumnSchema;
+use crate::schema::{ColumnSchema, TableSchema};
 use crate::sentence::trim;
+use crate::stored::scan::Cells;
+use crate::stored::{QueryError, TableFile};
 use crate::table::Table;
 
 /// Returns a Table Schema that validates the table as [`Csv::Comma`](crate::Csv::Comma) writes it.
@@ -22,12 +25,45 @@ use crate::table::Table;
 /// [`import`](super::import) reads it back. A column with two plausible readings has the type
 /// `any`, which leaves it unsettled.
 pub fn export(table: &Table) -> Value {
-    let schema = table.schema();
-    let mut written = extension::write_table(&schema);
-    let fields = table.columns().iter().zip(schema.columns).map(|(column, one)| field(column, one));
+    document(&table.schema(), table.columns().iter().map(Cow::Borrowed))
+}
+
+/// Returns the same Table Schema as [`export`] for a stored table, without loading it.
+pub fn export_stored(file: &TableFile) -> Result<Value, QueryError> {
+    let scan = file.scan();
+    let written = document(file.schema(), scan.columns().map(|cells| Cow::Owned(examples(cells))));
+    scan.finish(Ok(written))
+}
+
+fn document<'a>(schema: &TableSchema, columns: impl Iterator<Item = Cow<'a, Column>>) -> Value {
+    let mut written = extension::write_table(schema);
+    let fields = columns.zip(&schema.columns).map(|(column, one)| field(&column, one.clone()));
     written.insert("fields".to_owned(), fields.collect());
     written.extend(properties([("primaryKey", json!(schema.primary_key))]));
     written.into()
+}
+
+/// Returns a column without rows, with enough of its values to describe them all: the first ones,
+/// then one of each shape. Values have the same shape if they differ only in their digits.
+fn examples(cells: Cells<'_>) -> Column {
+    const ALL_BELOW: u32 = 64 * 1024;
+    const BYTES_MAX: usize = 8 * 1024 * 1024;
+    let column = cells.column;
+    let (mut values, mut codes) = (Values::default(), Vec::new());
+    let (mut shapes, mut shape) = (HashSet::new(), Vec::new());
+    let is_described = column.kind.has_ranks() || column.notation.doubt.is_some();
+    cells.each(0..if is_described { cells.len() } else { 0 }, |code, text| {
+        shape.clear();
+        shape.extend(text.bytes().map(|byte| if byte.is_ascii_digit() { b'9' } else { byte }));
+        let is_needed =
+            code < ALL_BELOW || code >= column.odd_codes().end || !shapes.contains(&shape);
+        if is_needed && !column.odd_codes().contains(&code) && values.text.len() < BYTES_MAX {
+            shapes.insert(shape.clone());
+            values.add(text);
+            codes.push(code);
+        }
+    });
+    column.with_cells(values, Vec::new(), column.count_classes(&codes))
 }
 
 fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {

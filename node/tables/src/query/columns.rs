@@ -12,7 +12,7 @@ impl Table {
     ///
     /// The list was split at commas. Consecutive entries are joined again if they are quoted as in
     /// CSV, or else to the longest key that they form.
-    pub(super) fn select_columns(&self, names: &[String]) -> Result<Vec<usize>, Unanswerable> {
+    pub(crate) fn select_columns(&self, names: &[String]) -> Result<Vec<usize>, Unanswerable> {
         if names.is_empty() {
             return Ok((0..self.columns.len()).collect());
         }

@@ -9,42 +9,43 @@ use core::ops::Range;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{Comparison, Unanswerable};
+use crate::bits::Bits;
 use crate::column::Column;
 use crate::date::{self, DAY, Span};
 use crate::kind::{Kind, Writing};
-use crate::sentence::{Refusal, excerpt, is_blank, say};
+use crate::sentence::{Refusal, excerpt, say};
+use crate::stored::scan::Cells;
 use crate::{number, order};
-
-/// Marks a range of codes.
-pub(super) fn mark(codes: Range<u32>, wanted: &mut [bool]) {
-    wanted.get_mut(codes.start as usize..codes.end as usize).unwrap_or_default().fill(true);
-}
 
 /// Marks the values that are equal to one of the operands. Repeated operands cost no further pass.
 pub(super) fn mark_equal<'a>(
-    column: &Column,
+    cells: Cells<'_>,
     operands: impl IntoIterator<Item = &'a str>,
-    wanted: &mut [bool],
+    wanted: &mut Bits,
 ) -> Result<(), Unanswerable> {
+    let column = cells.column;
     let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
-    reject_ambiguous(column, texts.iter().copied())?;
+    reject_ambiguous(cells, texts.iter().copied())?;
     let (mut periods, mut ranges) = (BTreeSet::new(), BTreeSet::new());
     for text in &texts {
         if let Some(period) = period(column, text) {
             periods.insert(period);
-        } else if let Some(range) = equal_range(column, text) {
+        } else if let Some(range) = equal_range(cells, text) {
             ranges.insert((range.start, range.end));
         }
     }
     for period in periods {
-        mark_dates(column, period.start..period.start + period.length, period, wanted);
+        mark_dates(cells, period.start..period.start + period.length, period, wanted);
     }
-    for (start, end) in ranges.into_iter().chain([(column.ranked, column.values.len())]) {
-        let is_by_value = column.kind.has_ranks() && start < column.ranked;
-        for code in start..end {
-            if is_by_value || texts.contains(column.values.text(code).trim()) {
-                mark(code..code + 1, wanted);
-            }
+    for (start, end) in ranges.into_iter().chain([(column.ranked, cells.len())]) {
+        if column.kind.has_ranks() && start < column.ranked {
+            wanted.insert_range(start..end);
+        } else {
+            cells.each(start..end, |code, text| {
+                if texts.contains(text.trim()) {
+                    wanted.insert(code);
+                }
+            });
         }
     }
     Ok(())
@@ -52,21 +53,22 @@ pub(super) fn mark_equal<'a>(
 
 /// Marks the values that satisfy an order comparison.
 pub(super) fn mark_ordered(
-    column: &Column,
+    cells: Cells<'_>,
     comparison: Comparison,
     operand: &str,
-    wanted: &mut [bool],
+    wanted: &mut Bits,
 ) -> Result<(), Unanswerable> {
-    if column.kind == Kind::Text && is_amount(operand) && has_amounts_as_text(column) {
+    let column = cells.column;
+    if column.kind == Kind::Text && is_amount(operand) && has_amounts_as_text(cells) {
         return Err(read_as_text(column, operand));
     }
-    reject_ambiguous(column, [operand.trim()])?;
+    reject_ambiguous(cells, [operand.trim()])?;
     if let Some(period) = period(column, operand) {
         let equal = period.start..period.start + period.length;
-        mark_dates(column, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
+        mark_dates(cells, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
     } else {
-        let equal = equal_range(column, operand).ok_or_else(|| incomparable(column, operand))?;
-        mark(side(comparison, equal, 0..column.ranked), wanted);
+        let equal = equal_range(cells, operand).ok_or_else(|| incomparable(cells, operand))?;
+        wanted.insert_range(side(comparison, equal, 0..column.ranked));
     }
     Ok(())
 }
@@ -74,9 +76,10 @@ pub(super) fn mark_ordered(
 /// Rejects an operand such as `1.201` if the column groups thousands with points, because programs
 /// write a decimal point whatever the column has. The text of a cell always means that cell.
 fn reject_ambiguous<'a>(
-    column: &Column,
+    cells: Cells<'_>,
     operands: impl IntoIterator<Item = &'a str>,
 ) -> Result<(), Unanswerable> {
+    let column = cells.column;
     if column.kind != Kind::Number || !column.writing.decimal_comma {
         return Ok(());
     }
@@ -91,10 +94,12 @@ fn reject_ambiguous<'a>(
         return Ok(());
     }
     let mut groups_with_points = false;
-    for cell in column.different().take(column.ranked as usize).filter(has_point) {
-        groups_with_points = true;
-        doubtful.remove(cell.trim());
-    }
+    cells.each(0..column.ranked, |_, cell| {
+        if has_point(&cell) {
+            groups_with_points = true;
+            doubtful.remove(cell.trim());
+        }
+    });
     let Some((operand, (large, small))) = doubtful.pop_first().filter(|_| groups_with_points)
     else {
         return Ok(());
@@ -139,13 +144,16 @@ fn period(column: &Column, operand: &str) -> Option<Span> {
 ///
 /// A timestamp belongs to the day that it is written with, whatever its time zone. A week belongs
 /// to the month, quarter and year of its Thursday, as in ISO 8601.
-fn mark_dates(column: &Column, bounds: Range<i64>, period: Span, wanted: &mut [bool]) {
+fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut Bits) {
+    let column = cells.column;
     const WEEK: i64 = 7 * DAY;
     /// Neither rule moves a date this far from its place in the column's order.
     const MARGIN: i64 = 5 * DAY;
-    let span = |code| date::span(column.values.text(code), column.writing.month_first);
+    let span = |text: &str| date::span(text, column.writing.month_first);
     let first_from = |moment: i64| {
-        first_where(column, |code| span(code).is_some_and(|it| it.start - it.offset >= moment))
+        first_where(column.ranked, |code| {
+            span(&cells.text(code)).is_some_and(|it| it.start - it.offset >= moment)
+        })
     };
     let [before, start, end, after] = [
         bounds.start.saturating_sub(MARGIN),
@@ -154,38 +162,40 @@ fn mark_dates(column: &Column, bounds: Range<i64>, period: Span, wanted: &mut [b
         bounds.end.saturating_add(MARGIN),
     ]
     .map(first_from);
-    mark(start..end, wanted);
-    for code in (before..start).chain(start.max(end)..after) {
-        let is_within = span(code).is_some_and(|cell| {
-            let by_thursday = cell.length == WEEK && period.length > WEEK;
-            bounds.contains(&(cell.start + if by_thursday { 3 * DAY } else { 0 }))
+    wanted.insert_range(start..end);
+    for margin in [before..start, start.max(end)..after] {
+        cells.each(margin, |code, text| {
+            let is_within = span(text).is_some_and(|cell| {
+                let by_thursday = cell.length == WEEK && period.length > WEEK;
+                bounds.contains(&(cell.start + if by_thursday { 3 * DAY } else { 0 }))
+            });
+            if is_within {
+                wanted.insert(code);
+            }
         });
-        if is_within {
-            mark(code..code + 1, wanted);
-        }
     }
 }
 
 /// Returns the codes that are equal to the operand in the column's order, or `None` if the operand
 /// is not of the column's kind.
-fn equal_range(column: &Column, operand: &str) -> Option<Range<u32>> {
+fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
+    let column = cells.column;
     if !column.kind.has_ranks() {
-        return Some(range_by(column, |code| match column.kind {
-            Kind::Geometry => column.values.text(code).cmp(operand),
-            _ => order::compare(column.values.text(code), operand),
+        return Some(range_by(cells, |code| match column.kind {
+            Kind::Geometry => (*cells.text(code)).cmp(operand),
+            _ => order::compare(&cells.text(code), operand),
         }));
     }
     let read_with = |decimal_comma| {
         let rank = column.parse(operand, Writing { decimal_comma, ..column.writing })?;
-        let compare = |code| column.number(code).map_or(Ordering::Less, |it| it.total_cmp(&rank));
-        Some(range_by(column, compare))
+        let compare = |code| cells.number(code).map_or(Ordering::Less, |it| it.total_cmp(&rank));
+        Some(range_by(cells, compare))
     };
     let own = read_with(column.writing.decimal_comma);
     // Programs write a decimal point whatever the column has, but a cell is equal to its own text.
     if column.writing.decimal_comma && operand.contains('.') {
-        let is_cell = |mut codes: Range<u32>| {
-            codes.any(|code| column.values.text(code).trim() == operand.trim())
-        };
+        let is_cell =
+            |mut codes: Range<u32>| codes.any(|code| cells.text(code).trim() == operand.trim());
         if !own.clone().is_some_and(is_cell) {
             return read_with(false).or(own);
         }
@@ -193,15 +203,15 @@ fn equal_range(column: &Column, operand: &str) -> Option<Range<u32>> {
     own.or_else(|| read_with(!column.writing.decimal_comma))
 }
 
-fn range_by(column: &Column, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
-    first_where(column, |code| compare(code).is_ge())..first_where(column, |code| {
-        compare(code).is_gt()
-    })
+fn range_by(cells: Cells<'_>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
+    let first =
+        |holds: fn(Ordering) -> bool| first_where(cells.column.ranked, |code| holds(compare(code)));
+    first(Ordering::is_ge)..first(Ordering::is_gt)
 }
 
-/// Finds the first ranked value that satisfies a condition, which all later ones satisfy too.
-fn first_where(column: &Column, holds: impl Fn(u32) -> bool) -> u32 {
-    let (mut low, mut high) = (0, column.ranked);
+/// Finds the first code below `end` that satisfies a condition, which all later ones satisfy too.
+pub(crate) fn first_where(end: u32, holds: impl Fn(u32) -> bool) -> u32 {
+    let (mut low, mut high) = (0, end);
     while low < high {
         let middle = low + (high - low) / 2;
         if holds(middle) {
@@ -228,13 +238,14 @@ fn is_amount(text: &str) -> bool {
 }
 
 /// Returns whether at least half of the distinct values of a text column are numbers or dates.
-fn has_amounts_as_text(column: &Column) -> bool {
+fn has_amounts_as_text(cells: Cells<'_>) -> bool {
+    let column = cells.column;
     const SAMPLE: usize = 1_000;
     if column.notation.doubt.is_some() {
         return true;
     }
     let codes = (0..column.ranked).step_by(column.ranked as usize / SAMPLE + 1);
-    let sample: Vec<&str> = codes.map(|code| column.values.text(code)).collect();
+    let sample: Vec<_> = codes.map(|code| cells.text(code)).collect();
     // School years such as 2010-11 look like months, and their text order is right.
     let is_season = |text: &str| matches!(text.as_bytes(), [_, _, _, _, b'-', _, _]);
     let amounts = sample.iter().filter(|text| is_amount(text) && !is_season(text)).count();
@@ -261,14 +272,14 @@ fn read_as_text(column: &Column, operand: &str) -> Unanswerable {
     ))
 }
 
-fn incomparable(column: &Column, operand: &str) -> Unanswerable {
+fn incomparable(cells: Cells<'_>, operand: &str) -> Unanswerable {
+    let column = cells.column;
     let (name, value) = (excerpt(column.key()), excerpt(operand));
     let message = say(
         format!("”{value}” kan inte jämföras med värdena i kolumnen ”{name}”."),
         format!("“{value}” cannot be compared with the values of the column “{name}”"),
     );
-    let example = column.different().take(column.ranked as usize).find(|text| !is_blank(text));
-    let hint = example.map(excerpt).map(|example| {
+    let hint = (column.ranked > 0).then(|| excerpt(&cells.text(0))).map(|example| {
         say(format!("Skriv så här: {example}."), format!("for example, use {example}"))
     });
     Unanswerable(Refusal { message, hint })

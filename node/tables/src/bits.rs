@@ -1,0 +1,147 @@
+//! A set of small numbers, such as rows or codes, that takes one bit for each possible member.
+
+use core::ops::Range;
+
+/// A subset of `0..len`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Bits {
+    words: Vec<u64>,
+    len: usize,
+}
+
+impl Bits {
+    /// Returns the empty subset of `0..len`.
+    pub(crate) fn none(len: usize) -> Self {
+        Self { words: vec![0; len.div_ceil(64)], len }
+    }
+
+    /// Returns all of `0..len`.
+    pub(crate) fn all(len: usize) -> Self {
+        let mut bits = Self::none(len);
+        bits.invert();
+        bits
+    }
+
+    pub(crate) fn contains(&self, member: u32) -> bool {
+        self.words.get(member as usize / 64).is_some_and(|word| word >> (member % 64) & 1 == 1)
+    }
+
+    pub(crate) fn insert(&mut self, member: u32) {
+        let is_possible = (member as usize) < self.len;
+        if let Some(word) = self.words.get_mut(member as usize / 64).filter(|_| is_possible) {
+            *word |= 1 << (member % 64);
+        }
+    }
+
+    pub(crate) fn insert_range(&mut self, members: Range<u32>) {
+        let (start, end) = (members.start as usize, self.len.min(members.end as usize));
+        let words = self.words.iter_mut().enumerate().take(end.div_ceil(64)).skip(start / 64);
+        for (index, word) in words {
+            *word |= below(end - index * 64) & !below(start.saturating_sub(index * 64));
+        }
+    }
+
+    pub(crate) fn invert(&mut self) {
+        for (index, word) in self.words.iter_mut().enumerate() {
+            *word = !*word & below(self.len - index * 64);
+        }
+    }
+
+    /// Adds the members of a set of the same length.
+    pub(crate) fn union(&mut self, other: &Self) {
+        self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word |= other);
+    }
+
+    /// Keeps the members that a set of the same length has too.
+    pub(crate) fn intersect(&mut self, other: &Self) {
+        self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word &= other);
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.words.iter().map(|word| word.count_ones() as usize).sum()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.words.iter().all(|word| *word == 0)
+    }
+
+    /// Returns the members from `first` on, in order.
+    pub(crate) fn iter_from(&self, first: u32) -> impl Iterator<Item = u32> {
+        let words = self.words.get(first as usize / 64..).unwrap_or_default();
+        let members = (first / 64..).zip(words).flat_map(|(index, word)| members(index, *word));
+        members.skip_while(move |member| *member < first)
+    }
+
+    /// Returns the member that has `count` smaller ones.
+    pub(crate) fn nth(&self, mut count: usize) -> Option<u32> {
+        for (index, word) in (0..).zip(&self.words) {
+            match count.checked_sub(word.count_ones() as usize) {
+                Some(left) => count = left,
+                None => return members(index, *word).nth(count),
+            }
+        }
+        None
+    }
+
+    /// Calls `visit` with each block of `size` numbers that has members, and with the positions of
+    /// the members in it. `size` is a multiple of 64.
+    pub(crate) fn each_block(&self, size: usize, mut visit: impl FnMut(Range<usize>, &[u32])) {
+        let mut positions = Vec::with_capacity(size.min(self.len));
+        for (words, start) in self.words.chunks(size / 64).zip((0..).step_by(size)) {
+            positions.clear();
+            for (index, word) in (0..).zip(words) {
+                if *word == u64::MAX {
+                    positions.extend(index * 64..index * 64 + 64);
+                } else {
+                    positions.extend(members(index, *word));
+                }
+            }
+            if !positions.is_empty() {
+                visit(start..self.len.min(start + size), &positions);
+            }
+        }
+    }
+
+    /// Calls `narrow` with the words of each block of `size` numbers that has members. It may only
+    /// clear bits. `size` is a multiple of 64.
+    pub(crate) fn narrow(&mut self, size: usize, mut narrow: impl FnMut(Range<usize>, &mut [u64])) {
+        for (words, start) in self.words.chunks_mut(size / 64).zip((0..).step_by(size)) {
+            if words.iter().any(|word| *word != 0) {
+                narrow(start..self.len.min(start + size), words);
+            }
+        }
+    }
+}
+
+/// Returns a word whose lowest `count` bits are set.
+const fn below(count: usize) -> u64 {
+    if count >= 64 { u64::MAX } else { (1 << count) - 1 }
+}
+
+/// Returns the members in the word with this index.
+fn members(index: u32, mut word: u64) -> impl Iterator<Item = u32> {
+    core::iter::from_fn(move || {
+        let bit = word.trailing_zeros();
+        word &= word.checked_sub(1)?;
+        Some(index * 64 + bit)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_range_has_exactly_its_members_at_every_word_boundary() {
+        for (start, end) in (0..135).flat_map(|start| (0..135).map(move |end| (start, end))) {
+            let mut bits = Bits::none(130);
+            bits.insert_range(start..end);
+            let expected: Vec<u32> = (start..end.min(130)).collect();
+            assert_eq!(bits.iter_from(0).collect::<Vec<_>>(), expected);
+            assert_eq!(bits.nth(70), expected.get(70).copied());
+            assert_eq!(bits.iter_from(65).next(), expected.iter().copied().find(|it| *it >= 65));
+            bits.invert();
+            assert_eq!(bits.count(), 130 - expected.len());
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! A column without its cells, with the facts about them that queries and writers need.
+//!
+//! Invariant: the facts hold for the whole column, whichever rows a query returns.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::column::{Column, Values};
+use crate::kind::Kind;
+use crate::limits::TOTALS_SEARCHED_MAX;
+use crate::order;
+use crate::packed::is_default;
+use crate::query::{Aggregate, first_where};
+use crate::role::{Role, is_total};
+use crate::schema::ColumnRole;
+use crate::value::{Value, ValueType};
+
+/// A column of a stored table or of a result.
+#[derive(Debug, Clone)]
+pub struct Field {
+    /// Has no values and no codes, but counts its ranked and odd values.
+    pub(crate) column: Column,
+    pub(crate) facts: Facts,
+    pub(crate) aggregate: Option<Aggregate>,
+    pub(crate) cells_left_out: usize,
+}
+
+/// What is derived from all cells of a column.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Facts {
+    #[serde(with = "StoredRole")]
+    pub(crate) role: Role,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_time: bool,
+    pub(crate) distinct: u32,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) odd_cells: usize,
+    pub(crate) value_type: ValueType,
+    /// The codes of the values that the schema states to be totals.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) stated_totals: Vec<u32>,
+    /// The codes of other values that look like totals.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) likely_totals: Vec<u32>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Role")]
+enum StoredRole {
+    Time,
+    Scale,
+    Category,
+    Measure,
+    Other,
+}
+
+impl Field {
+    /// Returns its name, kind, unit and meaning. The column has no cells.
+    pub const fn column(&self) -> &Column {
+        &self.column
+    }
+
+    /// Returns its name in queries.
+    pub fn key(&self) -> &str {
+        self.column.key()
+    }
+
+    /// Returns the part that it can play in a chart.
+    pub const fn role(&self) -> Role {
+        self.facts.role
+    }
+
+    /// Returns how many distinct cells it has.
+    pub const fn distinct(&self) -> usize {
+        self.facts.distinct as usize
+    }
+
+    /// Returns how many rows have an [odd](Column::is_odd) cell.
+    pub const fn odd_cells(&self) -> usize {
+        self.facts.odd_cells
+    }
+
+    /// Returns whether its numbers are written with a percent sign.
+    pub const fn is_percent(&self) -> bool {
+        self.column.notation.is_percent
+    }
+
+    /// Returns what it computes, if it is an aggregate in a grouped result.
+    pub const fn aggregate(&self) -> Option<&Aggregate> {
+        self.aggregate.as_ref()
+    }
+
+    /// For an aggregate, returns how many of the matching rows had no value to include.
+    pub const fn cells_left_out(&self) -> usize {
+        self.cells_left_out
+    }
+
+    /// Returns the type of its values.
+    pub const fn value_type(&self) -> ValueType {
+        self.facts.value_type
+    }
+
+    /// Returns the value of one of its cells. `12 %` has the value 12.
+    pub fn value<'a>(&self, cell: &'a str) -> Value<'a> {
+        self.column.typed(cell, self.facts.value_type)
+    }
+
+    pub(crate) const fn new(column: Column, facts: Facts) -> Self {
+        Self { column, facts, aggregate: None, cells_left_out: 0 }
+    }
+
+    /// Describes a column of a grouped result.
+    pub(crate) fn of_result(column: &Column, value_type: ValueType, role: Role) -> Self {
+        let mut heading = column.with_cells(Values::default(), Vec::new(), (0, 0));
+        (heading.ranked, heading.odd) = (column.ranked, column.odd);
+        Self::new(heading, Facts::counted(column, value_type, role))
+    }
+}
+
+impl Facts {
+    pub(crate) fn of(column: &Column, value_type: ValueType) -> Self {
+        let role = column.role();
+        let is_time = column.kind == Kind::Date
+            || column.meaning().role == Some(ColumnRole::Time)
+            || role == Role::Time
+            || (role == Role::Scale && column.proposed_role() == ColumnRole::Time);
+        let stated: BTreeSet<&str> = column.meaning().totals.iter().map(|it| it.trim()).collect();
+        let is_stated = |code: &u32| stated.contains(column.values.text(*code).trim());
+        let codes = 0..if stated.is_empty() { 0 } else { column.values.len() };
+        Self {
+            is_time,
+            stated_totals: codes.filter(is_stated).take(TOTALS_SEARCHED_MAX as usize).collect(),
+            likely_totals: likely_totals(column).into_iter().filter(|it| !is_stated(it)).collect(),
+            ..Self::counted(column, value_type, role)
+        }
+    }
+
+    fn counted(column: &Column, value_type: ValueType, role: Role) -> Self {
+        Self {
+            role,
+            is_time: false,
+            distinct: column.values.len(),
+            odd_cells: column.odd_cells(),
+            value_type,
+            stated_totals: Vec::new(),
+            likely_totals: Vec::new(),
+        }
+    }
+}
+
+/// Finds the values that look like totals. In a long dictionary, only those places are searched
+/// where a ledger's `Summa` or `Totalt` would be.
+fn likely_totals(column: &Column) -> Vec<u32> {
+    const SEARCHED: usize = 100;
+    if column.values.len() <= TOTALS_SEARCHED_MAX {
+        return column.likely_total_codes();
+    }
+    let text = |code| column.values.text(code);
+    let words: &[&str] = if column.kind.has_ranks() { &[] } else { &["sum", "tot"] };
+    let from = |word: &&str| {
+        let is_after = |code| order::compare(text(code), word).is_ge();
+        (first_where(column.ranked, is_after)..column.ranked).take(SEARCHED)
+    };
+    let odd = column.odd_codes().take(TOTALS_SEARCHED_MAX as usize);
+    let found = words.iter().flat_map(from).chain(odd).filter(|code| is_total(text(*code)));
+    Vec::from_iter(found.collect::<BTreeSet<u32>>())
+}
+
+impl Column {
+    /// Returns a column with the same heading and type, and other cells. `values` are in the
+    /// column's order, with this many ranked and odd ones.
+    pub(crate) fn with_cells(
+        &self,
+        values: Values,
+        codes: Vec<u32>,
+        (ranked, odd): (u32, u32),
+    ) -> Self {
+        Self {
+            key: self.key.clone(),
+            kind: self.kind,
+            writing: self.writing,
+            ranked,
+            odd,
+            notation: self.notation,
+            clues: self.clues,
+            header: self.header.clone(),
+            title: self.title.clone(),
+            file_unit: self.file_unit.clone(),
+            missing_values: self.missing_values.clone(),
+            ..Self::unsorted(self.heading.clone(), values, codes, false)
+        }
+    }
+
+    /// Counts the ranked and the odd values among sorted codes.
+    pub(crate) fn count_classes(&self, codes: &[u32]) -> (u32, u32) {
+        let below = |end| u32::try_from(codes.partition_point(|code| *code < end)).unwrap_or(0);
+        (below(self.ranked), below(self.odd_codes().end) - below(self.ranked))
+    }
+}

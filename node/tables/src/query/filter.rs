@@ -1,0 +1,206 @@
+//! Finds the rows that match the filters and the search words of a query.
+//!
+//! A condition is first tested on each distinct value of its column. The rows are then selected by
+//! their codes alone.
+
+use memchr::memmem::Finder;
+use regex::{Regex, RegexBuilder};
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::{BETWEEN, Comparison, Filter, Query, Unanswerable, compare, too_many};
+use crate::bits::Bits;
+use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
+use crate::sentence::{Refusal, excerpt, say};
+use crate::stored::scan::{Cells, Scan};
+
+/// The most bits of the row sets of the words that are searched for in one pass: 8 MB.
+const SEARCH_BITS: usize = 64 * 1024 * 1024;
+
+impl Scan<'_> {
+    /// Returns the rows that match a query.
+    pub(crate) fn matching(&self, query: &Query) -> Result<Bits, Unanswerable> {
+        self.filter(query, Bits::all(self.rows), false)
+    }
+
+    /// Counts the rows that fail a query only because an order comparison meets an odd cell.
+    pub(crate) fn count_left_out(&self, query: &Query) -> Result<usize, Unanswerable> {
+        let ordered =
+            query.filters.iter().take(FILTERS_MAX).filter(|one| one.comparison.is_order());
+        let columns = ordered.filter_map(|filter| self.named(&filter.column).ok());
+        let mut with_odd: Option<Bits> = None;
+        for cells in columns.filter(|cells| cells.column.odd > 0) {
+            let (mut rows, mut odd) = (Bits::all(self.rows), Bits::none(cells.len() as usize));
+            odd.insert_range(cells.column.odd_codes());
+            cells.keep_rows(&mut rows, &odd);
+            with_odd.get_or_insert_with(|| Bits::none(self.rows)).union(&rows);
+        }
+        with_odd.map_or(Ok(0), |rows| Ok(self.filter(query, rows, true)?.count()))
+    }
+
+    /// Keeps the rows that match a query. With `passes_odd`, odd cells pass order comparisons.
+    fn filter(
+        &self,
+        query: &Query,
+        mut rows: Bits,
+        passes_odd: bool,
+    ) -> Result<Bits, Unanswerable> {
+        if query.filters.len() > FILTERS_MAX {
+            return Err(too_many(FILTERS_MAX, "villkor", "conditions"));
+        }
+        let expression_bytes = self.expression_bytes_max(query);
+        for filter in &query.filters {
+            let cells = self.named(&filter.column)?;
+            let mut wanted = filter.wanted(cells, expression_bytes)?;
+            if passes_odd && filter.comparison.is_order() {
+                wanted.insert_range(cells.column.odd_codes());
+            }
+            cells.keep_rows(&mut rows, &wanted);
+        }
+        self.search(&query.search, &mut rows)?;
+        Ok(rows)
+    }
+
+    /// Keeps the rows that have all words, each in any column.
+    fn search(&self, text: &str, rows: &mut Bits) -> Result<(), Unanswerable> {
+        let text: String = text.nfc().collect();
+        let words: Vec<String> = text.split_whitespace().map(str::to_lowercase).collect();
+        if words.len() > SEARCH_WORDS_MAX {
+            return Err(too_many(SEARCH_WORDS_MAX, "ord", "words"));
+        }
+        for words in words.chunks((SEARCH_BITS / self.rows.max(1)).max(1)) {
+            let finders: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();
+            let mut rows_with = vec![Bits::none(self.rows); words.len()];
+            for cells in self.columns().take_while(|_| !rows.is_empty()) {
+                let mut values_with = vec![Bits::none(cells.len() as usize); words.len()];
+                each_lowercase(cells, |code, value| {
+                    for (finder, values) in finders.iter().zip(&mut values_with) {
+                        if finder.find(value.as_bytes()).is_some() {
+                            values.insert(code);
+                        }
+                    }
+                });
+                let words = values_with.iter().zip(&mut rows_with);
+                for (values, found) in words.filter(|(values, _)| !values.is_empty()) {
+                    let mut here = rows.clone();
+                    cells.keep_rows(&mut here, values);
+                    found.union(&here);
+                }
+            }
+            for found in &rows_with {
+                rows.intersect(found);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns how large each regular expression may be: the more text they are tried on, all
+    /// together, the smaller.
+    fn expression_bytes_max(&self, query: &Query) -> usize {
+        let tried = query.filters.iter().filter(|one| one.comparison == Comparison::Matches);
+        let columns = tried.filter_map(|filter| self.named(&filter.column).ok());
+        let text: usize = columns.map(|cells| cells.text_bytes()).sum();
+        (EXPRESSION_WORK_MAX / text.max(1)).min(EXPRESSION_BYTES_MAX)
+    }
+}
+
+/// Calls `visit` with each code of a column and its value in lower case.
+fn each_lowercase(cells: Cells<'_>, mut visit: impl FnMut(u32, &str)) {
+    let mut lowercase = String::new();
+    cells.each(0..cells.len(), |code, value| {
+        if value.is_ascii() {
+            value.clone_into(&mut lowercase);
+            lowercase.make_ascii_lowercase();
+        } else {
+            lowercase = value.to_lowercase();
+        }
+        visit(code, &lowercase);
+    });
+}
+
+impl Filter {
+    /// Returns the codes that satisfy the filter. A regular expression has at most so many bytes.
+    fn wanted(&self, cells: Cells<'_>, expression_bytes: usize) -> Result<Bits, Unanswerable> {
+        let mut wanted = Bits::none(cells.len() as usize);
+        let by_text = |wanted: &mut Bits, holds: &dyn Fn(&str) -> bool| {
+            each_lowercase(cells, |code, value| {
+                if holds(value) {
+                    wanted.insert(code);
+                }
+            });
+        };
+        // Cells are stored in this form.
+        let operand: String = self.value.nfc().collect();
+        let lowercase = operand.to_lowercase();
+        match self.comparison {
+            Comparison::Exact | Comparison::Differs => {
+                compare::mark_equal(cells, [&*operand], &mut wanted)?;
+            }
+            Comparison::In | Comparison::NotIn => {
+                let between = if operand.contains(BETWEEN) { BETWEEN } else { ',' };
+                compare::mark_equal(cells, operand.split(between), &mut wanted)?;
+            }
+            Comparison::Contains | Comparison::NotContains => {
+                let finder = Finder::new(&lowercase);
+                by_text(&mut wanted, &|value| finder.find(value.as_bytes()).is_some());
+            }
+            Comparison::StartsWith => by_text(&mut wanted, &|value| value.starts_with(&lowercase)),
+            Comparison::EndsWith => by_text(&mut wanted, &|value| value.ends_with(&lowercase)),
+            Comparison::Matches => {
+                let expression = Self::expression(&operand, expression_bytes)?;
+                cells.each(0..cells.len(), |code, value| {
+                    if expression.is_match(value) {
+                        wanted.insert(code);
+                    }
+                });
+            }
+            Comparison::IsNull | Comparison::IsNotNull => {
+                wanted.insert_range(cells.column.odd_codes().end..cells.len());
+            }
+            Comparison::Greater
+            | Comparison::Less
+            | Comparison::StrictlyGreater
+            | Comparison::StrictlyLess => {
+                compare::mark_ordered(cells, self.comparison, &operand, &mut wanted)?;
+            }
+        }
+        let is_negated = matches!(
+            self.comparison,
+            Comparison::Differs
+                | Comparison::NotContains
+                | Comparison::NotIn
+                | Comparison::IsNotNull
+        );
+        if is_negated {
+            wanted.invert();
+        }
+        Ok(wanted)
+    }
+
+    fn expression(pattern: &str, bytes_max: usize) -> Result<Regex, Unanswerable> {
+        RegexBuilder::new(pattern).size_limit(bytes_max).build().map_err(|error| {
+            let value = excerpt(pattern);
+            let message = match error {
+                regex::Error::CompiledTooBig(_) => say(
+                    format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
+                    format!(
+                        "the regular expression “{value}” is too large for a column with this \
+                         many values"
+                    ),
+                ),
+                _ => say(
+                    format!("”{value}” är inte ett giltigt reguljärt uttryck."),
+                    format!("“{value}” is not a valid regular expression"),
+                ),
+            };
+            Unanswerable(Refusal::with_hint(
+                message,
+                say(
+                    "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före specialtecken som ska \
+                     tolkas bokstavligt.",
+                    "for example, use ^Å or ^(2024|2025)$; put \\ before a special character to \
+                     match it literally",
+                ),
+            ))
+        })
+    }
+}

@@ -1,0 +1,201 @@
+//! A query together with its groups and aggregates, and their URL parameters.
+//!
+//! The parameter names are those of data.gouv.fr's api-tabular.
+//!
+//! Invariant: a parameter that is the name of a column is a filter, whatever it ends with.
+
+use super::{Query, Unanswerable};
+use crate::sentence::{Refusal, excerpt, say};
+use crate::table::Table;
+
+/// What is asked of a stored table.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Request {
+    /// The filters apply before grouping, unless they name an aggregate. The order, the columns
+    /// and the page apply to the result.
+    pub query: Query,
+    /// Further columns to sort by, each with whether it descends.
+    pub then_by: Vec<(String, bool)>,
+    /// The columns whose values form the groups.
+    pub groups: Vec<GroupBy>,
+    /// What is computed for each group, or for all rows if there are no groups.
+    pub aggregates: Vec<Aggregate>,
+}
+
+/// A column that rows are grouped by.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct GroupBy {
+    /// The key of the column.
+    pub column: String,
+    /// For dates: the period that forms a group.
+    pub period: Option<Period>,
+}
+
+/// A period of the calendar.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Period {
+    /// Written `2025`.
+    Year,
+    /// Written `2025-Q1`.
+    Quarter,
+    /// Written `2025-01`.
+    Month,
+    /// Written `2025-01-31`.
+    Day,
+}
+
+/// A value that is computed from the rows of a group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Aggregate {
+    /// The key of the column. It is empty for a count of rows.
+    pub column: String,
+    /// What is computed.
+    pub function: Function,
+}
+
+/// An aggregate function. Only a count includes odd cells, and none includes missing ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Function {
+    /// The number of cells with a value, or of rows.
+    Count,
+    /// The exact sum.
+    Sum,
+    /// The mean, rounded half away from zero to six more decimals than the column has.
+    Avg,
+    /// The first value in the column's order.
+    Min,
+    /// The last value in the column's order.
+    Max,
+}
+
+impl GroupBy {
+    /// Groups by the values of a column, or by a period of its dates.
+    pub fn new(column: impl Into<String>, period: Option<Period>) -> Self {
+        Self { column: column.into(), period }
+    }
+}
+
+impl Period {
+    /// All periods, the longest first.
+    pub const ALL: [Self; 4] = [Self::Year, Self::Quarter, Self::Month, Self::Day];
+
+    /// Returns its name in `column__groupby=month`.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Year => "year",
+            Self::Quarter => "quarter",
+            Self::Month => "month",
+            Self::Day => "day",
+        }
+    }
+}
+
+impl Aggregate {
+    /// Computes a function of a column.
+    pub fn new(column: impl Into<String>, function: Function) -> Self {
+        Self { column: column.into(), function }
+    }
+
+    /// Returns the name of its parameter and of its column in the result, such as `amount__sum`.
+    pub fn key(&self) -> String {
+        format!("{}__{}", self.column, self.function.word())
+    }
+}
+
+impl Function {
+    /// All functions.
+    pub const ALL: [Self; 5] = [Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max];
+
+    /// Returns its name in `column__sum`.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Count => "count",
+            Self::Sum => "sum",
+            Self::Avg => "avg",
+            Self::Min => "min",
+            Self::Max => "max",
+        }
+    }
+}
+
+/// Splits a grouping parameter into its column and its function. `__groupby` has no function.
+fn split(name: &str) -> Option<(&str, Option<Function>)> {
+    let (column, word) = name.rsplit_once("__")?;
+    let function = Function::ALL.into_iter().find(|function| function.word() == word);
+    (function.is_some() || word == "groupby").then_some((column, function))
+}
+
+/// Returns whether a parameter ends with `__groupby` or with an aggregate function.
+pub fn is_grouping_parameter(name: &str) -> bool {
+    split(name).is_some()
+}
+
+impl From<Query> for Request {
+    fn from(query: Query) -> Self {
+        Self { query, ..Self::default() }
+    }
+}
+
+impl Request {
+    /// Returns whether the result has groups instead of the table's rows.
+    pub const fn is_grouped(&self) -> bool {
+        !self.groups.is_empty() || !self.aggregates.is_empty()
+    }
+
+    pub(crate) fn parse<'a>(
+        table: &Table,
+        parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Self, Unanswerable> {
+        let (mut request, mut others) = (Self::default(), Vec::new());
+        for (name, value) in parameters {
+            let is_flag = ["", "true", "1", "on"].contains(&value);
+            match split(name).filter(|_| table.column(name).is_none()) {
+                Some((column, Some(function))) if is_flag => {
+                    request.aggregates.push(Aggregate::new(column, function));
+                }
+                Some((_, Some(_))) => return Err(takes_no_value(name, value)),
+                Some((column, None)) => {
+                    let period = Period::ALL.into_iter().find(|period| period.word() == value);
+                    if period.is_none() && !is_flag {
+                        return Err(no_period(name, value));
+                    }
+                    request.groups.push(GroupBy::new(column, period));
+                }
+                None if value.is_empty() && !name.ends_with("null") && !name.ends_with("blank") => {
+                }
+                None => others.push((name, value)),
+            }
+        }
+        request.query = Query::parse(others)?;
+        Ok(request)
+    }
+}
+
+fn takes_no_value(name: &str, value: &str) -> Unanswerable {
+    let (name, value) = (excerpt(name), excerpt(value));
+    Unanswerable(Refusal::with_hint(
+        say(format!("{name} ska inte ha något värde."), format!("{name} takes no value")),
+        say(
+            format!(
+                "Skriv bara {name}. Lägg till {name}__greater={value} för att filtrera på det."
+            ),
+            format!("use {name} alone; to filter on it, add {name}__greater={value}"),
+        ),
+    ))
+}
+
+fn no_period(name: &str, value: &str) -> Unanswerable {
+    let (name, value) = (excerpt(name), excerpt(value));
+    Unanswerable(Refusal::with_hint(
+        say(format!("”{value}” är inte en period."), format!("“{value}” is not a period")),
+        say(
+            format!("Skriv bara {name}, eller för datum {name}=year, quarter, month eller day."),
+            format!("use {name} alone, or for dates {name}=year, quarter, month or day"),
+        ),
+    ))
+}
