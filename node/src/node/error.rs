@@ -12,50 +12,50 @@ use dela_search::SearchError;
 use dela_search::indexer::IndexerError;
 use dela_store::StoreError;
 
-/// Why a node did not start, or did not stop in order.
+/// Why a node failed to start or to stop cleanly.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The settings.
+    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The data folder's identity.
+    /// The keys or the token cannot be loaded.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The federation it belongs to.
+    /// The federation membership cannot be loaded.
     #[error(transparent)]
     Belonging(#[from] MembershipError),
-    /// What the operator lets in.
+    /// The operator's policy cannot be loaded.
     #[error(transparent)]
     Policy(#[from] PolicyFileError),
-    /// The store.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The search index.
+    /// The search index failed.
     #[error(transparent)]
     Search(#[from] SearchError),
-    /// What follows the store for the search.
+    /// The search indexer failed.
     #[error(transparent)]
     Indexer(#[from] IndexerError),
-    /// The network.
+    /// The peer-to-peer network failed.
     #[error(transparent)]
     Network(#[from] NetworkError),
-    /// The address of the HTTP side.
+    /// The HTTP server cannot listen on its address.
     #[error("cannot serve HTTP on {address}: {source}")]
     Http {
         /// The address.
         address: SocketAddr,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// The agency's profile could not be published.
     #[error("cannot publish the agency's profile: {0}")]
     Profile(String),
-    /// Something else of the system.
+    /// Another system call failed.
     #[error("{what}: {source}")]
     System {
-        /// What was tried.
+        /// The operation that failed.
         what: String,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
 }
@@ -78,7 +78,7 @@ impl StartError {
         }
     }
 
-    /// Returns whether the store is held by who had it before.
+    /// Returns whether another process still holds the store.
     pub fn is_held(&self) -> bool {
         matches!(
             self,
@@ -96,7 +96,7 @@ impl StartError {
         )
     }
 
-    /// Returns what to do about it, where the error does not say.
+    /// Returns a remedy, if the message has none.
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Http { source, .. } if source.kind() == io::ErrorKind::AddrInUse => Some(

@@ -26,22 +26,21 @@ use dela_store::{Reader, Version};
 use super::agencies::{description, is_stale};
 use super::{Index, IndexError};
 
-/// The fewest digits of an id that may stand for it: what tables show.
+/// The shortest accepted id prefix, which is the length shown in tables.
 const PREFIX_DIGITS_MIN: usize = 8;
 
-/// How many of the entries that fit a shortened id are named in the refusal.
+/// How many matches of an ambiguous id prefix the error lists.
 const AMBIGUOUS_SHOWN_MAX: usize = 5;
 
 /// How much of a description a hit shows.
 const DESCRIPTION_CHARS_MAX: usize = 500;
 
-/// By what a dataset is asked for.
+/// An identifier of a dataset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DatasetName {
     /// Its id.
     Id(EntityId),
-    /// The beginning of its id, in lower-case hexadecimal digits. So ends the
-    /// name that CKAN's clients know it by.
+    /// A prefix of its id in lower-case hexadecimal, as at the end of its CKAN name.
     Prefix(String),
     /// Its IRI.
     Iri(String),
@@ -69,7 +68,7 @@ impl FromStr for DatasetName {
     }
 }
 
-/// What is searched for.
+/// A search request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SearchRequest {
     /// Words.
@@ -86,11 +85,11 @@ pub struct SearchRequest {
     pub after: Option<String>,
 }
 
-/// What people look for.
+/// The kinds of entries that a search returns by default.
 const SOUGHT: [DatasetKind; 3] =
     [DatasetKind::Dataset, DatasetKind::DataService, DatasetKind::DatasetSeries];
 
-/// What catalogues consist of: for who copies them.
+/// The kinds of entries that harvesters receive.
 const ENTRIES: [DatasetKind; 4] = [
     DatasetKind::Dataset,
     DatasetKind::DataService,
@@ -128,7 +127,7 @@ impl Index {
     pub fn search(&self, request: &SearchRequest) -> Result<SearchPage, IndexError> {
         self.demand_ready()?;
         let mut query = self.query(request)?;
-        // Who looks for data has no use for a catalogue, unless it is asked for.
+        // Catalogue entries are left out unless the filters name them.
         query.filters = of_a_kind(query.filters, &SOUGHT);
         let hits = self.parts.search.query(&query).map_err(refused)?;
         let mut contexts = BTreeMap::new();
@@ -149,7 +148,7 @@ impl Index {
         })
     }
 
-    /// Returns what is to be asked of the search.
+    /// Builds the query for the search index.
     pub(super) fn query(&self, request: &SearchRequest) -> Result<Query, IndexError> {
         Ok(Query {
             words: request.words.clone(),
@@ -326,7 +325,7 @@ impl Index {
             .filter(|id| id.to_string().starts_with(&digits));
         match (fitting.next(), fitting.next()) {
             (Some(only), None) => Ok(only),
-            // Two ids that begin alike: as good as none.
+            // An ambiguous prefix matches nothing.
             _ => self.agency_by_name(name),
         }
     }
@@ -408,7 +407,7 @@ fn of_a_kind(filters: Filters, kinds: &[DatasetKind]) -> Filters {
     filters.with(Term::Kind, kinds.iter().copied().map(kind_name))
 }
 
-/// The same for who copies what there is.
+/// The same for harvesters.
 pub(super) fn of_catalogues(filters: Filters) -> Filters {
     of_a_kind(filters, &ENTRIES)
 }
@@ -426,7 +425,7 @@ pub(super) fn refused(error: SearchError) -> IndexError {
     }
 }
 
-/// Returns what a record is to clients; `None` for what is no catalogue entry.
+/// Returns a record's kind in the API; `None` if it is not a catalogue entry.
 pub(crate) fn dataset_kind(kind: RecordKind) -> Option<DatasetKind> {
     match kind {
         RecordKind::Dataset => Some(DatasetKind::Dataset),
@@ -471,8 +470,8 @@ pub(super) fn public_editions(
     Ok((!description.as_ref().is_some_and(vocabulary::is_restricted)).then_some(editions))
 }
 
-/// Returns whether an IRI names the editions or the table schemas of a dataset. These are no
-/// entries of a catalogue, so their withdrawal is no event.
+/// Returns whether an IRI names the editions or the table schemas of a dataset. These are not
+/// catalogue entries, so their withdrawal is not an event.
 pub(super) fn is_about_files(iri: &str) -> bool {
     Editions::dataset_of(iri).is_some() || iri.starts_with("urn:dela:schemas:")
 }
