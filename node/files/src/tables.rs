@@ -21,7 +21,7 @@ const CACHE_BYTES_MAX: usize = 24 * 1024 * 1024;
 /// The most cached handles, each of which keeps a file open.
 const CACHED_MAX: usize = 32;
 
-/// How long a table stays in the cache after its last use.
+/// How long a handle is used before its file is opened again, which detects a truncated one.
 const CACHED_FOR: Duration = Duration::from_secs(60);
 
 /// The result of looking for a table.
@@ -43,14 +43,14 @@ struct CachedTable {
     file: FileId,
     key: String,
     index: usize,
-    used_at: Instant,
+    opened_at: Instant,
     table: TableFile,
 }
 
 impl TableCache {
     fn entries(&self) -> MutexGuard<'_, Vec<CachedTable>> {
         let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        entries.retain(|one| one.used_at.elapsed() < CACHED_FOR);
+        entries.retain(|one| one.opened_at.elapsed() < CACHED_FOR);
         entries
     }
 
@@ -61,7 +61,6 @@ impl TableCache {
     fn insert(&self, new: CachedTable) {
         let mut entries = self.entries();
         entries.push(new);
-        entries.sort_by_key(|one| one.used_at);
         let bytes =
             |all: &[CachedTable]| all.iter().map(|one| one.table.handle_bytes()).sum::<usize>();
         while entries.len() > CACHED_MAX || bytes(&entries) > CACHE_BYTES_MAX {
@@ -73,11 +72,9 @@ impl TableCache {
 impl Files {
     /// Returns a table if it is in the cache.
     pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<TableFile> {
-        let mut entries = self.ready.entries();
-        let is_it =
-            |one: &&mut CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
-        let one = entries.iter_mut().find(is_it)?;
-        one.used_at = Instant::now();
+        let entries = self.ready.entries();
+        let is_it = |one: &&CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
+        let one = entries.iter().find(is_it)?;
         Some(one.table.clone())
     }
 
@@ -124,7 +121,7 @@ impl Files {
                 file: *file,
                 key: key.to_owned(),
                 index,
-                used_at: Instant::now(),
+                opened_at: Instant::now(),
                 table: table.clone(),
             });
         }

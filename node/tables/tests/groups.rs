@@ -104,14 +104,14 @@ fn spellings_of_one_value_are_one_group() {
 #[test]
 fn sums_of_many_distinct_numbers_are_exact() {
     let mut text = String::from("Del;Liten;Mellan;Stor;Flyt\nA;;;;1.0e+40\n");
-    for row in 0..20_000 {
+    for row in 1..=20_000 {
         let part = ["A", "B"][row % 2];
         writeln!(text, "{part};{row}.01;-{row}000000.1;{row}0000000000.000000001;{row}.5").unwrap();
     }
     let file = stored(&text);
     let sums = rows(&file, "Del__groupby&Liten__sum&Mellan__sum&Stor__sum&Flyt__sum");
     let expected = [
-        "A|99990100.00|-99990000001000.0|999900000000000000.000010000|1e+40",
+        "A|100010100.00|-100010000001000.0|1000100000000000000.000010000|1e+40",
         "B|100000100.00|-100000000001000.0|1000000000000000000.000010000|100005000.0",
     ];
     assert_eq!(sums, expected);
