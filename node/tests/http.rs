@@ -29,6 +29,7 @@ mod files;
 mod filters;
 mod fixture;
 mod governing;
+mod grouped_page;
 mod harvest;
 mod health;
 mod hiding;

@@ -153,7 +153,7 @@ pub fn router(app: App) -> Router {
         .route("/", get(ui::start))
         .route("/search", get(ui::search))
         .route("/dataset/{id}", get(ui::dataset_or_graph))
-        .route("/dataset/{id}/table", get(ui::table))
+        .route("/dataset/{id}/table", get(ui::table_page::table))
         .route("/dataset/{id}/changes", get(ui::changes))
         .route("/dataset/{id}/chart.svg", get(ui::chart_download::chart_image))
         .route("/notes", get(ui::notes))

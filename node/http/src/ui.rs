@@ -15,7 +15,7 @@ use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use components::{layout, visualisation};
+use components::layout;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
 use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
@@ -29,11 +29,10 @@ use dela_protocol::id::AgencyId;
 use dela_protocol::note::NoteKind;
 use dela_search::{Filters, Term, kind_name};
 use maud::Markup;
-use public::dataset::decimals::Decimals;
 use public::{about, agency, council, dataset, federation, notes, quality, search, statistics};
 
 use crate::api::rows::Question;
-use crate::api::{agencies, datasets, notes as asked_notes, rdf, rows, tables};
+use crate::api::{agencies, datasets, notes as asked_notes, rdf, tables};
 use crate::app::App;
 use crate::error::{ApiError, HINT_PATHS, Kind};
 use crate::middleware::usage::{UsageRecorder, Use};
@@ -45,7 +44,8 @@ mod admin;
 pub(crate) mod chart_download;
 pub(crate) mod components;
 pub(crate) mod public;
-use public::{sources, start, table};
+pub(crate) mod table_page;
+use public::{sources, start};
 mod i18n;
 pub(crate) use admin::{routes as share_routes, slow_routes as share_slow_routes};
 use components::layout::{Frame, Masthead};
@@ -302,34 +302,6 @@ pub(crate) async fn changes(
         Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
     };
     visit.show_asked(app, asked, make).await
-}
-
-/// A table in a file of a dataset.
-pub(crate) async fn table(
-    State(app): State<App>,
-    segment: Result<Segment, ApiError>,
-    visit: PageRequest,
-) -> Response {
-    let asked = async {
-        let name = datasets::name(&segment?.0)?;
-        let mut question = Question::read(&visit.query)?;
-        question.take("lang");
-        let (shared, table) = rows::find(&app, name.clone(), &question).await?;
-        Ok((name, question, shared.name, table))
-    };
-    match asked.await {
-        Err(refusal) => respond(Err(refusal), &visit),
-        Ok((name, mut question, file, table)) => {
-            let make = move |index: &Index, frame: &Frame| {
-                let view = index.dataset(&name)?;
-                Decimals::new(frame.language, Some(&table.schema()))
-                    .rewrite_question(&table, &mut question);
-                let picture = visualisation::ChartOptions::take(&mut question);
-                Ok(table::page(frame, &table::Sheet { view, file, table, question, picture }))
-            };
-            visit.show(app, make).await
-        }
-    }
 }
 
 /// Takes the extension off an id, and finds the form in which it is wanted;

@@ -121,6 +121,16 @@ pub(crate) fn is_coordinate(column: &Column) -> bool {
 }
 
 impl Table {
+    /// Returns whether the names and types of its columns allow [`Table::places`] to find any. It
+    /// looks at no cells.
+    pub fn may_have_places(&self) -> bool {
+        let has_number = |known: &[&str]| {
+            self.columns.iter().any(|column| column.kind == Kind::Number && is_named(column, known))
+        };
+        self.columns.iter().any(|column| column.kind == Kind::Geometry)
+            || (has_number(&NORTH) && has_number(&EAST))
+    }
+
     /// Finds where rows are; `None` where the table has no places, or all rows the same.
     pub fn places(&self, rows: &[u32]) -> Option<Places<'_>> {
         let mut places = Places {

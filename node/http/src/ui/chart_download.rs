@@ -1,25 +1,36 @@
 //! The handler that downloads a table's chart as an image that names its source and edition.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE, VARY};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_protocol::api::DatasetSummary;
+use dela_tables::Warning;
 
 use super::components::visualisation::caption::Caption;
-use super::components::visualisation::{ChartOptions, image};
+use super::components::visualisation::image;
 use super::i18n::language::{Language, Localised as _};
 use super::i18n::picture as say;
+use super::public::table::listing::Listing;
+use super::public::table::sheet::Sheet;
+use super::table_page::picture;
 use super::{PageRequest, visible};
 use crate::api::files::{Shared, saved_as};
 use crate::api::rows::Question;
 use crate::api::{datasets, rows};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
-use crate::request::{Segment, blocking};
+use crate::request::{Segment, blocking, blocking_query};
 
 /// The code of the warnings that the file requires to be shown with its numbers.
 const MANDATORY_NOTE: &str = "mandatory-note";
+
+const HINT_ROWS: &str = "choose a chart with _measure, _along and _how, or use fewer filters";
+const HINT_GROUPS: &str = "a chart needs at least two groups, and an aggregate that is a number";
+const HINT_LARGE: &str = "the table is too large to chart row by row; group its rows, for example \
+    with COLUMN__groupby&__count";
 
 /// Returns the chart of a table as an SVG file. It takes the parameters of the table page.
 pub(crate) async fn chart_image(
@@ -30,29 +41,23 @@ pub(crate) async fn chart_image(
     let name = datasets::name(&id)?;
     let mut question = Question::read(&visit.query)?;
     question.take("lang");
-    let options = ChartOptions::take(&mut question);
-    let query = question.query()?;
     let (shared, table) = rows::find(&app, name.clone(), &question).await?;
     let stem = shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem);
     let disposition = saved_as(&format!("{stem}.svg"));
-    let language = visit.language;
-    let draw = move || {
-        let matching = table.matching(&query).map_err(|error| rows::refused(&error.0))?;
-        let chart = table.chart(&matching, &options.wish()).ok_or_else(no_chart)?;
-        let caption = Caption::new(language, &chart, Some(&query)).ok_or_else(no_chart)?;
-        let notes = table.warnings().iter().filter(|warning| warning.code == MANDATORY_NOTE);
-        let notes = notes.map(|warning| match language {
-            Language::Swedish => warning.message.swedish.as_str(),
-            Language::English => warning.message.english.as_str(),
-        });
-        let dataset = app.index.dataset(&name)?.summary;
-        let mut source = source(language, &dataset, &shared);
-        source.push(visit.address.of(&format!("/dataset/{}", dataset.id)));
-        let drawn = image::draw(&caption, table.title(), &notes.collect::<Vec<_>>(), &source);
-        // XML allows neither control characters nor these two.
-        Ok::<_, ApiError>(
-            visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"),
-        )
+    let index = app.index.clone();
+    let view = blocking(move || index.dataset(&name)).await?;
+    let sheet = Arc::new(Sheet::new(view, shared, table, question));
+    let (language, source) = (visit.language, Arc::clone(&sheet));
+    let listing = blocking_query(move || Listing::new(&source, language)).await?;
+    let query = &listing.request.query;
+    let drawn = if listing.request.is_grouped() {
+        let caption = listing.chart.as_ref().and_then(|chart| chart.caption(language));
+        draw(&visit, &sheet, &caption.ok_or_else(|| no_chart(HINT_GROUPS))?, &listing.warnings)
+    } else {
+        let chart = picture(&app, &sheet, query.clone(), None).await?.chart;
+        let caption = chart.as_ref().and_then(|chart| Caption::new(language, chart, Some(query)));
+        let hint = if sheet.table.fits_in_memory() { HINT_ROWS } else { HINT_LARGE };
+        draw(&visit, &sheet, &caption.ok_or_else(|| no_chart(hint))?, &[])
     };
     let headers = [
         (CONTENT_TYPE, "image/svg+xml; charset=utf-8"),
@@ -60,11 +65,25 @@ pub(crate) async fn chart_image(
         (CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'"),
         (VARY, "accept-language"),
     ];
-    Ok((headers, blocking(draw).await?).into_response())
+    Ok((headers, drawn).into_response())
 }
 
-fn no_chart() -> ApiError {
-    let hint = "choose a chart with _measure, _along and _how, or use fewer filters";
+/// Draws the image, with the table's mandatory notes and the `warnings` about its aggregates.
+fn draw(visit: &PageRequest, sheet: &Sheet, caption: &Caption<'_>, warnings: &[Warning]) -> String {
+    let (outline, dataset) = (sheet.table.outline(), &sheet.view.summary);
+    let notes = outline.warnings().iter().filter(|warning| warning.code == MANDATORY_NOTE);
+    let notes = notes.chain(warnings).map(|warning| match visit.language {
+        Language::Swedish => warning.message.swedish.as_str(),
+        Language::English => warning.message.english.as_str(),
+    });
+    let mut source = source(visit.language, dataset, &sheet.shared);
+    source.push(visit.address.of(&format!("/dataset/{}", dataset.id)));
+    let drawn = image::draw(caption, outline.title(), &notes.collect::<Vec<_>>(), &source);
+    // XML allows neither control characters nor these two.
+    visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
+}
+
+fn no_chart(hint: &'static str) -> ApiError {
     ApiError::new(Kind::NotFound, "these rows have no chart", hint)
 }
 

@@ -1,5 +1,6 @@
 //! Parts that several pages share: the layout, charts, maps and icons.
 
+pub(crate) mod aggregate;
 pub(crate) mod chart;
 pub(crate) mod layout;
 pub(crate) mod map;

@@ -6,6 +6,7 @@ pub(super) mod council;
 pub(super) mod dataset;
 pub(super) mod federation;
 pub(super) mod files;
+pub(super) mod groups;
 pub(super) mod insight;
 pub(super) mod inventory;
 pub(crate) mod language;

@@ -4,18 +4,20 @@
 //! are, and comes with its figures as text.
 
 pub(crate) mod caption;
+pub(crate) mod groups;
 pub(crate) mod image;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use caption::Caption;
-use dela_tables::{Chart, How, Role, Table, Wish};
+use dela_tables::{Chart, How, Role, TableFile, Wish};
+use groups::GroupChart;
 use maud::{Markup, html};
 
-use super::chart::{Spacing, stretch};
+use super::chart::{self, Spacing, stretch};
 use super::layout::Frame;
-use super::{chart, map};
 use crate::api::rows::Question;
+use crate::ui::i18n::groups::TOO_LARGE;
 use crate::ui::i18n::picture as say;
 use crate::url;
 
@@ -23,7 +25,13 @@ use crate::url;
 const PARAMETERS: [&str; 4] = ["_along", "_measure", "_how", "_by"];
 
 /// The parameters of the table page that have no effect on its chart.
-const PAGING: [&str; 6] = ["lang", "_after", "_limit", "_sort", "_sort_desc", "_columns"];
+const PAGING: [&str; 3] = ["lang", "_after", "_limit"];
+
+/// The parameters that affect only a chart of groups.
+const LAYOUT: [&str; 3] = ["_sort", "_sort_desc", "_columns"];
+
+/// A longer number beside a bar needs more than the usual room, in characters.
+const SHORT_NUMBER_CHARS_MAX: usize = 10;
 
 /// The parameter value for no column.
 const NONE: &str = "-";
@@ -68,14 +76,16 @@ impl ChartOptions {
         Wish { along: given("_along"), measure: given("_measure"), how, by: given("_by") }
     }
 
-    /// Returns the URL of the chart as an image, given that of its table page.
-    fn download(&self, frame: &Frame, table_page: &str) -> Option<String> {
+    /// Returns the URL of the chart as an image, given that of its table page. It lacks the
+    /// parameters in `unused`.
+    fn download(&self, frame: &Frame, table_page: &str, unused: &[&str]) -> Option<String> {
         let (dataset, _) = table_page.rsplit_once("/table")?;
         let number = self.question.table.to_string();
         let mut pairs = vec![("lang", frame.language.tag())];
         pairs.extend(self.question.file.as_deref().map(|file| ("_file", file)));
         pairs.extend((self.question.table > 0).then_some(("_table", number.as_str())));
-        pairs.extend(self.question.asked().filter(|(name, _)| !PAGING.contains(name)));
+        let is_used = |name: &str| !PAGING.contains(&name) && !unused.contains(&name);
+        pairs.extend(self.question.asked().filter(|(name, _)| is_used(name)));
         pairs.extend(self.pairs());
         Some(url::with_query(&format!("{dataset}/chart.svg"), pairs))
     }
@@ -88,37 +98,61 @@ pub(crate) fn figure(frame: &Frame, chart: &Chart, download: Option<&str>) -> Ma
     caption.map(|caption| captioned(frame, &caption, download)).unwrap_or_default()
 }
 
-/// Draws the selected rows of a table, with a form to change the chart. `action` is the URL of the
-/// table page, and `kept` has the fields that the form passes on.
+/// The chart and the map of the rows that match a query.
+pub(crate) struct Picture {
+    pub(crate) chart: Option<Chart>,
+    pub(crate) map: Option<Markup>,
+    /// Whether another chart could be drawn from these rows.
+    pub(crate) is_adjustable: bool,
+}
+
+/// Draws the groups of a table. `action` is the URL of the table page.
+pub(crate) fn of_groups(
+    frame: &Frame,
+    chart: &GroupChart,
+    asked: &ChartOptions,
+    action: &str,
+) -> Markup {
+    html! {
+        @if let Some(caption) = chart.caption(frame.language) {
+            div.pictures #picture {
+                section aria-label=(frame.text(say::CHART)) {
+                    (captioned(frame, &caption, asked.download(frame, action, &[]).as_deref()))
+                }
+            }
+        }
+    }
+}
+
+/// Shows the picture of a table's selected rows, with a form to change the chart. `action` is the
+/// URL of the table page, and `kept` has the fields that the form passes on.
 pub(crate) fn of_rows(
     frame: &Frame,
-    table: &Table,
-    rows: &[u32],
+    table: &TableFile,
+    picture: &Picture,
     asked: &ChartOptions,
     action: &str,
     kept: &Markup,
 ) -> Markup {
-    let places = table.places(rows);
-    let chart = table.chart(rows, &asked.wish());
-    let query = asked.question.query().ok();
-    let caption = chart.as_ref().and_then(|it| Caption::new(frame.language, it, query.as_ref()));
-    let can_draw = caption.is_some()
-        || (table.is_whole() && rows.len() > 1 && offered(table, is_axis).next().is_some());
+    let (chart, query) = (picture.chart.as_ref(), asked.question.query().ok());
+    let caption = chart.and_then(|it| Caption::new(frame.language, it, query.as_ref()));
+    let has_axis = table.outline().is_whole() && offered(table, is_axis).next().is_some();
+    let can_draw = picture.is_adjustable && (caption.is_some() || has_axis);
+    let needs_groups = !table.fits_in_memory() && caption.is_none() && has_axis;
     let controls = html! {
         @if can_draw {
             @if caption.is_none() && !asked.choices.is_empty() { p { (frame.text(say::NO_CHART)) } }
-            (form(frame, table, chart.as_ref(), asked, action, kept))
+            (form(frame, table, chart, asked, action, kept))
         }
+        @if needs_groups { p.quiet.rests { (frame.text(TOO_LARGE)) } }
     };
     html! {
-        @if places.is_some() || can_draw {
+        @if picture.map.is_some() || caption.is_some() || can_draw || needs_groups {
             div.pictures #picture {
-                @if let Some(places) = places {
-                    section aria-label=(frame.text(say::MAP)) { (map::places(frame, &places, rows.len())) }
-                }
+                @if let Some(map) = &picture.map { section aria-label=(frame.text(say::MAP)) { (map) } }
                 @match caption {
                     Some(caption) => section aria-label=(frame.text(say::CHART)) {
-                        (captioned(frame, &caption, asked.download(frame, action).as_deref()))
+                        (captioned(frame, &caption, asked.download(frame, action, &LAYOUT).as_deref()))
                         (controls)
                     },
                     None => div { (controls) },
@@ -232,10 +266,13 @@ fn bar_ends(chart: &Chart) -> impl Iterator<Item = (f64, f64)> {
 fn bars(caption: &Caption<'_>, title: &str, details: &Markup) -> Markup {
     let chart = caption.chart;
     let values = chart.series.iter().flat_map(|one| one.values.iter().copied());
+    let is_long =
+        |value: Option<f64>| caption.value(value).chars().count() > SHORT_NUMBER_CHARS_MAX;
+    let has_long_numbers = values.clone().any(is_long);
     html! {
         figure.chart {
             figcaption { (title) (details) }
-            table.values.bars aria-label=(title) {
+            table.values.bars.long[has_long_numbers] aria-label=(title) {
                 thead.hidden {
                     tr {
                         th scope="col" { (chart.along) }
@@ -260,15 +297,15 @@ const fn is_axis(role: Role) -> bool {
 }
 
 /// Returns the columns with a wanted role, as the value and text of an option.
-fn offered(table: &Table, is_wanted: fn(Role) -> bool) -> impl Iterator<Item = (&str, &str)> {
-    let columns = table.columns().iter().filter(move |column| is_wanted(column.role()));
-    columns.take(OFFERED_MAX).map(|column| (column.key(), column.key()))
+fn offered(table: &TableFile, is_wanted: fn(Role) -> bool) -> impl Iterator<Item = (&str, &str)> {
+    let fields = table.fields().iter().filter(move |field| is_wanted(field.role()));
+    fields.take(OFFERED_MAX).map(|field| (field.key(), field.key()))
 }
 
 /// Returns the form that chooses a chart. It starts from the chart that is shown, if any.
 fn form(
     frame: &Frame,
-    table: &Table,
+    table: &TableFile,
     chart: Option<&Chart>,
     asked: &ChartOptions,
     action: &str,

@@ -52,6 +52,13 @@ pub(crate) const PREVIOUS: Words = words("Föregående", "Previous");
 pub(crate) const TAKE: Words = words("Ta med raderna", "Download these rows");
 pub(crate) const CSV: Words = words("CSV", "CSV");
 pub(crate) const FOR_EXCEL: Words = words("CSV för Excel", "CSV for Excel");
+pub(crate) const JSON_PAGES: Words = words("JSON (sidvis)", "JSON (paged)");
+pub(crate) const TOO_LONG_FOR_EXCEL: Words = words(
+    "Ett blad i Excel rymmer högst 1\u{a0}048\u{a0}575 rader, också när det öppnar en CSV-fil. \
+     Filtrera eller gruppera raderna så får du en Excelfil.",
+    "An Excel sheet holds at most 1,048,575 rows, even when it opens a CSV file. Filter or group \
+     the rows to get an Excel file.",
+);
 pub(crate) const SORT_BY: Words = words("Sortera efter", "Sort by");
 pub(crate) const NUMBER: Words = words("tal", "number");
 pub(crate) const DATE: Words = words("datum", "date");

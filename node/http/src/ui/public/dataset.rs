@@ -27,7 +27,7 @@ pub(crate) mod reading;
 mod relations;
 mod text;
 
-pub(crate) use code_samples::examples;
+pub(crate) use code_samples::{QUERY_RESULT, examples};
 pub(crate) use distributions::size;
 pub(crate) use origin::above_table;
 pub(crate) use text::{beginning, prose};

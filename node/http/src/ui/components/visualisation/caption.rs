@@ -10,7 +10,7 @@ use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 
 use crate::ui::components::chart::{Mark, amount, shortened, thinned};
 use crate::ui::i18n::language::{Language, Localised as _};
-use crate::ui::i18n::picture as say;
+use crate::ui::i18n::{groups, picture as say};
 
 /// The most characters of a name or value in a caption.
 const NAME_CHARS_MAX: usize = 160;
@@ -29,6 +29,8 @@ pub(crate) struct Caption<'a> {
     pub(super) chart: &'a Chart,
     query: Option<&'a Query>,
     decimals: usize,
+    /// The number of rows that were grouped, if each mark is a group.
+    grouped_rows: Option<usize>,
 }
 
 impl<'a> Caption<'a> {
@@ -38,7 +40,15 @@ impl<'a> Caption<'a> {
         chart: &'a Chart,
         query: Option<&'a Query>,
     ) -> Option<Self> {
-        chart.is_sound().then(|| Self { language, chart, query, decimals: decimals(chart) })
+        chart.is_sound().then(|| {
+            let decimals = decimals(chart, chart.operation);
+            Self { language, chart, query, decimals, grouped_rows: None }
+        })
+    }
+
+    /// Makes it the caption of groups of this many rows, whose values come from `operation`.
+    pub(super) fn of_groups(self, rows: usize, operation: Operation) -> Self {
+        Self { decimals: decimals(self.chart, operation), grouped_rows: Some(rows), ..self }
     }
 
     const fn text(&self, words: Words) -> &'static str {
@@ -91,7 +101,7 @@ impl<'a> Caption<'a> {
     pub(super) fn details(&self) -> String {
         let chart = self.chart;
         let mut sentences = Vec::new();
-        if chart.operation == Operation::Each {
+        if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(say::AS_IN_FILE).to_owned());
         }
         let conditions = self.conditions();
@@ -112,8 +122,9 @@ impl<'a> Caption<'a> {
             let (label, column) = (self.text(say::DATES_IN), name(column));
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
-        let rows = self.text(if chart.rows == 1 { say::ROW } else { say::ROWS });
-        sentences.push(format!("{} {} {rows}.", self.text(say::RESTS_ON), self.count(chart.rows)));
+        let count = self.grouped_rows.unwrap_or(chart.rows);
+        let rows = self.text(if count == 1 { say::ROW } else { say::ROWS });
+        sentences.push(format!("{} {} {rows}.", self.text(say::RESTS_ON), self.count(count)));
         sentences.extend(self.omissions());
         sentences.join(" ")
     }
@@ -124,7 +135,7 @@ impl<'a> Caption<'a> {
         let mut conditions: Vec<String> =
             only.map(|(column, value)| format!("{} = {}", name(column), name(value))).collect();
         let Some(query) = self.query else { return conditions };
-        for filter in query.filters.iter().map(|filter| self.filter(filter)) {
+        for filter in query.filters.iter().map(|filter| condition(self.language, filter)) {
             if !conditions.contains(&filter) {
                 conditions.push(filter);
             }
@@ -133,28 +144,6 @@ impl<'a> Caption<'a> {
             conditions.push(format!("{} {}", self.text(say::ROW_CONTAINS), name(&query.search)));
         }
         conditions
-    }
-
-    fn filter(&self, filter: &Filter) -> String {
-        let column = name(&filter.column);
-        let relation = match filter.comparison {
-            Comparison::Exact => "=",
-            Comparison::Differs => "≠",
-            Comparison::Greater => "≥",
-            Comparison::Less => "≤",
-            Comparison::StrictlyGreater => ">",
-            Comparison::StrictlyLess => "<",
-            Comparison::Contains => self.text(say::CONTAINS),
-            Comparison::NotContains => self.text(say::LACKS),
-            Comparison::StartsWith => self.text(say::STARTS_WITH),
-            Comparison::EndsWith => self.text(say::ENDS_WITH),
-            Comparison::In => self.text(say::IS_ONE_OF),
-            Comparison::NotIn => self.text(say::IS_NONE_OF),
-            Comparison::Matches => self.text(say::MATCHES),
-            Comparison::IsNull => return format!("{column} {}", self.text(say::IS_EMPTY)),
-            Comparison::IsNotNull => return format!("{column} {}", self.text(say::HAS_VALUE)),
-        };
-        format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
     }
 
     /// Returns a sentence for each kind of thing that the chart leaves out.
@@ -180,11 +169,15 @@ impl<'a> Caption<'a> {
             names.extend((more > 0).then(|| format!("+{}", self.count(more))));
             sentences.push(format!("{} {}.", self.text(say::TOTALS_LEFT_OUT), names.join("; ")));
         }
+        let (without_number, without_label) = match self.grouped_rows {
+            Some(_) => (groups::WITHOUT_NUMBER, groups::WITHOUT_LABEL),
+            None => (say::WITHOUT_NUMBER, say::WITHOUT_LABEL),
+        };
         let counts = [
             (say::EARLIER_STEPS, chart.earlier_steps),
-            (say::WITHOUT_NUMBER, chart.rows_without_number),
+            (without_number, chart.rows_without_number),
             (say::INCOMPLETE_SUMS, chart.incomplete_sums),
-            (say::WITHOUT_LABEL, chart.rows_without_label),
+            (without_label, chart.rows_without_label),
         ];
         for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
             sentences.push(format!("{} {}.", self.text(label), self.count(count)));
@@ -254,13 +247,36 @@ impl<'a> Caption<'a> {
     }
 }
 
+/// Describes a filter, such as "Amount ≥ 100".
+pub(crate) fn condition(language: Language, filter: &Filter) -> String {
+    let column = name(&filter.column);
+    let relation = match filter.comparison {
+        Comparison::Exact => "=",
+        Comparison::Differs => "≠",
+        Comparison::Greater => "≥",
+        Comparison::Less => "≤",
+        Comparison::StrictlyGreater => ">",
+        Comparison::StrictlyLess => "<",
+        Comparison::Contains => say::CONTAINS.text(language),
+        Comparison::NotContains => say::LACKS.text(language),
+        Comparison::StartsWith => say::STARTS_WITH.text(language),
+        Comparison::EndsWith => say::ENDS_WITH.text(language),
+        Comparison::In => say::IS_ONE_OF.text(language),
+        Comparison::NotIn => say::IS_NONE_OF.text(language),
+        Comparison::Matches => say::MATCHES.text(language),
+        Comparison::IsNull => return format!("{column} {}", say::IS_EMPTY.text(language)),
+        Comparison::IsNotNull => return format!("{column} {}", say::HAS_VALUE.text(language)),
+    };
+    format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
+}
+
 fn name(text: &str) -> String {
     shortened(text, NAME_CHARS_MAX)
 }
 
 /// Returns the number of decimals to show: all of a cell or a sum, and about three significant
 /// digits of an average.
-fn decimals(chart: &Chart) -> usize {
+fn decimals(chart: &Chart, operation: Operation) -> usize {
     let values = || chart.series.iter().flat_map(|one| one.values.iter().copied().flatten());
     let is_exact = |decimals: &usize| {
         values().all(|value| {
@@ -275,7 +291,7 @@ fn decimals(chart: &Chart) -> usize {
         1.0.. => 2,
         _ => 4,
     };
-    match chart.operation {
+    match operation {
         Operation::Mean | Operation::Median => exact.unwrap_or(rounded).min(rounded),
         Operation::Sum => exact.unwrap_or_else(|| rounded.max(2)),
         _ => exact.unwrap_or(DECIMALS_MAX),

@@ -40,6 +40,15 @@ const CSV: Recipe = recipe(&[
      `decimal=\",\"`. In R, `read.csv2` reads files with semicolons and decimal commas.",
 ));
 
+/// The format of a table query's result: CSV with commas and decimal points.
+pub(crate) const QUERY_RESULT: &str = "query result";
+
+const RESULT: Recipe = recipe(&[
+    ("curl", "curl -fL -o data.csv 'URL'"),
+    ("Python", "import pandas as pd\n\ndata = pd.read_csv(\"URL\")"),
+    ("R", "data <- read.csv(\"URL\")"),
+]);
+
 const TSV: Recipe = recipe(&[
     ("curl", "curl -L -o data.tsv 'URL'"),
     ("Python", "import pandas as pd\n\ndata = pd.read_csv(\"URL\", sep=\"\\t\")"),
@@ -170,6 +179,7 @@ fn recipe_for(address: &str, format: &str) -> Option<&'static Recipe> {
     let service = vocabulary::service(address);
     let is_layer = address.rsplit('/').next().is_some_and(|last| last.parse::<u16>().is_ok());
     match (service, format) {
+        (_, QUERY_RESULT) => Some(&RESULT),
         (Some(Service::PxWeb), _) if vocabulary::table_of_version_2(address).is_some() => {
             Some(&PXWEB_2)
         }

@@ -8,10 +8,13 @@ use std::collections::BTreeSet;
 
 use dela_tables::limits::SEARCH_WORDS_MAX;
 use dela_tables::schema::{ColumnRole, TableSchema};
-use dela_tables::{Column, Kind, Table};
+use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, TableFile};
 
 use crate::api::rows::Question;
 use crate::ui::i18n::language::Language;
+
+/// The most columns in which a number from a search is looked up. Each costs one query.
+const COLUMNS_SEARCHED: usize = 100;
 
 /// The columns whose decimal point a page shows as a comma.
 #[derive(Debug)]
@@ -39,35 +42,56 @@ impl Decimals {
 
     /// Rewrites numbers that were typed as the page shows them to the notation of the file.
     /// Otherwise a search for `22,3` would find nothing, and the limit `1,250` would mean 1250.
-    pub(crate) fn rewrite_question(&self, table: &Table, question: &mut Question) {
+    pub(crate) fn rewrite_question(
+        &self,
+        table: &TableFile,
+        question: &mut Question,
+    ) -> Result<(), QueryError> {
         for (name, value) in &mut question.rest {
             let column = name.strip_suffix("__greater").or_else(|| name.strip_suffix("__less"));
             if name == "_search" {
-                *value = self.search_words(table, value);
+                *value = self.search_words(table, value)?;
             } else if column.is_some_and(|column| self.0.contains(column))
                 && let Some(number) = with_point(value.trim())
             {
                 *value = number;
             }
         }
+        Ok(())
     }
 
     /// Gives each number in a search a decimal point, if the table has it only in that form.
-    fn search_words(&self, table: &Table, search: &str) -> String {
-        let is_converted = |column: &&Column| self.0.contains(column.key());
-        let has = |column: &Column, word: &str| column.different().any(|it| it.contains(word));
-        let words = search.split_whitespace().enumerate().map(|(index, word)| {
+    fn search_words(&self, table: &TableFile, search: &str) -> Result<String, QueryError> {
+        let fields = table.fields().iter().take(COLUMNS_SEARCHED);
+        let (converted, others): (Vec<&Field>, Vec<&Field>) =
+            fields.partition(|field| self.0.contains(field.key()));
+        let mut words = Vec::new();
+        for word in search.split_whitespace() {
             // A search with more words is rejected, so the table is not scanned for them.
-            let number = with_point(word).filter(|number| {
-                let columns = || table.columns().iter();
-                index < SEARCH_WORDS_MAX
-                    && columns().filter(is_converted).any(|column| has(column, number))
-                    && !columns().filter(|it| !is_converted(it)).any(|column| has(column, word))
+            let number = with_point(word).filter(|_| words.len() < SEARCH_WORDS_MAX);
+            words.push(match number {
+                Some(number) if has(table, &converted, &number)? && !has(table, &others, word)? => {
+                    number
+                }
+                _ => word.to_owned(),
             });
-            number.unwrap_or_else(|| word.to_owned())
-        });
-        words.collect::<Vec<_>>().join(" ")
+        }
+        Ok(words.join(" "))
     }
+}
+
+/// Returns whether a cell in one of the columns contains a word.
+fn has(table: &TableFile, fields: &[&Field], word: &str) -> Result<bool, QueryError> {
+    for field in fields {
+        let (column, value) = (field.key().to_owned(), word.to_owned());
+        let columns = vec![column.clone()];
+        let filters = vec![Filter { column, comparison: Comparison::Contains, value }];
+        let query = Query { filters, columns, limit: 0, ..Query::default() };
+        if table.run(&Request::from(query))?.total() > 0 {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn is_digits(text: &str) -> bool {

@@ -1,0 +1,55 @@
+//! Texts for grouping the rows of a table.
+
+use dela_catalogue::language::{Words, words};
+
+// The form
+
+pub(crate) const GROUP: Words = words("Gruppera och summera", "Group and summarise");
+pub(crate) const GROUP_BY: Words = words("Gruppera efter", "Group by");
+pub(crate) const THEN_BY: Words = words("Och efter", "And by");
+pub(crate) const ALL_ROWS: Words = words("Inget (alla rader ihop)", "Nothing (all rows together)");
+pub(crate) const NOTHING_MORE: Words = words("Inget mer", "Nothing else");
+pub(crate) const CALCULATE: Words = words("Beräkna", "Calculate");
+pub(crate) const OF_COLUMN: Words = words("Av kolumnen", "Of the column");
+pub(crate) const SUBMIT: Words = words("Gruppera", "Group");
+pub(crate) const ROWS_ONLY: Words = words("Bara antal rader", "Number of rows only");
+pub(crate) const COUNT: Words = words("Antal värden", "Number of values");
+pub(crate) const SUM: Words = words("Summa", "Sum");
+pub(crate) const AVERAGE: Words = words("Medelvärde", "Average");
+pub(crate) const MINIMUM: Words = words("Minsta värde", "Minimum");
+pub(crate) const MAXIMUM: Words = words("Största värde", "Maximum");
+pub(crate) const YEAR: Words = words("år", "year");
+pub(crate) const QUARTER: Words = words("kvartal", "quarter");
+pub(crate) const MONTH: Words = words("månad", "month");
+pub(crate) const DAY: Words = words("dag", "day");
+
+// The result
+
+pub(crate) const OF: Words = words("av", "of");
+pub(crate) const IN: Words = words("i", "in");
+pub(crate) const ONE_GROUP: Words = words("grupp", "group");
+pub(crate) const GROUPS: Words = words("grupper", "groups");
+pub(crate) const FROM: Words = words("av", "from");
+pub(crate) const SUMMARY_OF: Words = words("Sammanräkning av", "Summary of");
+pub(crate) const BACK: Words = words("Tillbaka till raderna", "Back to the rows");
+pub(crate) const SHOW_ROWS: Words = words("Visa raderna:", "Show the rows:");
+pub(crate) const CHOOSE_GROUP: Words =
+    words("Välj en grupp för att se dess rader.", "Select a group to see its rows.");
+pub(crate) const ROUNDED: Words = words(
+    "Medelvärden är avrundade här, men inte i filerna nedan.",
+    "Averages are rounded here, but not in the downloads.",
+);
+pub(crate) const TAKE: Words = words("Ta med resultatet", "Download this result");
+
+// Charts
+
+pub(crate) const TOO_LARGE: Words = words(
+    "Tabellen är för stor för att ritas rad för rad. Gruppera raderna så får du ett diagram.",
+    "The table is too large to chart row by row. Group the rows to get a chart.",
+);
+pub(crate) const WITHOUT_NUMBER: Words =
+    words("Utelämnade grupper som saknar tal:", "Groups left out for missing values:");
+pub(crate) const WITHOUT_LABEL: Words = words(
+    "Utelämnade grupper som saknar tid eller kategori:",
+    "Groups left out for a missing date or category:",
+);

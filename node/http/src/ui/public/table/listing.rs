@@ -1,0 +1,109 @@
+//! Runs the query of a table page, and keeps the rows or groups that the page lists.
+//!
+//! Invariant: its size does not depend on the table. Long cells are shortened as they are read.
+
+use dela_tables::{Field, QueryError, Request, Table, Warning};
+
+use super::COLUMNS_SHOWN;
+use super::sheet::Sheet;
+use crate::ui::components::visualisation::groups::GroupChart;
+use crate::ui::i18n::language::Language;
+
+/// The number of rows on a page.
+pub(super) const ROWS: usize = 50;
+
+/// The most characters of a cell that are kept. A link to a group's rows needs its whole value,
+/// and fifty longer links would make the page too large.
+const KEPT_CHARS_MAX: usize = 300;
+
+/// The most bytes of groups that a chart is drawn from: 250,000 names with their sums.
+const GROUPS_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// A cell of a listed row.
+pub(super) struct Cell {
+    pub(super) text: String,
+    pub(super) is_odd: bool,
+    /// Whether `text` is the whole value.
+    pub(super) is_whole: bool,
+}
+
+/// One page of a result.
+pub(crate) struct Listing {
+    pub(crate) request: Request,
+    /// The columns that are shown.
+    pub(super) fields: Vec<Field>,
+    pub(super) rows: Vec<Vec<Cell>>,
+    /// The number of rows or groups before this page.
+    pub(super) after: usize,
+    /// The number of rows or groups in the result.
+    pub(crate) total: usize,
+    /// The number of the table's rows that pass the filters.
+    pub(super) matching_rows: usize,
+    pub(super) left_out: usize,
+    /// The warnings about the aggregates.
+    pub(crate) warnings: Vec<Warning>,
+    /// The chart of all groups.
+    pub(crate) chart: Option<GroupChart>,
+}
+
+impl Listing {
+    /// Runs a sheet's query.
+    pub(crate) fn new(sheet: &Sheet, language: Language) -> Result<Self, QueryError> {
+        let table = &sheet.table;
+        let mut request = sheet.request().map_err(|error| QueryError::Refused(error.0))?;
+        request.query.limit = ROWS;
+        if request.query.columns.is_empty() && !request.is_grouped() {
+            let shown = table.fields().iter().take(COLUMNS_SHOWN);
+            request.query.columns = shown.map(|field| field.key().to_owned()).collect();
+        }
+        request.query.columns.truncate(COLUMNS_SHOWN);
+        // The chart needs all groups, and the page is then a part of them.
+        let needs_all = !request.groups.is_empty();
+        let mut first = request.clone();
+        if needs_all {
+            (first.query.after, first.query.limit) = (0, usize::MAX);
+        }
+        let mut cursor = table.run(&first)?;
+        let mut listing = Self {
+            fields: cursor.fields().iter().take(COLUMNS_SHOWN).cloned().collect(),
+            rows: Vec::new(),
+            after: request.query.after.min(cursor.total()),
+            total: cursor.total(),
+            matching_rows: cursor.matching_rows(),
+            left_out: cursor.left_out(),
+            warnings: cursor.result_warnings().to_vec(),
+            chart: None,
+            request,
+        };
+        if needs_all {
+            if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
+                let (groups, rows) = ((batch.table(), &*listing.fields), listing.matching_rows);
+                listing.chart = GroupChart::new(language, table, &listing.request, groups, rows);
+                listing.add_rows(batch.table(), listing.after);
+                return Ok(listing);
+            }
+            cursor = table.run(&listing.request)?;
+        }
+        while let Some(batch) = cursor.next_batch()? {
+            listing.add_rows(batch.table(), 0);
+        }
+        Ok(listing)
+    }
+
+    fn add_rows(&mut self, batch: &Table, skipped: usize) {
+        for row in (skipped..batch.rows()).take(ROWS) {
+            let cells = self.fields.iter().zip(batch.row(row)).map(|(field, value)| {
+                let text: String = value.chars().take(KEPT_CHARS_MAX).collect();
+                let is_whole = text.len() == value.len();
+                Cell { text, is_odd: field.column().is_odd(value), is_whole }
+            });
+            self.rows.push(cells.collect());
+        }
+    }
+
+    /// Returns whether the order is descending, if the result is sorted by this column.
+    pub(super) fn descends(&self, field: &Field) -> Option<bool> {
+        let (column, descends) = self.request.query.sort.as_ref()?;
+        (column == field.key()).then_some(*descends)
+    }
+}

@@ -1,0 +1,219 @@
+//! Grouping on the table page, and the page and the compatible APIs for a table that does not fit
+//! in memory.
+
+use std::fmt::Write as _;
+
+use axum::http::StatusCode;
+use serde_json::{Value, json};
+
+use super::ckan::{post, result};
+use super::file_distributions::{publish_bare, upload};
+use super::fixture::{Node, empty_node, node};
+use super::get;
+
+const LEDGER: &str = "Leverantör;Enhet;Datum;Belopp\n\
+    Alfa AB;Skola;2024-12-30;1 000,50\n\
+    Beta <AB>;Skola;2025-01-15;2 000 000,25\n\
+    Alfa AB;Vård;2025-01-20;300,00\n\
+    ;Vård;2025-02-01;7,00\n\
+    Alfa AB;Skola;2025-03-03;-0,25\n";
+
+const BY_SUPPLIER: &str = "Leverant%C3%B6r__groupby&Belopp__sum&_sort_desc=Belopp__sum";
+
+/// Starts a node that shares [`LEDGER`], and returns it with the path of the table page.
+async fn node_with_ledger() -> (Node, String) {
+    let node = empty_node();
+    let id = publish_bare(&node, "reskontra").await;
+    upload(&node, &id, "reskontra.csv", "text/csv", LEDGER).await;
+    (node, format!("/dataset/{id}/table"))
+}
+
+async fn page(node: &Node, path: &str) -> String {
+    let answer = get(node, path.split('#').next().unwrap()).await;
+    assert_eq!(answer.status, StatusCode::OK, "{path}: {}", answer.text());
+    answer.text()
+}
+
+fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+    let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}"));
+    rest.split_once(end).unwrap().0
+}
+
+/// Returns the rows of the listed table, each as the visible texts of its cells.
+fn cells(page: &str) -> Vec<String> {
+    let body = between(between(page, "id=\"rows\"", "</table>"), "<tbody>", "</tbody>");
+    let body = body.replace("Show the rows: ", "").replace("Visa raderna: ", "");
+    let row = |row: &str| {
+        let texts = row.split('<').filter_map(|part| Some(part.split_once('>')?.1));
+        texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("|")
+    };
+    body.split_terminator("</tr>").map(row).collect()
+}
+
+/// Returns the URL of the last link that begins before a text.
+fn link(page: &str, text: &str) -> String {
+    let (before, _) = page.rsplit_once(text).unwrap_or_else(|| panic!("no {text} in {page}"));
+    let (_, href) = before.rsplit_once("href=\"").unwrap();
+    href.split('"').next().unwrap().replace("&amp;", "&")
+}
+
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+}
+
+#[tokio::test]
+async fn the_form_sums_by_supplier_with_the_largest_first() {
+    let (node, table) = node_with_ledger().await;
+    let form = "_group=%3ALeverant%C3%B6r&_then_group=&_calculate=sum&_of=Belopp";
+    let sent = get(&node, &format!("{table}?lang=sv&_sort=Datum&_after=2&{form}")).await;
+    assert_eq!(sent.status, StatusCode::SEE_OTHER);
+    let query = "Leverant%C3%B6r__groupby=&Belopp__sum=&__count=&_sort_desc=Belopp__sum";
+    let location = format!("{table}?lang=sv&_file=reskontra.csv&{query}#result");
+    assert_eq!(sent.header("location"), location);
+
+    let swedish = page(&node, &location).await;
+    let rows =
+        ["Beta &lt;AB&gt;|2\u{a0}000\u{a0}000,25|1", "Alfa AB|1\u{a0}300,25|3", "(tomt)|7,00|1"];
+    assert_eq!(cells(&swedish), rows);
+    assert_has(&swedish, &[">3 grupper av 5 rader<", "Summa av Belopp efter Leverantör"]);
+    assert_has(&swedish, &["value=\":Leverantör\" selected", "value=\"sum\" selected"]);
+    let above_chart = between(&swedish, "id=\"result\"", "id=\"picture\"");
+    assert!(above_chart.contains("Tänk på det här"), "nobody has allowed sums: {above_chart}");
+    assert!(!swedish.contains("Värden som i filen"), "{swedish}");
+
+    let english = page(&node, &location.replace("lang=sv", "lang=en")).await;
+    assert_eq!(cells(&english)[0], "Beta &lt;AB&gt;|2,000,000.25|1");
+    let smallest_first = page(&node, &link(&english, "</span>Sum of Belopp")).await;
+    assert_eq!(cells(&smallest_first)[0], "(empty)|7.00|1");
+}
+
+#[tokio::test]
+async fn each_group_links_to_its_rows() {
+    let (node, table) = node_with_ledger().await;
+    for (query, counts) in [
+        ("Leverant%C3%B6r__groupby&__count__greater=1", vec![3, 1, 1]),
+        ("Datum__groupby=year&Enhet__groupby", vec![1, 2, 2]),
+        ("Datum__groupby=quarter", vec![1, 4]),
+        ("Datum__groupby=month&_search=alfa", vec![1, 1, 1]),
+        ("Datum__groupby=year&Datum=2025-01", vec![2]),
+    ] {
+        let grouped = page(&node, &format!("{table}?lang=en&__count&{query}")).await;
+        let mut found = Vec::new();
+        for row in between(&grouped, "id=\"rows\"", "</table>").split("<tr>").skip(2) {
+            found.push(cells(&page(&node, &link(row, "Show the rows")).await).len());
+        }
+        assert_eq!(found, counts, "{query}");
+    }
+    let grouped = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}")).await;
+    let rows = page(&node, &link(&grouped, "Back to the rows")).await;
+    assert_has(&rows, &[">3 rows</h2>", "Enhet = Skola"]);
+}
+
+#[tokio::test]
+async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
+    let (node, table) = node_with_ledger().await;
+    let shown = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}&_after=1")).await;
+    assert_eq!(cells(&shown), ["Alfa AB|1,000.25"]);
+    let csv = "Leverantör,Belopp__sum\r\nBeta <AB>,2000000.25\r\nAlfa AB,1000.25\r\n";
+    assert_eq!(page(&node, &link(&shown, ">CSV</a>")).await, csv);
+    assert_eq!(page(&node, &link(&shown, ">JSON Lines</a>")).await.lines().count(), 2);
+    for (button, magic) in [(">Parquet</a>", "PAR1"), (">Excel (xlsx)</a>", "PK")] {
+        assert!(get(&node, &link(&shown, button)).await.body.starts_with(magic.as_bytes()));
+    }
+    let image = page(&node, &link(&shown, "Download the chart")).await;
+    let caption = ["Sum of Belopp by Leverantör", "Selection: Enhet = Skola. Based on 3 rows."];
+    assert_has(&shown, &caption);
+    assert_has(&image, &caption);
+    assert_has(&image, &[">2,000,000.25<", ">1,000.25<"]);
+}
+
+#[tokio::test]
+async fn periods_are_drawn_as_a_line_and_aggregates_have_names() {
+    let (node, table) = node_with_ledger().await;
+    let form = "_group=month%3ADatum&_calculate=max&_of=Belopp";
+    let sent = get(&node, &format!("{table}?lang=en&{form}")).await;
+    let months = page(&node, sent.header("location")).await;
+    assert_eq!(cells(&months)[..2], ["2024-12|1,000.50|1", "2025-01|2,000,000.25|2"]);
+    assert_has(&months, &["Maximum of Belopp by month", "drawing lines"]);
+
+    let all = page(&node, &format!("{table}?lang=sv&Belopp__avg&Datum__min&Enhet__count")).await;
+    assert_eq!(cells(&all), ["400\u{a0}261,50|2024-12-30|5"]);
+    assert_has(&all, &["Medelvärde av Belopp", "Minsta värde av Datum", "Antal värden i Enhet"]);
+
+    let refused = page(&node, &format!("{table}?lang=sv&Enhet__sum")).await;
+    assert_has(&refused, &["role=\"alert\"", "Tillbaka till raderna"]);
+}
+
+#[tokio::test]
+async fn the_filter_form_keeps_the_grouping_and_the_filters_that_it_has_no_field_for() {
+    let (node, table) = node_with_ledger().await;
+    let query = format!("lang=en&Enhet=Skola&Datum=2025&Belopp__sum__greater=5&{BY_SUPPLIER}");
+    let shown = page(&node, &format!("{table}?{query}")).await;
+    let form = between(&shown, "<details class=\"filters\"", "</details>");
+    for name in ["Datum", "Leverantör__groupby", "Belopp__sum", "Belopp__sum__greater"] {
+        assert!(form.contains(&format!("type=\"hidden\" name=\"{name}\"")), "{name}: {form}");
+    }
+    assert_eq!(form.matches("name=\"Enhet\"").count(), 1, "{form}");
+    assert_eq!(cells(&shown).len(), 1);
+    let list = between(&shown, "class=\"chosen\"", "</ul>");
+    assert_eq!(cells(&page(&node, &link(list, "Sum of Belopp ≥ 5")).await).len(), 2);
+}
+
+/// The number of rows in a table whose texts take more than 32 MiB.
+const LARGE_ROWS: usize = 4_000;
+
+fn large_table() -> String {
+    let (mut file, filler) = ("Ort;Antal;lat;lon;Text\n".to_owned(), "ord ".repeat(2_200));
+    for row in 0..LARGE_ROWS {
+        let (place, count) = (["Åby", "Berga"][row % 2], row % 100);
+        writeln!(file, "{place};{count};57,{};12,{count};{filler}rad {row}", row % 7 + 1).unwrap();
+    }
+    file
+}
+
+#[tokio::test]
+async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis() {
+    let node = node();
+    let id = publish_bare(&node, "stor").await;
+    upload(&node, &id, "stor.csv", "text/csv", &large_table()).await;
+    let table = format!("/dataset/{id}/table?lang=en");
+    let all = page(&node, &format!("{table}&_after=3950")).await;
+    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "too large to chart row by row"]);
+    assert!(!all.contains("<figure") && all.len() < 100_000, "{}", all.len());
+    assert_has(&page(&node, &format!("{table}&Antal=7")).await, &["<figcaption>7 places"]);
+    let image = get(&node, &format!("/dataset/{id}/chart.svg?Ort=Berga")).await;
+    assert_eq!(image.status, StatusCode::NOT_FOUND);
+    let sums = page(&node, &format!("{table}&Ort__groupby&Antal__sum")).await;
+    assert_eq!(cells(&sums), ["Berga|100,000", "Åby|98,000"]);
+    assert_has(&sums, &["Sum of Antal by Ort", "Based on 4,000 rows."]);
+
+    let rowstore = format!("/rowstore/dataset/{id}");
+    let found: Value = get(&node, &format!("{rowstore}?antal=7&_limit=1")).await.json();
+    assert_eq!((&found["resultCount"], &found["results"][0]["ort"]), (&json!(40), &json!("Berga")));
+    let export: Vec<Value> = get(&node, &format!("{rowstore}/export")).await.json();
+    assert_eq!(export.len(), LARGE_ROWS);
+
+    let resource =
+        result(&node, &format!("package_show?id={id}")).await["resources"][0]["id"].take();
+    for (mut arguments, total, records) in [
+        (json!({ "fields": "_id", "sort": "Ort desc, Antal desc" }), 4_000, json!([[99], [199]])),
+        (json!({ "fields": "_id", "sort": "_id desc" }), 4_000, json!([[4_000], [3_999]])),
+        (
+            json!({ "fields": "_id", "filters": [{ "Antal": 99 }, { "_id": 5 }] }),
+            41,
+            json!([[5], [100]]),
+        ),
+        (json!({ "fields": "Ort", "distinct": true }), 2, json!([["Åby"], ["Berga"]])),
+    ] {
+        arguments["resource_id"] = resource.clone();
+        (arguments["limit"], arguments["records_format"]) = (json!(2), json!("lists"));
+        let found: Value = post(&node, "/api/3/action/datastore_search", &arguments).await.json();
+        let found = (&found["result"]["total"], &found["result"]["records"]);
+        assert_eq!(found, (&json!(total), &records), "{arguments}");
+    }
+    let dump = format!("/datastore/dump/{}", resource.as_str().unwrap());
+    let dumped: Value = get(&node, &format!("{dump}?format=json")).await.json();
+    assert_eq!(dumped["records"][LARGE_ROWS - 1][0], LARGE_ROWS);
+}
