@@ -3,4 +3,5 @@
 pub(crate) mod ckan;
 pub(crate) mod data_json;
 mod delimited;
+mod export;
 pub(crate) mod rowstore;

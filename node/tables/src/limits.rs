@@ -270,6 +270,13 @@ pub const EXACT_DIGITS_MAX: u8 = 29;
 /// The most groups of a result: 6,000 suppliers by month for three years.
 pub const GROUPS_MAX: usize = 250_000;
 
+/// The most rows that remain when duplicates are removed. Finding them takes 30 MB.
+pub const DISTINCT_ROWS_MAX: usize = 1_500_000;
+
+/// The most distinct numbers among which spellings such as `1.5` and `1.50` are found equal when a
+/// set of rows is sorted. Each takes four bytes.
+pub const SPELLINGS_MAX: u32 = 1024 * 1024;
+
 /// The most cells of a grouped result, which is held in memory.
 pub const GROUP_CELLS_MAX: usize = 1_000_000;
 

@@ -4,6 +4,7 @@
 use std::fmt::Write as _;
 
 use axum::http::StatusCode;
+use dela_tables::limits::LOADED_BYTES_MAX;
 use serde_json::{Value, json};
 
 use super::ckan::{post, result};
@@ -161,11 +162,14 @@ async fn the_filter_form_keeps_the_grouping_and_the_filters_that_it_has_no_field
     assert_eq!(cells(&page(&node, &link(list, "Sum of Belopp ≥ 5")).await).len(), 2);
 }
 
-/// The number of rows in a table whose texts take more than 32 MiB.
+/// The number of rows in a table whose texts take more than fits in memory.
 const LARGE_ROWS: usize = 4_000;
 
 fn large_table() -> String {
-    let (mut file, filler) = ("Ort;Antal;lat;lon;Text\n".to_owned(), "ord ".repeat(2_200));
+    let (mut file, filler) = (
+        "Ort;Antal;lat;lon;Text\n".to_owned(),
+        "ord ".repeat(usize::try_from(LOADED_BYTES_MAX).unwrap() / LARGE_ROWS / 4 + 1),
+    );
     for row in 0..LARGE_ROWS {
         let (place, count) = (["Åby", "Berga"][row % 2], row % 100);
         writeln!(file, "{place};{count};57,{};12,{count};{filler}rad {row}", row % 7 + 1).unwrap();
@@ -214,6 +218,6 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
         assert_eq!(found, (&json!(total), &records), "{arguments}");
     }
     let dump = format!("/datastore/dump/{}", resource.as_str().unwrap());
-    let dumped: Value = get(&node, &format!("{dump}?format=json")).await.json();
-    assert_eq!(dumped["records"][LARGE_ROWS - 1][0], LARGE_ROWS);
+    let dumped: Value = get(&node, &format!("{dump}?format=json&offset=3500")).await.json();
+    assert_eq!(dumped["records"][499][0], LARGE_ROWS);
 }

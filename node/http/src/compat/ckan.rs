@@ -24,7 +24,7 @@ use dela_search::LIMIT_MAX;
 
 use crate::app::App;
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, blocking, blocking_large, shown};
+use crate::request::{Segment, blocking, blocking_large, blocking_query, shown};
 
 mod actions;
 mod area;
@@ -134,15 +134,21 @@ async fn answer(
         Action::DatastoreInfo | Action::DatastoreSearch => {
             let id = arguments.either("resource_id", "id")?;
             let id = id.ok_or_else(|| Failure::missing("resource_id"))?;
-            Some(datastore::table(&app, &address, id).await?)
+            Some(datastore::table(&app, &address, id).await?.1)
         }
         _ => None,
     };
     let answer = move || {
-        let desk = Context { index: &app.index, address: &address, table: table.as_deref() };
+        let desk = Context { index: &app.index, address: &address, table: table.as_ref() };
         Ok::<_, IndexError>(desk.answer(action, &arguments))
     };
-    let done = if is_large { blocking_large(answer).await } else { blocking(answer).await };
+    let done = if is_large {
+        blocking_large(answer).await
+    } else if matches!(action, Action::DatastoreSearch) {
+        blocking_query(answer).await
+    } else {
+        blocking(answer).await
+    };
     Ok((done??, callback))
 }
 

@@ -9,15 +9,16 @@
 //! - Input that RowStore silently ignores, such as an unknown column, is rejected with a reason.
 
 use std::collections::{BTreeSet, HashMap};
-use std::io::Write as _;
+use std::io::{self, Write};
 use std::time::Instant;
 
 use axum::extract::State;
+use axum::http::Version;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::rowstore::{ResolveError, resolve};
-use dela_tables::{Comparison, Filter, Page, Query, Table};
+use dela_tables::{Batch, Comparison, Cursor, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
 use super::ckan::{called_back, is_callback};
@@ -27,7 +28,7 @@ use crate::api::rows::{Answer, Question, rows_max, too_long};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, Segments, blocking, shown};
+use crate::request::{Segment, Segments, blocking, blocking_query, shown};
 use crate::response::conditional::Preconditions;
 use crate::url;
 
@@ -181,11 +182,12 @@ pub(crate) async fn rows(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
+    version: Version,
     asked: Preconditions,
 ) -> Result<Response, ApiError> {
     let accept = asked.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
-    answer(app, id, if is_browser { "html" } else { "json" }, here, asked).await
+    answer(app, id, if is_browser { "html" } else { "json" }, here, asked, version).await
 }
 
 /// Get a table's rows or metadata through the RowStore API
@@ -218,10 +220,11 @@ pub(crate) async fn form(
     State(app): State<App>,
     Segments(segments): Segments,
     here: PublicAddress,
+    version: Version,
     asked: Preconditions,
 ) -> Result<Response, ApiError> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
-    answer(app, id, &form, here, asked).await
+    answer(app, id, &form, here, asked, version).await
 }
 
 async fn answer(
@@ -230,6 +233,7 @@ async fn answer(
     form: &str,
     here: PublicAddress,
     asked: Preconditions,
+    version: Version,
 ) -> Result<Response, ApiError> {
     let asking = Asking::read(&asked.query)?;
     let (index, wanted, named) = (app.index.clone(), id.clone(), asking.file.clone());
@@ -242,11 +246,15 @@ async fn answer(
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
     let callback = asking.callback.clone();
     let told = match form {
-        "export" => return export::export(id, table, &asking, &asked.headers).await,
+        "export" => {
+            let export =
+                export::export(&app, &id, (&shared, table), &asking, &asked.headers, version);
+            return Box::pin(export).await;
+        }
         "aliases" => json!(aliases(&id)),
         "json" => {
             let make = move || json(&asking, &table, &here.of(&path), &asked.query);
-            return blocking(make).await;
+            return blocking_query(make).await;
         }
         "html" => {
             let page = format!("/dataset/{dataset}/table");
@@ -258,7 +266,8 @@ async fn answer(
             blocking(make).await?
         }
         "swagger" => {
-            let make = move || Ok::<_, ApiError>(swagger(&id, &table, &here.of("/rowstore")));
+            let make =
+                move || Ok::<_, ApiError>(swagger(&id, table.outline(), &here.of("/rowstore")));
             blocking(make).await?
         }
         _ => {
@@ -279,16 +288,16 @@ fn aliases(id: &str) -> Vec<&str> {
 }
 
 /// Answers with rows.
-fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Response, ApiError> {
-    let names = names(table);
-    let query_of_table = asking.query(&names, table)?;
+fn json(asking: &Asking, table: &TableFile, path: &str, query: &str) -> Result<Response, ApiError> {
+    let names = names(table.outline());
+    let request = Request::from(asking.query(&names, table.outline())?);
     let began = Instant::now();
-    let page = table.query(&query_of_table).map_err(|error| rows::refused(&error.0))?;
-    let (limit, offset) = (query_of_table.limit, query_of_table.after);
+    let cursor = table.run(&request)?;
+    let (limit, offset) = (request.query.limit, request.query.after);
     let mut head = json!({
         "limit": limit,
         "offset": offset,
-        "resultCount": page.total,
+        "resultCount": cursor.total(),
         "queryTime": u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
     });
     let at = |offset: usize| {
@@ -302,44 +311,55 @@ fn json(asking: &Asking, table: &Table, path: &str, query: &str) -> Result<Respo
     if let Some(before) = offset.checked_sub(limit) {
         head["prev"] = at(before);
     }
-    if let Some(next) = page.next {
+    if let Some(next) = cursor.next_after() {
         head["next"] = at(next);
     }
-    let body = written(&head, &page, &names).map_err(|_| too_long("_limit"))?;
+    let body = written(&head, cursor, &names)?;
     Ok(match &asking.callback {
         Some(name) => called_back(name, body.0),
         None => ([(CONTENT_TYPE, "application/json")], body.0).into_response(),
     })
 }
 
-/// Writes the rows after what is said of them.
-fn written(head: &Value, page: &Page<'_>, names: &[String]) -> std::io::Result<Answer> {
-    let mut body = Answer::default();
-    let head = head.to_string();
-    write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head))?;
-    write_rows(page, names, &mut body)?;
-    body.write_all(b"}")?;
+/// Writes a response: the fields of `head`, and the rows as `results`.
+fn written(head: &Value, mut cursor: Cursor, names: &[String]) -> Result<Answer, ApiError> {
+    let (mut body, head, keys) = (Answer::default(), head.to_string(), keys(names));
+    let full = |_: io::Error| too_long("_limit");
+    write!(body, "{},\"results\":[", head.strip_suffix('}').unwrap_or(&head)).map_err(full)?;
+    let mut between = "";
+    while let Some(batch) = cursor.next_batch()? {
+        for row in 0..batch.places().len() {
+            body.write_all(between.as_bytes()).map_err(full)?;
+            write_object(&batch, row, &keys, &mut body).map_err(full)?;
+            between = ",\n";
+        }
+    }
+    body.write_all(b"]}").map_err(full)?;
     Ok(body)
 }
 
-/// Writes rows as a JSON array of objects.
-fn write_rows(page: &Page<'_>, names: &[String], body: &mut Answer) -> std::io::Result<()> {
-    let names = names.iter().map(serde_json::to_string);
-    let names: Vec<String> = names.collect::<Result<_, _>>()?;
-    body.write_all(b"[")?;
-    for (number, row) in page.rows().enumerate() {
-        body.write_all(if number > 0 { b",\n{" } else { b"{" })?;
-        for (index, (value, name)) in row.zip(&names).enumerate() {
-            write!(body, "{}{name}:", if index > 0 { "," } else { "" })?;
-            serde_json::to_writer(&mut *body, value)?;
-        }
-        body.write_all(b"}")?;
+/// Returns the names of columns as JSON strings.
+fn keys(names: &[String]) -> Vec<String> {
+    names.iter().map(|name| json!(name).to_string()).collect()
+}
+
+/// Writes a row as a JSON object with these [`keys`].
+fn write_object(
+    batch: &Batch,
+    row: usize,
+    keys: &[String],
+    out: &mut impl Write,
+) -> io::Result<()> {
+    out.write_all(b"{")?;
+    for (index, (value, key)) in batch.table().row(row).zip(keys).enumerate() {
+        write!(out, "{}{key}:", if index > 0 { "," } else { "" })?;
+        serde_json::to_writer(&mut *out, value)?;
     }
-    body.write_all(b"]")
+    out.write_all(b"}")
 }
 
 /// Tells of a table.
-fn info(id: &str, shared: &Shared, table: &Table, address: &str) -> Value {
+fn info(id: &str, shared: &Shared, table: &TableFile, address: &str) -> Value {
     /// What the original calls a table that can be asked.
     const AVAILABLE: u8 = 3;
     json!({
@@ -348,7 +368,7 @@ fn info(id: &str, shared: &Shared, table: &Table, address: &str) -> Value {
         "identifier": id,
         "status": AVAILABLE,
         "created": shared.edition.issued_at.to_string(),
-        "columnnames": names(table),
+        "columnnames": names(table.outline()),
         "rowcount": table.rows(),
         "aliases": aliases(id),
     })

@@ -25,9 +25,8 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::request::{Segment, blocking, blocking_large, blocking_query};
 
-/// The most cells of a table that is loaded like any query, in some milliseconds. Larger ones take
-/// turns.
-const SMALL_CELLS_MAX: usize = 200_000;
+/// The largest table that is loaded like any query, in some milliseconds. Larger ones take turns.
+const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 
 /// The most cells and bytes of the rows on a map of a table that does not fit in memory.
 const MAP_CELLS_MAX: usize = 1_000_000;
@@ -89,9 +88,9 @@ pub(super) async fn picture(
     query: Query,
     map: Option<(Frame, usize)>,
 ) -> Result<Picture, ApiError> {
-    let (file, is_main) = (&sheet.table, sheet.question.table == 0);
+    let file = &sheet.table;
     let map = map.filter(|_| file.outline().may_have_places());
-    let is_default = is_main
+    let is_default = sheet.question.table == 0
         && query.filters.is_empty()
         && query.search.trim().is_empty()
         && sheet.chart.pairs().next().is_none();
@@ -109,7 +108,7 @@ pub(super) async fn picture(
         };
         return Ok(Picture { chart: schema.and_then(|it| it.chart), map, is_adjustable: false });
     }
-    let is_small = file.rows().saturating_mul(file.fields().len()) <= SMALL_CELLS_MAX;
+    let is_small = file.loaded_bytes() <= SMALL_BYTES_MAX;
     // Paging and sorting do not change the chart. Only the newest edition has a signed one.
     if !is_small
         && is_default
@@ -119,18 +118,17 @@ pub(super) async fn picture(
     {
         return Ok(Picture { chart: schema.chart, map: None, is_adjustable: true });
     }
-    let cached = if is_main { app.small_table(sheet.shared.clone()).await } else { None };
-    let (is_quick, sheet) = (is_small || cached.is_some(), Arc::clone(sheet));
+    let sheet = Arc::clone(sheet);
     let draw = move || {
-        let table = cached.map_or_else(|| sheet.table.load().map(Arc::new), Ok)?;
-        let rows = table.matching(&query).map_err(|error| QueryError::Refused(error.0))?;
+        let table = sheet.table.load()?;
+        let rows = table.matching(&query)?;
         Ok::<_, QueryError>(Picture {
             chart: table.chart(&rows, &sheet.chart.wish()),
             map: map.and_then(|(frame, _)| draw_map(&frame, &table, &rows)),
             is_adjustable: rows.len() > 1,
         })
     };
-    if is_quick { blocking_query(draw).await } else { blocking_large(draw).await }
+    if is_small { blocking_query(draw).await } else { blocking_large(draw).await }
 }
 
 /// Draws a map of the rows that match a query, if they fit in one batch.

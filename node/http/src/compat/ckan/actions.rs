@@ -8,7 +8,7 @@ use dela_catalogue::vocabulary::THEMES;
 use dela_core::query::{Agency, Entry, Index, IndexError};
 use dela_protocol::edition::DataFile;
 use dela_search::{Condition, Key, LIMIT_MAX, Order, Selection, Term};
-use dela_tables::Table;
+use dela_tables::TableFile;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -210,7 +210,7 @@ pub(super) struct Context<'a> {
     pub(super) index: &'a Index,
     pub(super) address: &'a PublicAddress,
     /// The table that is asked, by actions that ask one.
-    pub(super) table: Option<&'a Table>,
+    pub(super) table: Option<&'a TableFile>,
 }
 
 /// The result of an action, as JSON.

@@ -6,18 +6,20 @@
 //!
 //! Invariant: an unsupported query is rejected, and is never run in part.
 
-use std::sync::Arc;
-
 use dela_core::query::DatasetName;
-use dela_tables::Table;
+use dela_tables::TableFile;
 use serde_json::{Value, json};
 
 use super::actions::{Answer, Context, written};
 use super::arguments::Arguments;
 use super::failure::Failure;
+use crate::api::files::Shared;
 use crate::api::rows;
 use crate::api::rows::Question;
 use crate::app::App;
+use crate::compat::delimited::quoted;
+use crate::compat::export::Export;
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::{blocking, shown};
 
@@ -28,7 +30,6 @@ mod records;
 mod selection;
 
 use field::Field;
-use records::Records;
 use selection::RowSelection;
 
 /// The default and the maximum number of rows in a response, as in CKAN.
@@ -49,7 +50,7 @@ pub(super) async fn table(
     app: &App,
     address: &PublicAddress,
     id: String,
-) -> Result<Arc<Table>, Failure> {
+) -> Result<(Shared, TableFile), Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
         let desk = Context { index: &index, address: &here, table: None };
@@ -65,15 +66,14 @@ pub(super) async fn table(
     };
     let (dataset, file) = blocking(find).await??;
     let question = Question { file: Some(file), ..Question::default() };
-    let (_, table) = rows::find(app, DatasetName::Id(dataset), &question).await?;
-    Ok(table)
+    Ok(rows::find(app, DatasetName::Id(dataset), &question).await?)
 }
 
 impl Context<'_> {
     /// Answers `datastore_info`.
     pub(super) fn datastore_info(&self, arguments: &Arguments) -> Answer {
         let table = self.table.ok_or_else(|| Failure::missing("id"))?;
-        let fields = table.columns().iter().map(|column| Field::Column(column).describe());
+        let fields = table.fields().iter().map(|field| Field::Column(field.column()).describe());
         let mut result = json!({ "fields": fields.collect::<Vec<_>>() });
         if arguments.flag("include_meta", true)? {
             let id = arguments.either("resource_id", "id")?;
@@ -88,22 +88,28 @@ impl Context<'_> {
     }
 }
 
-fn search(table: &Table, arguments: &Arguments) -> Answer {
+fn search(table: &TableFile, arguments: &Arguments) -> Answer {
     let format = records_format(arguments)?;
     let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
     let offset = arguments.natural("offset")?.unwrap_or(0);
     let selection = RowSelection::new(table, arguments)?;
-    let records = selection.page(offset, limit);
-    let mut body = rows::Answer::default();
-    match format {
-        RecordsFormat::Objects => records.write_objects(&mut body),
-        RecordsFormat::Lists => records.write_lists(&mut body),
-        RecordsFormat::Text(delimiter) => records.write_as_string(delimiter, &mut body),
+    let layout = match format {
+        RecordsFormat::Objects => records::objects(&selection.fields),
+        RecordsFormat::Lists => records::lists(&selection.fields),
+        RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, quoted),
+    };
+    let (mut export, mut body) =
+        (Export::new(selection.page(offset, limit)?, layout), rows::Answer::default());
+    let too_long = || Failure::Unready(409, rows::too_long("limit").problem.detail);
+    export.write_to(&mut body)?.map_err(|_| too_long())?;
+    if matches!(format, RecordsFormat::Text(_)) {
+        let text = String::from_utf8(core::mem::take(&mut body.0));
+        let text = text.map_err(|error| ApiError::internal(&error))?;
+        serde_json::to_writer(&mut body, &text).map_err(|_| too_long())?;
     }
-    .map_err(|_| Failure::Unready(409, rows::too_long("limit").problem.detail))?;
     let mut head = head(arguments, &selection, offset, limit)?;
     if arguments.flag("include_next_page", false)?
-        && let Some(filter) = next_page(&selection, records)?
+        && let Some(filter) = next_page(&selection, export.last_row)?
     {
         head["next_page"] = filter;
     }
@@ -142,7 +148,7 @@ fn head(
         "_links": links,
     });
     if has_total {
-        head["total"] = json!(selection.rows.len());
+        head["total"] = json!(selection.rows.count());
         head["total_was_estimated"] = json!(false);
     }
     if selection.left_out > 0 {
@@ -151,14 +157,17 @@ fn head(
     Ok(head)
 }
 
-/// Returns the filter that selects the rows after a page, unless the page is empty.
-fn next_page(selection: &RowSelection<'_>, page: Records<'_>) -> Result<Option<Value>, Failure> {
+/// Returns the filter that selects the rows after the last one of a page, if it has any.
+fn next_page(
+    selection: &RowSelection<'_>,
+    last_row: Option<u32>,
+) -> Result<Option<Value>, Failure> {
     let descending = selection.id_descends.ok_or_else(|| {
         let why = "Needs rows in the order of their number (_id), without distinct; use offset";
         Failure::Validation("include_next_page", why.to_owned())
     })?;
     let operator = if descending { "lt" } else { "gt" };
-    Ok(page.rows.last().map(|row| json!({ "_id": { operator: field::id_of(*row) } })))
+    Ok(last_row.map(|row| json!({ "_id": { operator: field::id_of(row) } })))
 }
 
 fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {
@@ -179,7 +188,7 @@ fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {
 pub(super) fn fuzz(arguments: &Arguments) {
     let file = b"a;b;c\nx;1,5;2026-01-01\ny;;2026-02-01\nx;2;\n";
     for table in dela_tables::read(file, dela_tables::Hint::default()).iter().flatten() {
-        if let Ok(result) = search(table, arguments) {
+        if let Ok(result) = search(&TableFile::of(table), arguments) {
             assert!(serde_json::from_slice::<Value>(&result).is_ok());
         }
     }

@@ -1,43 +1,47 @@
 //! RowStore's `/export`: all rows of a table, as JSON or CSV.
 //!
-//! Invariant: an export is complete or an error. It has the size limit of every table query.
+//! Invariant: an export is complete or fails visibly, whatever its size.
 
 use std::sync::Arc;
 
-use axum::http::HeaderMap;
 use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE, VARY};
+use axum::http::{HeaderMap, Version};
 use axum::response::{IntoResponse as _, Response};
-use dela_tables::{Query, Table};
+use dela_tables::{Batch, Field, TableFile};
 
-use super::{Asking, names, write_rows};
-use crate::api::files::saved_as;
-use crate::api::rows::{Answer, refused, too_long};
+use super::{Asking, keys, names, write_object};
+use crate::api::files::{Shared, saved_as};
+use crate::app::App;
 use crate::compat::delimited::{quoted, write_line};
+use crate::compat::export::{Export, Layout};
 use crate::error::{ApiError, Kind};
-use crate::request::blocking_large;
+use crate::request::blocking_query;
 use crate::response::csv;
 
 const HINT_DOWNLOAD: &str = "download the file from the dataset's page instead";
 
 /// Serves an export.
 pub(super) async fn export(
-    id: String,
-    table: Arc<Table>,
+    app: &App,
+    id: &str,
+    (shared, table): (&Shared, TableFile),
     asking: &Asking,
     headers: &HeaderMap,
+    version: Version,
 ) -> Result<Response, ApiError> {
     if *asking != (Asking { file: asking.file.clone(), ..Asking::default() }) {
         let detail = "an export has all rows, and takes no parameter other than _file";
         let hint = "to filter, sort or page, replace /export with /json";
         return Err(ApiError::new(Kind::BadRequest, detail, hint));
     }
-    if !table.is_whole() {
+    if !table.outline().is_whole() {
         let detail = "the file is too large or too irregular to be read in full";
         return Err(ApiError::new(Kind::BadRequest, detail, HINT_DOWNLOAD));
     }
     let accept = headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let is_csv = preference(accept, "text", "csv") > preference(accept, "application", "json");
-    let body = blocking_large(move || write(&table, is_csv)).await?;
+    let export = blocking_query(move || open(&table, is_csv)).await?;
+    let body = export.respond(app, shared.edition.bytes, version).await?;
     let (media_type, extension) =
         if is_csv { (csv::MEDIA_TYPE, "csv") } else { ("application/json", "json") };
     let headers = [
@@ -63,18 +67,24 @@ fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
     best.filter(|(quality, _)| *quality > 0.0).unwrap_or_default()
 }
 
-fn write(table: &Table, is_csv: bool) -> Result<Vec<u8>, ApiError> {
-    let all = Query { limit: usize::MAX, ..Query::default() };
-    let page = table.query(&all).map_err(|error| refused(&error.0))?;
-    let (names, mut body) = (names(table), Answer::default());
-    let written = if is_csv {
-        write_line(names.iter(), ',', quoted, &mut body)
-            .and_then(|()| page.rows().try_for_each(|row| write_line(row, ',', quoted, &mut body)))
+fn open(table: &TableFile, is_csv: bool) -> Result<Export, ApiError> {
+    let names = names(table.outline());
+    let layout = if is_csv {
+        let mut opening = Vec::new();
+        let header = write_line(names.iter(), ',', quoted, &mut opening);
+        header.map_err(|error| ApiError::internal(&error))?;
+        let row = |batch: &Batch, row: usize, out: &mut Vec<u8>| {
+            write_line(batch.table().row(row), ',', quoted, out)
+        };
+        Layout { opening, between: "", closing: "", row: Arc::new(row) }
     } else {
-        write_rows(&page, &names, &mut body)
+        let keys = keys(&names);
+        let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
+            write_object(batch, row, &keys, out)
+        };
+        Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", row: Arc::new(row) }
     };
-    let too_long =
-        |_| ApiError::new(Kind::BadRequest, too_long("_limit").problem.detail, HINT_DOWNLOAD);
-    written.map_err(too_long)?;
-    Ok(body.0)
+    let columns: Vec<&str> = table.fields().iter().map(Field::key).collect();
+    let rows = table.numbered_rows(Some(0..u32::MAX));
+    Ok(Export::new(table.read_rows(rows, &columns, (&[], false), 0..usize::MAX)?, layout))
 }

@@ -2,28 +2,31 @@
 //!
 //! Invariants:
 //! - The table is found in the same way as for `datastore_search`, so the same data is public.
-//! - A dump is complete or an error. It has the size limit of every table query.
+//! - A dump is complete or fails visibly, whatever its size.
 
-use std::io::{self, Write as _};
+use core::convert::Infallible;
+use std::io;
 
 use axum::extract::State;
-use axum::http::Uri;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::http::{Uri, Version};
 use axum::response::{IntoResponse as _, Response};
-use dela_tables::Table;
+use dela_tables::TableFile;
 use serde_json::Value;
 
 use super::field::Field;
-use super::records::Records;
+use super::records;
 use super::selection::RowSelection;
 use crate::api::files::saved_as;
-use crate::api::rows::{Answer, TOTAL, too_long};
+use crate::api::rows::TOTAL;
 use crate::app::App;
 use crate::compat::ckan::arguments::Arguments;
 use crate::compat::ckan::failure::Failure;
 use crate::compat::ckan::{help, parameters};
+use crate::compat::export::{Export, Layout};
+use crate::error::ApiError;
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, blocking_large, shown};
+use crate::request::{Segment, blocking_large, blocking_query, shown};
 
 const PARAMETERS: &str =
     "format bom limit offset filters q full_text plain language distinct fields sort";
@@ -49,8 +52,10 @@ pub(crate) async fn dump(
     address: PublicAddress,
     Segment(id): Segment,
     uri: Uri,
+    version: Version,
 ) -> Response {
-    let response = find_and_write(&app, &address, id, uri.query().unwrap_or_default()).await;
+    let query = uri.query().unwrap_or_default();
+    let response = Box::pin(find_and_write(&app, &address, id, query, version)).await;
     response.unwrap_or_else(|failure| {
         let failure = match failure {
             Failure::Validation("__junk", why) => Failure::BadRequest(why),
@@ -66,61 +71,64 @@ async fn find_and_write(
     address: &PublicAddress,
     id: String,
     query: &str,
+    version: Version,
 ) -> Result<Response, Failure> {
     let arguments = Arguments::of_pairs(query.as_bytes())?;
     parameters::check_among(PARAMETERS, &arguments)?;
     if arguments.value("callback").is_some() {
         return Err(Failure::BadRequest("callback is not supported for a dump".to_owned()));
     }
-    let table = super::table(app, address, id.clone()).await?;
-    blocking_large(move || Ok::<_, core::convert::Infallible>(respond(&table, &id, &arguments)))
-        .await?
-}
-
-fn respond(table: &Table, id: &str, arguments: &Arguments) -> Result<Response, Failure> {
+    let (shared, table) = super::table(app, address, id.clone()).await?;
     let name = arguments.text("format")?.unwrap_or_else(|| "csv".to_owned());
     let known = FORMATS.into_iter().find(|(_, known, _)| *known == name);
     let (format, extension, media_type) = known.ok_or_else(|| {
         Failure::Validation("format", format!("{} is not one of csv, tsv, json, xml", shown(&name)))
     })?;
+    let is_distinct = arguments.flag("distinct", false)?;
+    let open = move || Ok::<_, Infallible>(select(&table, &arguments, format));
+    let opened = if is_distinct { blocking_large(open).await } else { blocking_query(open).await };
+    let (export, total) = opened??;
+    let headers = [
+        (CONTENT_TYPE, media_type.to_owned()),
+        (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
+        (TOTAL, total.to_string()),
+    ];
+    Ok((headers, export.respond(app, shared.edition.bytes, version).await?).into_response())
+}
+
+/// Runs the query. Returns the rows to write, and the number of all matching rows.
+fn select(
+    table: &TableFile,
+    arguments: &Arguments,
+    format: Format,
+) -> Result<(Export, usize), Failure> {
     let (offset, limit) = (arguments.natural("offset")?, arguments.natural("limit")?);
-    if limit.is_none() && !table.is_whole() {
+    if limit.is_none() && !table.outline().is_whole() {
         let why = "the file is too large or too irregular to be read in full; download the \
                    resource's url instead";
         return Err(Failure::BadRequest(why.to_owned()));
     }
     let has_bom = arguments.flag("bom", false)?;
     let selection = RowSelection::new(table, arguments)?;
-    let records = selection.page(offset.unwrap_or(0), limit.unwrap_or(usize::MAX));
-    let body = write(records, format, has_bom).map_err(|_| {
-        let detail = too_long("limit").problem.detail;
-        Failure::BadRequest(format!(
-            "{detail}; use limit and offset, or download the resource's url"
-        ))
-    })?;
-    let headers = [
-        (CONTENT_TYPE, media_type.to_owned()),
-        (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
-        (TOTAL, selection.rows.len().to_string()),
-    ];
-    Ok((headers, body).into_response())
+    let reader = selection.page(offset.unwrap_or(0), limit.unwrap_or(usize::MAX))?;
+    let layout = layout(&selection.fields, format, has_bom);
+    let layout = layout.map_err(|error| ApiError::internal(&error))?;
+    Ok((Export::new(reader, layout), selection.rows.count()))
 }
 
-fn write(records: Records<'_>, format: Format, has_bom: bool) -> io::Result<Vec<u8>> {
-    let mut out = Answer::default();
-    if has_bom {
-        out.write_all("\u{feff}".as_bytes())?;
-    }
-    match format {
+fn layout(fields: &[Field<'_>], format: Format, has_bom: bool) -> io::Result<Layout> {
+    let mut layout = match format {
         // The byte order mark is for spreadsheets, which would run formulas.
-        Format::Delimited(delimiter) => records.write_delimited(delimiter, has_bom, &mut out)?,
-        Format::Xml => records.write_xml(&mut out)?,
+        Format::Delimited(delimiter) => records::delimited(fields, delimiter, has_bom)?,
+        Format::Xml => records::xml(fields),
         Format::Json => {
-            let fields: Value = records.fields.iter().copied().map(Field::describe).collect();
-            write!(out, "{{\"fields\":{fields},\n\"records\":")?;
-            records.write_lists(&mut out)?;
-            out.write_all(b"}\n")?;
+            let described: Value = fields.iter().copied().map(Field::describe).collect();
+            let opening = format!("{{\"fields\":{described},\n\"records\":[").into_bytes();
+            Layout { opening, closing: "]}\n", ..records::lists(fields) }
         }
+    };
+    if has_bom {
+        layout.opening.splice(0..0, "\u{feff}".bytes());
     }
-    Ok(out.0)
+    Ok(layout)
 }

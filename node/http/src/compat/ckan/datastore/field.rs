@@ -2,10 +2,11 @@
 //!
 //! Invariant: a file that has its own column named `_id` has no row number field.
 
-use dela_tables::{Column, Kind, Table, Unanswerable};
+use dela_tables::{Column, Kind, QueryError, Table};
 use serde_json::{Value, json};
 
 use crate::compat::ckan::failure::Failure;
+use crate::error::ApiError;
 use crate::request::shown;
 
 /// The name of the row number.
@@ -59,8 +60,13 @@ pub(super) fn unknown(parameter: &'static str, table: &Table, name: &str) -> Fai
     Failure::Validation(parameter, why)
 }
 
-/// Returns the error for a query in `parameter` that the table rejects.
-pub(super) fn rejected(parameter: &'static str, error: Unanswerable) -> Failure {
-    let hint = error.0.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
-    Failure::Validation(parameter, format!("{}{hint}", error.0.message))
+/// Returns the error for a query in `parameter` that the table rejects, or that cannot be read.
+pub(super) fn rejected(parameter: &'static str, error: impl Into<QueryError>) -> Failure {
+    match error.into() {
+        QueryError::Refused(refusal) => {
+            let hint = refusal.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+            Failure::Validation(parameter, format!("{}{hint}", refusal.message))
+        }
+        other => ApiError::from(other).into(),
+    }
 }

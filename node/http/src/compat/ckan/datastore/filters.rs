@@ -5,13 +5,14 @@
 //!
 //! Invariant: a filter is parsed completely, within limits, before any row is examined.
 
-use core::ops::RangeInclusive;
-use std::collections::BTreeSet;
+use core::ops::{Range, RangeInclusive};
 
-use dela_tables::{BETWEEN, Column, Comparison, Filter, Query, Rank, Table};
+use dela_tables::{
+    BETWEEN, Column, Comparison, Filter, Query, QueryError, RowSet, Table, TableFile,
+};
 use serde_json::Value;
 
-use super::field::{self, Field, id_of};
+use super::field::{self, Field};
 use crate::compat::ckan::arguments::{Arguments, as_text};
 use crate::compat::ckan::failure::Failure;
 use crate::request::shown;
@@ -27,8 +28,7 @@ pub(super) enum Condition<'t> {
     All(Vec<Self>),
     Any(Vec<Self>),
     Column(&'t Column, Comparison, String),
-    Ids(BTreeSet<i64>),
-    IdRange(RangeInclusive<i64>),
+    Ids(Vec<RangeInclusive<i64>>),
 }
 
 impl<'t> Condition<'t> {
@@ -55,48 +55,55 @@ impl<'t> Condition<'t> {
     }
 
     /// Returns whether it has a range on a column with [odd](Column::is_odd) cells.
-    pub(super) fn skips_odd_cells(&self) -> bool {
+    pub(super) fn skips_odd_cells(&self, table: &TableFile) -> bool {
         match self {
-            Self::All(members) | Self::Any(members) => members.iter().any(Self::skips_odd_cells),
-            Self::Column(column, comparison, _) => is_range(*comparison) && column.odd_cells() > 0,
-            Self::Ids(_) | Self::IdRange(_) => false,
+            Self::All(members) | Self::Any(members) => {
+                members.iter().any(|member| member.skips_odd_cells(table))
+            }
+            Self::Column(column, comparison, _) => {
+                is_range(*comparison)
+                    && table.field(column.key()).is_some_and(|it| it.odd_cells() > 0)
+            }
+            Self::Ids(_) => false,
         }
     }
 
-    /// Returns for each row whether it matches. With `passes_odd`, odd cells are in every range.
-    pub(super) fn mask(&self, table: &Table, passes_odd: bool) -> Result<Vec<bool>, Failure> {
-        let rows = 0..u32::try_from(table.rows()).unwrap_or(u32::MAX);
+    /// Returns the rows that match. With `passes_odd`, odd cells are in every range.
+    pub(super) fn rows(&self, table: &TableFile, passes_odd: bool) -> Result<RowSet, QueryError> {
         Ok(match self {
-            Self::All(members) | Self::Any(members) => {
-                let is_all = matches!(self, Self::All(_));
-                let mut mask = vec![is_all; table.rows()];
+            Self::All(members) => {
+                let mut rows = table.numbered_rows(Some(0..u32::MAX));
                 for member in members {
-                    for (so_far, matches) in mask.iter_mut().zip(member.mask(table, passes_odd)?) {
-                        *so_far = if is_all { *so_far && matches } else { *so_far || matches };
-                    }
+                    rows.intersect(&member.rows(table, passes_odd)?);
                 }
-                mask
+                rows
             }
-            Self::Ids(ids) => rows.map(|row| ids.contains(&id_of(row))).collect(),
-            Self::IdRange(ids) => rows.map(|row| ids.contains(&id_of(row))).collect(),
-            Self::Column(column, comparison, value) => {
-                let mut mask: Vec<bool> = if passes_odd && is_range(*comparison) {
-                    rows.map(column.ranks()).map(|rank| matches!(rank, Rank::Odd(_))).collect()
-                } else {
-                    vec![false; table.rows()]
-                };
-                let (column, comparison) = (column.key().to_owned(), *comparison);
-                let filters = vec![Filter { column, comparison, value: value.clone() }];
-                let found = table.matching(&Query { filters, ..Query::default() });
-                for row in found.map_err(|error| field::rejected("filters", error))? {
-                    if let Some(matches) = mask.get_mut(row as usize) {
-                        *matches = true;
-                    }
+            Self::Any(members) => {
+                let mut rows = table.numbered_rows(None);
+                for member in members {
+                    rows.union(&member.rows(table, passes_odd)?);
                 }
-                mask
+                rows
+            }
+            Self::Ids(ids) => table.numbered_rows(ids.iter().map(row_numbers)),
+            Self::Column(column, comparison, value) => {
+                let (column, comparison) = (column.key(), *comparison);
+                let filter = Filter { column: column.to_owned(), comparison, value: value.clone() };
+                let mut rows =
+                    table.matching_rows(&Query { filters: vec![filter], ..Query::default() })?;
+                if passes_odd && is_range(comparison) {
+                    rows.union(&table.odd_rows(column)?);
+                }
+                rows
             }
         })
     }
+}
+
+/// Returns the indices of the rows with these values of `_id`.
+fn row_numbers(ids: &RangeInclusive<i64>) -> Range<u32> {
+    let clamped = |number: i64| u32::try_from(number.max(0)).unwrap_or(u32::MAX);
+    clamped(ids.start().saturating_sub(1))..clamped(*ids.end())
 }
 
 const fn is_range(comparison: Comparison) -> bool {
@@ -213,19 +220,19 @@ impl<'t> Parser<'t> {
             return Ok(Condition::Column(column, comparison, text));
         }
         let id = parse_id(&text)?;
-        Ok(Condition::IdRange(match comparison {
+        Ok(Condition::Ids(vec![match comparison {
             Comparison::StrictlyGreater => id.saturating_add(1)..=i64::MAX,
             Comparison::Greater => id..=i64::MAX,
             Comparison::StrictlyLess => i64::MIN..=id.saturating_sub(1),
             _ => i64::MIN..=id,
-        }))
+        }]))
     }
 
     fn one_of(&mut self, field: Field<'t>, values: &[&Value]) -> Result<Condition<'t>, Failure> {
         self.count()?;
         let texts: Vec<String> = values.iter().copied().map(operand).collect::<Result<_, _>>()?;
         let Field::Column(column) = field else {
-            let ids = texts.iter().map(|text| parse_id(text));
+            let ids = texts.iter().map(|text| parse_id(text).map(|id| id..=id));
             return Ok(Condition::Ids(ids.collect::<Result<_, _>>()?));
         };
         Ok(match texts.as_slice() {

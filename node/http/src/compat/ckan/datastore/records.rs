@@ -5,117 +5,135 @@
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
-use std::io::{self, Write};
+use std::io::{self, Write as _};
+use std::sync::Arc;
 
-use dela_tables::{plain_cell, spreadsheet_field, write_json_value};
+use dela_tables::{Batch, Column, plain_cell, spreadsheet_field, write_json_value};
 use serde_json::json;
 
 use super::field::{Field, id_of};
-use crate::api::rows::Answer;
 use crate::compat::delimited::{quoted, write_line};
+use crate::compat::export::Layout;
 
-/// Some rows of a table.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Records<'a> {
-    pub(super) fields: &'a [Field<'a>],
-    pub(super) rows: &'a [u32],
+/// A cell of a record.
+enum Cell<'a> {
+    Id(i64),
+    Value(&'a Column, &'a str),
 }
 
-impl Records<'_> {
-    /// Writes a JSON array of objects.
-    pub(super) fn write_objects(self, out: &mut impl Write) -> io::Result<()> {
-        let keys = self.fields.iter().map(|field| format!("{}:", json!(field.name())));
-        self.write_json(("{", "}"), &keys.collect::<Vec<_>>(), out)
+impl<'a> Cell<'a> {
+    fn text(self) -> Cow<'a, str> {
+        match self {
+            Self::Id(id) => id.to_string().into(),
+            Self::Value(column, value) => plain_cell(column, value),
+        }
     }
+}
 
-    /// Writes a JSON array of arrays.
-    pub(super) fn write_lists(self, out: &mut impl Write) -> io::Result<()> {
-        self.write_json(("[", "]"), &vec![String::new(); self.fields.len()], out)
-    }
+/// Returns for each field whether it is the row number.
+fn are_ids(fields: &[Field<'_>]) -> Vec<bool> {
+    fields.iter().map(|field| matches!(field, Field::Id)).collect()
+}
 
-    fn write_json(
-        self,
-        (open, close): (&str, &str),
-        keys: &[String],
-        out: &mut impl Write,
-    ) -> io::Result<()> {
-        out.write_all(b"[")?;
-        for (number, row) in self.rows.iter().enumerate() {
-            write!(out, "{}{open}", if number > 0 { ",\n" } else { "" })?;
-            for (index, (field, key)) in self.fields.iter().zip(keys).enumerate() {
-                write!(out, "{}{key}", if index > 0 { "," } else { "" })?;
-                match field {
-                    Field::Id => write!(out, "{}", id_of(*row))?,
-                    Field::Column(column) => {
-                        write_json_value(column, column.value(*row as usize), out)?;
-                    }
-                }
+/// Returns the `_id` of a row in a batch.
+fn id(batch: &Batch, row: usize) -> i64 {
+    batch.places().get(row).copied().map_or(0, id_of)
+}
+
+/// Returns the cells of a row. The batch has a column for each field that is not the row number.
+fn cells<'a>(are_ids: &[bool], batch: &'a Batch, row: usize) -> impl Iterator<Item = Cell<'a>> {
+    let mut columns = batch.table().columns().iter();
+    are_ids.iter().filter_map(move |is_id| {
+        if *is_id {
+            Some(Cell::Id(id(batch, row)))
+        } else {
+            columns.next().map(|column| Cell::Value(column, column.value(row)))
+        }
+    })
+}
+
+/// Returns the layout of a JSON array of objects.
+pub(super) fn objects(fields: &[Field<'_>]) -> Layout {
+    let keys = fields.iter().map(|field| format!("{}:", json!(field.name())));
+    json_array(fields, ("{", "}"), keys.collect())
+}
+
+/// Returns the layout of a JSON array of arrays.
+pub(super) fn lists(fields: &[Field<'_>]) -> Layout {
+    json_array(fields, ("[", "]"), vec![String::new(); fields.len()])
+}
+
+fn json_array(
+    fields: &[Field<'_>],
+    (open, close): (&'static str, &'static str),
+    keys: Vec<String>,
+) -> Layout {
+    let are_ids = are_ids(fields);
+    let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
+        out.write_all(open.as_bytes())?;
+        for (index, (cell, key)) in cells(&are_ids, batch, row).zip(&keys).enumerate() {
+            write!(out, "{}{key}", if index > 0 { "," } else { "" })?;
+            match cell {
+                Cell::Id(id) => write!(out, "{id}")?,
+                Cell::Value(column, value) => write_json_value(column, value, out)?,
             }
-            out.write_all(close.as_bytes())?;
         }
-        out.write_all(b"]")
-    }
+        out.write_all(close.as_bytes())
+    };
+    Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", row: Arc::new(row) }
+}
 
-    /// Writes delimited lines without a header, as one JSON string.
-    pub(super) fn write_as_string(self, delimiter: char, out: &mut impl Write) -> io::Result<()> {
-        let mut text = Answer::default();
-        for row in self.rows {
-            let cells = self.fields.iter().map(|field| cell(*field, *row));
-            write_line(cells, delimiter, quoted, &mut text)?;
+/// Returns the layout of delimited lines without a header, whose cells pass through `quote`.
+pub(super) fn lines(
+    fields: &[Field<'_>],
+    delimiter: char,
+    quote: fn(&str, char) -> Cow<'_, str>,
+) -> Layout {
+    let are_ids = are_ids(fields);
+    let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
+        write_line(cells(&are_ids, batch, row).map(Cell::text), delimiter, quote, out)
+    };
+    Layout { opening: Vec::new(), between: "", closing: "", row: Arc::new(row) }
+}
+
+/// Returns the layout of delimited lines below a header.
+pub(super) fn delimited(
+    fields: &[Field<'_>],
+    delimiter: char,
+    escapes_formulas: bool,
+) -> io::Result<Layout> {
+    let quote: fn(&str, char) -> Cow<'_, str> =
+        if escapes_formulas { spreadsheet_field } else { quoted };
+    let mut layout = lines(fields, delimiter, quote);
+    write_line(fields.iter().map(|field| field.name()), delimiter, quote, &mut layout.opening)?;
+    Ok(layout)
+}
+
+/// Returns the layout of CKAN's XML: a `row` element for each row. A leading `_id` is an attribute
+/// of it.
+pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
+    let (has_id, fields) = match fields {
+        [Field::Id, rest @ ..] => (true, rest),
+        all => (false, all),
+    };
+    let (are_ids, names) = (are_ids(fields), element_names(fields));
+    let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
+        if has_id {
+            write!(out, "<row _id=\"{}\">", id(batch, row))?;
+        } else {
+            out.write_all(b"<row>")?;
         }
-        let text = String::from_utf8(text.0).map_err(io::Error::other)?;
-        Ok(serde_json::to_writer(out, &text)?)
-    }
-
-    /// Writes delimited lines below a header.
-    pub(super) fn write_delimited(
-        self,
-        delimiter: char,
-        escapes_formulas: bool,
-        out: &mut impl Write,
-    ) -> io::Result<()> {
-        let quote: fn(&str, char) -> Cow<'_, str> =
-            if escapes_formulas { spreadsheet_field } else { quoted };
-        write_line(self.fields.iter().map(|field| field.name()), delimiter, quote, out)?;
-        for row in self.rows {
-            write_line(self.fields.iter().map(|field| cell(*field, *row)), delimiter, quote, out)?;
-        }
-        Ok(())
-    }
-
-    /// Writes CKAN's XML: a `row` element for each row. A leading `_id` is an attribute of it.
-    pub(super) fn write_xml(self, out: &mut impl Write) -> io::Result<()> {
-        let (has_id, fields) = match self.fields {
-            [Field::Id, rest @ ..] => (true, rest),
-            all => (false, all),
-        };
-        let names = element_names(fields);
-        out.write_all(b"<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n")?;
-        for row in self.rows {
-            if has_id {
-                write!(out, "<row _id=\"{}\">", id_of(*row))?;
+        for (text, name) in cells(&are_ids, batch, row).map(Cell::text).zip(&names) {
+            if text.is_empty() {
+                write!(out, "<{name} xsi:nil=\"true\" />")?;
             } else {
-                out.write_all(b"<row>")?;
+                write!(out, "<{name}>{}</{name}>", xml_text(&text))?;
             }
-            for (field, name) in fields.iter().zip(&names) {
-                let text = cell(*field, *row);
-                if text.is_empty() {
-                    write!(out, "<{name} xsi:nil=\"true\" />")?;
-                } else {
-                    write!(out, "<{name}>{}</{name}>", xml_text(&text))?;
-                }
-            }
-            out.write_all(b"</row>\n")?;
         }
-        out.write_all(b"</data>\n")
-    }
-}
-
-fn cell(field: Field<'_>, row: u32) -> Cow<'_, str> {
-    match field {
-        Field::Id => id_of(row).to_string().into(),
-        Field::Column(column) => plain_cell(column, column.value(row as usize)),
-    }
+        out.write_all(b"</row>\n")
+    };
+    let opening = b"<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n".to_vec();
+    Layout { opening, between: "", closing: "</data>\n", row: Arc::new(row) }
 }
 
 /// Escapes text, and replaces the characters that XML 1.0 cannot hold.

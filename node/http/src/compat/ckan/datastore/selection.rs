@@ -3,19 +3,17 @@
 //! Invariant: rows that are equal in every sort key keep the order of the file, so pages neither
 //! repeat nor miss a row.
 
-use core::cmp::Reverse;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
-use dela_tables::{Comparison, Filter, Query, Rank, Table};
+use dela_tables::{Comparison, Filter, Query, RowReader, RowSet, SortColumn, Table, TableFile};
 
 use super::field::{self, Field, ID};
 use super::filters::Condition;
-use super::records::Records;
 use crate::compat::ckan::arguments::{Arguments, as_text};
 use crate::compat::ckan::failure::Failure;
 use crate::request::shown;
 
-/// The most sort keys. Each costs one sort of the matching rows.
+/// The most sort keys. Each costs a pass over its column.
 const SORT_KEYS_MAX: usize = 16;
 
 /// The most cells that `distinct` compares, which takes about a second.
@@ -24,9 +22,10 @@ const DISTINCT_CELLS_MAX: usize = 20_000_000;
 /// The result of a query, before paging.
 #[derive(Debug)]
 pub(super) struct RowSelection<'t> {
+    table: &'t TableFile,
     pub(super) fields: Vec<Field<'t>>,
-    /// The indices of all matching rows, in order.
-    pub(super) rows: Vec<u32>,
+    keys: Vec<SortKey<'t>>,
+    pub(super) rows: RowSet,
     /// The number of rows that fail the filters only because a range meets an odd cell.
     pub(super) left_out: usize,
     /// Whether `_id` descends, if the rows are in its order and a filter on it can page them.
@@ -35,40 +34,51 @@ pub(super) struct RowSelection<'t> {
 
 impl<'t> RowSelection<'t> {
     /// Runs the query in the arguments.
-    pub(super) fn new(table: &'t Table, arguments: &Arguments) -> Result<Self, Failure> {
-        let fields = fields(table, arguments)?;
-        let keys = sort_keys(table, arguments)?;
-        let condition = Condition::read(table, arguments)?;
+    pub(super) fn new(table: &'t TableFile, arguments: &Arguments) -> Result<Self, Failure> {
+        let outline = table.outline();
+        let fields = fields(outline, arguments)?;
+        let keys = sort_keys(outline, arguments)?;
+        let condition = Condition::read(outline, arguments)?;
         // Rows with `_id` are all different.
         let is_distinct = arguments.flag("distinct", false)?
             && !fields.iter().any(|field| matches!(field, Field::Id));
-        let found = table.matching(&word_query(arguments)?);
+        let found = table.matching_rows(&word_query(arguments)?);
         let found = found.map_err(|error| field::rejected("q", error))?;
-        let filtered = |passes_odd| -> Result<Vec<u32>, Failure> {
-            let mask = condition.mask(table, passes_odd)?;
-            Ok(found.iter().copied().filter(|row| mask.get(*row as usize) == Some(&true)).collect())
+        let filtered = |passes_odd| -> Result<RowSet, Failure> {
+            let rows = condition.rows(table, passes_odd);
+            let mut rows = rows.map_err(|error| field::rejected("filters", error))?;
+            rows.intersect(&found);
+            Ok(rows)
         };
         let mut rows = filtered(false)?;
-        let with_odd = if condition.skips_odd_cells() { filtered(true)?.len() } else { 0 };
-        let left_out = with_odd.saturating_sub(rows.len());
+        let with_odd = if condition.skips_odd_cells(table) { filtered(true)?.count() } else { 0 };
+        let left_out = with_odd.saturating_sub(rows.count());
         if is_distinct {
-            rows = distinct(&rows, &fields, &keys)?;
-        }
-        for key in keys.iter().rev() {
-            key.sort(&mut rows);
+            rows = distinct(table, &rows, &fields, &keys)?;
         }
         let id_descends = match keys.first() {
-            _ if is_distinct || table.column(ID).is_some() => None,
+            _ if is_distinct || outline.column(ID).is_some() => None,
             None => Some(false),
             Some(key) => matches!(key.field, Field::Id).then_some(key.descending),
         };
-        Ok(Self { fields, rows, left_out, id_descends })
+        Ok(Self { table, fields, keys, rows, left_out, id_descends })
     }
 
-    /// Returns at most `limit` rows, starting at `offset`.
-    pub(super) fn page(&self, offset: usize, limit: usize) -> Records<'_> {
-        let rest = self.rows.get(offset..).unwrap_or_default();
-        Records { fields: &self.fields, rows: rest.get(..limit).unwrap_or(rest) }
+    /// Prepares to read at most `limit` rows, starting at `offset`. The batches have the fields
+    /// other than `_id`, in order.
+    pub(super) fn page(&self, offset: usize, limit: usize) -> Result<RowReader, Failure> {
+        let columns = self.fields.iter().filter(|field| matches!(field, Field::Column(_)));
+        let columns: Vec<&str> = columns.map(|field| field.name()).collect();
+        // No two rows have the same `_id`, so later keys make no difference.
+        let is_id = |key: &&SortKey<'_>| matches!(key.field, Field::Id);
+        let sort = self.keys.iter().take_while(|key| !is_id(key));
+        let sort: Vec<_> = sort
+            .map(|key| SortColumn::new(key.field.name(), key.descending, key.nulls_first))
+            .collect();
+        let ties_descend = self.keys.iter().find(is_id).is_some_and(|key| key.descending);
+        let page = offset..offset.saturating_add(limit);
+        let reader = self.table.read_rows(self.rows.clone(), &columns, (&sort, ties_descend), page);
+        reader.map_err(|error| field::rejected("sort", error))
     }
 }
 
@@ -120,29 +130,25 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
 }
 
 /// Keeps the first of the rows that are equal in all fields.
-fn distinct(rows: &[u32], fields: &[Field<'_>], keys: &[SortKey<'_>]) -> Result<Vec<u32>, Failure> {
+fn distinct(
+    table: &TableFile,
+    rows: &RowSet,
+    fields: &[Field<'_>],
+    keys: &[SortKey<'_>],
+) -> Result<RowSet, Failure> {
     let mut names = HashSet::new();
-    let fields: Vec<_> =
-        fields.iter().copied().filter(|field| names.insert(field.name())).collect();
+    let columns: Vec<&str> =
+        fields.iter().map(|field| field.name()).filter(|name| names.insert(*name)).collect();
     let mut sorted_by = keys.iter().map(|key| key.field.name());
     if let Some(name) = sorted_by.find(|name| *name != ID && !names.contains(name)) {
         let why = format!("With distinct, {} must also be in fields", shown(name));
         return Err(Failure::Validation("sort", why));
     }
-    if rows.len().saturating_mul(fields.len()) > DISTINCT_CELLS_MAX {
+    if rows.count().saturating_mul(columns.len()) > DISTINCT_CELLS_MAX {
         let why = format!("More than {DISTINCT_CELLS_MAX} cells; use fewer fields, or a filter");
         return Err(Failure::Validation("distinct", why));
     }
-    // A group of equal rows is named by its first row, and each column splits the groups further.
-    let mut groups: Vec<u32> = vec![0; rows.len()];
-    for field in fields {
-        let Field::Column(column) = field else { continue };
-        let (rank, mut firsts) = (column.ranks(), HashMap::new());
-        for (group, row) in groups.iter_mut().zip(rows) {
-            *group = *firsts.entry((*group, rank(*row))).or_insert(*row);
-        }
-    }
-    Ok(rows.iter().zip(&groups).filter(|(row, first)| row == first).map(|(row, _)| *row).collect())
+    table.distinct_rows(rows, &columns).map_err(|error| field::rejected("distinct", error))
 }
 
 /// One clause of `sort`.
@@ -167,22 +173,6 @@ impl<'t> SortKey<'t> {
         };
         let unquoted = || Field::find(table, name.strip_prefix('"')?.strip_suffix('"')?);
         Some(Self { field: Field::find(table, name).or_else(unquoted)?, descending, nulls_first })
-    }
-
-    /// Sorts rows, and keeps the order of equal ones.
-    fn sort(&self, rows: &mut [u32]) {
-        match self.field {
-            Field::Id if self.descending => rows.sort_unstable_by_key(|row| Reverse(*row)),
-            Field::Id => rows.sort_unstable(),
-            Field::Column(column) => {
-                let rank = column.ranks();
-                rows.sort_by_cached_key(|row| match rank(*row) {
-                    Rank::Value(rank) => (1_u8, if self.descending { !rank } else { rank }),
-                    Rank::Odd(rank) => (2, rank),
-                    Rank::Missing(rank) => (if self.nulls_first { 0 } else { 3 }, rank),
-                });
-            }
-        }
     }
 }
 

@@ -50,7 +50,7 @@ impl Listing {
     /// Runs a sheet's query.
     pub(crate) fn new(sheet: &Sheet, language: Language) -> Result<Self, QueryError> {
         let table = &sheet.table;
-        let mut request = sheet.request().map_err(|error| QueryError::Refused(error.0))?;
+        let mut request = sheet.request()?;
         request.query.limit = ROWS;
         if request.query.columns.is_empty() && !request.is_grouped() {
             let shown = table.fields().iter().take(COLUMNS_SHOWN);

@@ -1,0 +1,137 @@
+//! Writes the rows of the CKAN and RowStore APIs in chunks, and serves whole tables as downloads.
+//!
+//! Invariant: an export is complete, or it fails visibly. Its memory does not depend on its size.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::Version;
+use axum::response::Response;
+use dela_tables::limits::{EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE};
+use dela_tables::{Batch, RowReader};
+
+use crate::app::App;
+use crate::error::{ApiError, Kind};
+use crate::limits::turn;
+use crate::request::blocking_query;
+use crate::response::download::{Watchdog, chunked, spooled, stopping};
+
+/// A chunk ends with the row that makes it this long.
+const CHUNK_BYTES: usize = 256 * 1024;
+
+/// The most bytes of an export that is written at once, without a permit for large downloads.
+const SMALL_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Writes the row with an index in a batch.
+type RowWriter = dyn Fn(&Batch, usize, &mut Vec<u8>) -> io::Result<()> + Send + Sync;
+
+/// An output format: the text around the rows and between them, and the form of each row.
+#[derive(Clone)]
+pub(super) struct Layout {
+    pub(super) opening: Vec<u8>,
+    pub(super) between: &'static str,
+    pub(super) closing: &'static str,
+    pub(super) row: Arc<RowWriter>,
+}
+
+/// Rows that are being written.
+#[derive(Clone)]
+pub(super) struct Export {
+    reader: RowReader,
+    /// `None` once the closing text is written.
+    layout: Option<Layout>,
+    /// The current batch, and the index of its next row.
+    batch: Option<(Batch, usize)>,
+    /// The index in the table of the last row that was written.
+    pub(super) last_row: Option<u32>,
+    bytes: u64,
+    bytes_max: u64,
+}
+
+impl Export {
+    pub(super) const fn new(reader: RowReader, layout: Layout) -> Self {
+        let layout = Some(layout);
+        Self { reader, layout, batch: None, last_row: None, bytes: 0, bytes_max: u64::MAX }
+    }
+
+    fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, ApiError> {
+        let Some(layout) = &mut self.layout else { return Ok(None) };
+        let mut chunk = core::mem::take(&mut layout.opening);
+        while chunk.len() < CHUNK_BYTES {
+            if self.batch.as_ref().is_none_or(|(batch, row)| *row >= batch.places().len()) {
+                // The old batch is freed before the next is read.
+                self.batch = None;
+                self.batch = self.reader.next_batch()?.map(|batch| (batch, 0));
+            }
+            let Some((batch, row)) = &mut self.batch else {
+                chunk.extend_from_slice(layout.closing.as_bytes());
+                self.layout = None;
+                break;
+            };
+            if self.last_row.is_some() {
+                chunk.extend_from_slice(layout.between.as_bytes());
+            }
+            (layout.row)(batch, *row, &mut chunk).map_err(|error| ApiError::internal(&error))?;
+            self.last_row = batch.places().get(*row).copied();
+            *row += 1;
+        }
+        self.bytes += chunk.len() as u64;
+        if self.bytes > self.bytes_max {
+            let detail = "the export is out of all proportion to its file";
+            return Err(ApiError::new(Kind::BadRequest, detail, "download the file instead"));
+        }
+        Ok(Some(chunk))
+    }
+
+    /// Writes all rows. The inner result is that of `out`.
+    pub(super) fn write_to(&mut self, out: &mut impl Write) -> Result<io::Result<()>, ApiError> {
+        while let Some(chunk) = self.next_chunk()? {
+            if let Err(error) = out.write_all(&chunk) {
+                return Ok(Err(error));
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    fn write_if_small(mut self) -> Result<Option<Vec<u8>>, ApiError> {
+        let mut body = Vec::new();
+        while let Some(chunk) = self.next_chunk()? {
+            if body.len() + chunk.len() > SMALL_BYTES_MAX {
+                return Ok(None);
+            }
+            body.extend(chunk);
+        }
+        Ok(Some(body))
+    }
+
+    /// Responds with all rows, which come from a file of `file_bytes` bytes.
+    pub(super) async fn respond(
+        mut self,
+        app: &App,
+        file_bytes: u64,
+        version: Version,
+    ) -> Result<Response, ApiError> {
+        // A small file can repeat a long value in millions of rows.
+        self.bytes_max = EXPORT_BYTES_MIN
+            .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
+            .max(self.reader.unread_cells().saturating_mul(EXPORT_BYTES_PER_CELL));
+        let attempt = self.clone();
+        if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
+            return Ok(Response::new(Body::from(body)));
+        }
+        let permit = turn(|all| &all.downloads).await?;
+        // In HTTP/1.0, a stream that breaks off would look complete.
+        if version < Version::HTTP_11 {
+            let write = move |watchdog: &Watchdog, file: &File| {
+                self.write_to(&mut watchdog.watch(file))?.map_err(|error| watchdog.explain(&error))
+            };
+            return spooled(app.publisher.files().clone(), &app.stop, permit, write).await;
+        }
+        let body = chunked((self, app.stop.clone(), permit), |(export, stop, _permit)| {
+            if stop.is_cancelled() { Err(stopping()) } else { export.next_chunk() }
+        });
+        Ok(Response::new(body))
+    }
+}
