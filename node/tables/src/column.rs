@@ -4,12 +4,13 @@
 //! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
 //! stored exactly as written.
 
-use core::cmp::Ordering;
+use core::cmp::Reverse;
 use core::ops::Range;
 use std::collections::BTreeSet;
 
 use crate::kind::infer::{Clues, Notation, Tally, Typing};
 use crate::kind::{Kind, Writing, is_missing, rank};
+use crate::order::Keyed;
 use crate::schema::Meaning;
 use crate::sentence::{is_blank, trim};
 use crate::{number, order};
@@ -28,15 +29,25 @@ impl Values {
     }
 
     /// Returns a text; an empty one for a number that is not there.
+    #[inline]
     pub(crate) fn text(&self, number: u32) -> &str {
-        let number = number as usize;
-        let start = number.checked_sub(1).and_then(|before| self.ends.get(before));
-        let start = start.copied().unwrap_or(0) as usize;
-        let end = self.ends.get(number).copied().unwrap_or(0) as usize;
-        self.text.get(start..end).unwrap_or_default()
+        self.text.get(self.range(number)).unwrap_or_default()
+    }
+
+    /// Returns the bytes of a text, which is quicker.
+    #[inline]
+    pub(crate) fn bytes(&self, number: u32) -> &[u8] {
+        self.text.as_bytes().get(self.range(number)).unwrap_or_default()
+    }
+
+    #[inline]
+    fn range(&self, number: u32) -> Range<usize> {
+        let end_of = |number: u32| self.ends.get(number as usize).copied().unwrap_or(0) as usize;
+        number.checked_sub(1).map_or(0, end_of)..end_of(number)
     }
 
     /// Adds a text, unless there is no more room for its end.
+    #[inline]
     pub(crate) fn add(&mut self, text: &str) -> Option<u32> {
         let number = self.len();
         let end = u32::try_from(self.text.len() + text.len()).ok()?;
@@ -132,6 +143,7 @@ impl Column {
     }
 
     /// Returns the number of its value in a row.
+    #[inline]
     pub(crate) fn code(&self, row: usize) -> u32 {
         self.codes.get(row).copied().unwrap_or(self.rest)
     }
@@ -170,8 +182,13 @@ impl Column {
         (self.odd_codes().end..self.values.len()).map(|code| self.values.text(code)).collect()
     }
 
+    #[inline]
+    fn is_stated_missing(&self, text: &str) -> bool {
+        !self.missing_values.is_empty() && self.missing_values.contains(trim(text))
+    }
+
     fn classify(&self, text: &str) -> Cell {
-        if is_blank(text) || self.missing_values.contains(trim(text)) {
+        if is_blank(text) || self.is_stated_missing(text) {
             return Cell::Missing;
         }
         if !self.kind.has_ranks() {
@@ -189,7 +206,7 @@ impl Column {
     /// Returns a cell as a plain number, if it is a value in a column of numbers.
     pub(crate) fn plain_number(&self, text: &str) -> Option<String> {
         let is_number = self.kind == Kind::Number
-            && !self.missing_values.contains(trim(text))
+            && !self.is_stated_missing(text)
             && (self.odd == 0 || !self.is_odd(text));
         let bare = is_number.then(|| number::without_unit(text, self.unit()))?;
         number::plain(bare, self.writing.decimal_comma)
@@ -246,7 +263,7 @@ impl Column {
     pub(crate) fn tally(&self, unit: Option<&str>) -> Tally {
         let mut tally = Tally::default();
         for (_, text, rows) in self.used() {
-            if !self.missing_values.contains(trim(text)) {
+            if !self.is_stated_missing(text) {
                 tally.add(text, unit, rows);
             }
         }
@@ -258,7 +275,8 @@ impl Column {
         self.set_notation(typing);
         let order;
         (order, self.ranked, self.odd) = self.sort_order();
-        let mut sorted = Values::default();
+        let text = String::with_capacity(self.values.text.len());
+        let mut sorted = Values { text, ends: Vec::with_capacity(order.len()) };
         let mut new_codes = vec![NONE; self.values.ends.len()];
         for code in order {
             let new = sorted.add(self.values.text(code)).unwrap_or_default();
@@ -282,30 +300,31 @@ impl Column {
 
     /// Returns the codes in use in sort order, and the numbers of ranked and odd values.
     fn sort_order(&self) -> (Vec<u32>, u32, u32) {
-        let (mut ranked, mut odd, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut order, mut odd, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+        let mut ranks = Vec::new();
+        order.reserve_exact(self.values.ends.len());
+        ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
         for (code, text, _) in self.used() {
             match self.classify(text) {
-                Cell::Ranked(rank) => ranked.push((rank, text, code)),
-                Cell::Odd => odd.push((text, code)),
-                Cell::Missing => missing.push((text, code)),
+                Cell::Ranked(rank) if self.kind.has_ranks() => ranks.push(Keyed::new(rank, code)),
+                Cell::Ranked(_) => order.push(code),
+                Cell::Odd => odd.push(code),
+                Cell::Missing => missing.push(code),
             }
         }
-        ranked.sort_unstable_by(|(one, a, _), (other, b, _)| {
-            let order = match self.kind {
-                Kind::Text | Kind::Code => order::compare(a, b),
-                Kind::Geometry => Ordering::Equal,
-                Kind::Number | Kind::Date | Kind::Boolean => one.total_cmp(other),
-            };
-            order.then_with(|| a.cmp(b))
-        });
-        odd.sort_unstable_by(|(a, _), (b, _)| order::compare(a, b).then_with(|| a.cmp(b)));
+        let text = |code: u32| self.values.text(code);
+        match self.kind {
+            Kind::Text | Kind::Code => order::sort_texts(&mut order, text),
+            Kind::Geometry => order.sort_unstable_by_key(|code| text(*code)),
+            Kind::Number | Kind::Date | Kind::Boolean => order.extend(order::by_rank(ranks, text)),
+        }
+        order::sort_texts(&mut odd, text);
         // The empty value is the very last.
-        missing.sort_unstable_by(|(a, _), (b, _)| b.cmp(a));
+        missing.sort_unstable_by_key(|code| Reverse(text(*code)));
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let (ranked_count, odd_count) = (count(ranked.len()), count(odd.len()));
-        let others = odd.into_iter().chain(missing).map(|(_, code)| code);
-        let order = ranked.into_iter().map(|(_, _, code)| code).chain(others);
-        (order.collect(), ranked_count, odd_count)
+        let (ranked_count, odd_count) = (count(order.len()), count(odd.len()));
+        order.extend(odd.into_iter().chain(missing));
+        (order, ranked_count, odd_count)
     }
 
     /// Returns whether no row has a value.

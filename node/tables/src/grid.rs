@@ -4,11 +4,11 @@
 //! is stored once, and cells after a column's last value take no space. Values are stored in Unicode
 //! normalisation form C, without NUL padding.
 
-use core::hash::{Hash as _, Hasher as _};
+use core::hash::{BuildHasher as _, Hasher as _};
 use core::ops::Range;
 use std::borrow::Cow;
-use std::hash::DefaultHasher;
 
+use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 use unicode_normalization::{UnicodeNormalization as _, is_nfc};
 
@@ -22,6 +22,8 @@ pub(crate) struct Draft {
     pub(crate) values: Values,
     /// The hash of each value and its number.
     known: HashTable<(u32, u32)>,
+    /// Has a random seed, so that nobody can write a file of values that collide.
+    hasher: RandomState,
     /// For each row up to the last with a value the number of its value.
     pub(crate) codes: Vec<u32>,
     /// In a format with typed cells: whether a cell of type text begins like a number.
@@ -60,6 +62,11 @@ pub(crate) fn normalise(text: &str) -> Cow<'_, str> {
     if is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
+/// Widens a hash for a [`HashTable`], which uses the highest bits and the lowest.
+fn spread(hash: u32) -> u64 {
+    u64::from(hash) << 32 | u64::from(hash)
+}
+
 impl Draft {
     fn new() -> Self {
         let mut draft = Self::default();
@@ -68,25 +75,39 @@ impl Draft {
     }
 
     /// Returns the number of a value, and adds it if it is new.
+    #[inline]
     pub(crate) fn number(&mut self, text: &str) -> u32 {
-        self.intern(&normalise(text))
+        // A known value is normalised already.
+        let hash = self.hash(text);
+        self.find(hash, text).unwrap_or_else(|| self.add(hash, text))
     }
 
-    /// Does the same as [`Draft::number`] for a value that is already normalised.
-    fn intern(&mut self, text: &str) -> u32 {
-        // The hasher's keys are public, so collisions can be crafted. That takes days of work,
-        // and costs the reader's process a few seconds.
-        let mut hasher = DefaultHasher::new();
-        text.hash(&mut hasher);
-        let hash = u32::try_from(hasher.finish() >> 32).unwrap_or_default();
-        // The table looks at the highest bits and at the lowest.
-        let spread = |hash: u32| u64::from(hash) << 32 | u64::from(hash);
-        let values = &self.values;
-        let is_it = |(other, number): &(u32, u32)| *other == hash && values.text(*number) == text;
-        if let Some((_, number)) = self.known.find(spread(hash), is_it) {
-            return *number;
+    #[inline]
+    fn hash(&self, text: &str) -> u32 {
+        let mut hasher = self.hasher.build_hasher();
+        hasher.write(text.as_bytes());
+        let hash = hasher.finish();
+        u32::try_from((hash ^ hash << 32) >> 32).unwrap_or_default()
+    }
+
+    #[inline]
+    fn find(&self, hash: u32, text: &str) -> Option<u32> {
+        let is_it = |(other, number): &(u32, u32)| {
+            *other == hash && self.values.bytes(*number) == text.as_bytes()
+        };
+        self.known.find(spread(hash), is_it).map(|(_, number)| *number)
+    }
+
+    /// Adds a value that is not known as it is written.
+    fn add(&mut self, mut hash: u32, written: &str) -> u32 {
+        let text = normalise(written);
+        if !matches!(text, Cow::Borrowed(same) if same.len() == written.len()) {
+            hash = self.hash(&text);
+            if let Some(number) = self.find(hash, &text) {
+                return number;
+            }
         }
-        let Some(number) = self.values.add(text) else { return EMPTY };
+        let Some(number) = self.values.add(&text) else { return EMPTY };
         self.known.insert_unique(spread(hash), (hash, number), |(hash, _)| spread(*hash));
         number
     }
@@ -97,6 +118,21 @@ impl Draft {
 
     pub(crate) fn text(&self, row: usize) -> &str {
         self.values.text(self.code(row))
+    }
+
+    /// Keeps only some rows, which are in ascending order. Returns whether empty rows follow those
+    /// that have codes.
+    pub(crate) fn keep_rows(&mut self, rows: &[usize]) -> bool {
+        let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < self.codes.len()));
+        if let (Some(first), Some(last)) = (filled.first(), filled.last())
+            && last + 1 == first + filled.len()
+        {
+            self.codes.truncate(last + 1);
+            self.codes.drain(..*first);
+        } else {
+            self.codes = filled.iter().map(|row| self.code(*row)).collect();
+        }
+        !empty.is_empty()
     }
 }
 
@@ -179,14 +215,11 @@ impl Grid {
                 continue;
             }
             self.width = self.width.max(column + 1);
-            let text = &*normalise(text);
-            if text.is_empty() {
+            let Some(number) = self.put(column, text) else { break };
+            if number == EMPTY {
                 continue;
             }
-            has_value = has_value || !is_blank(text);
-            if !self.put(column, text) {
-                break;
-            }
+            has_value = has_value || !is_blank(self.text(self.rows, column));
             if !has_value {
                 blanks.push(column);
             }
@@ -250,25 +283,43 @@ impl Grid {
         }
     }
 
-    /// Puts a value into a column of the next row, if there is room.
-    fn put(&mut self, column: usize, text: &str) -> bool {
-        if self.drafts.len() <= column {
+    /// Puts a value into a column of the next row. Returns its number, or `None` if there is no
+    /// room.
+    #[inline]
+    fn put(&mut self, column: usize, text: &str) -> Option<u32> {
+        if text.is_empty() {
+            return Some(EMPTY);
+        }
+        if self.drafts.len() <= column && !normalise(text).is_empty() {
             self.drafts.resize_with(column + 1, Draft::new);
         }
-        let Some(draft) = self.drafts.get_mut(column) else { return false };
+        let Some(draft) = self.drafts.get_mut(column) else { return Some(EMPTY) };
+        let before = draft.values.text.len();
+        let number = draft.number(text);
+        if number == EMPTY {
+            return Some(EMPTY);
+        }
         let added = (self.rows + 1).saturating_sub(draft.codes.len());
-        let before = draft.values.ends.len();
-        let number = draft.intern(text);
-        let bytes = if draft.values.ends.len() > before { text.len() } else { 0 };
-        if !self.left.take(added, bytes) {
+        if !self.left.take(added, draft.values.text.len() - before) {
             self.is_cut = true;
-            return false;
+            return None;
         }
-        draft.codes.resize(self.rows + 1, EMPTY);
-        if let Some(code) = draft.codes.last_mut() {
-            *code = number;
+        if draft.codes.len() != self.rows {
+            draft.codes.resize(self.rows, EMPTY);
         }
-        true
+        draft.codes.push(number);
+        Some(number)
+    }
+
+    /// Reserves room for the rows of a file of `length` bytes, judging by those in its first `read`
+    /// bytes. Columns that grow by doubling take up to twice the memory, and are copied each time.
+    pub(crate) fn reserve(&mut self, length: usize, read: usize) {
+        let estimate = self.rows.saturating_mul(length) / read.max(1);
+        let more = (estimate + estimate / 16).saturating_sub(self.rows);
+        let more = more.min(self.left.cells / self.drafts.len().max(1));
+        for draft in self.drafts.iter_mut().filter(|draft| draft.codes.len() == self.rows) {
+            draft.codes.reserve_exact(more);
+        }
     }
 
     /// Gives rows the value that the first of them has in a column. Returns whether there was
@@ -343,6 +394,16 @@ mod tests {
         }
         assert!(grid.is_cut);
         assert!(rows * COLUMNS_MAX < 1_100_000, "{rows} rows");
+    }
+
+    #[test]
+    fn spellings_of_one_value_share_its_number() {
+        let mut grid = Grid::new(Left::of(100));
+        for text in ["A\u{30a}by", "Åby", "Åby\0 ", "A\u{30a}by"] {
+            grid.add([(0, text), (1, "\0\0")].into_iter());
+        }
+        let [draft] = grid.drafts.as_slice() else { panic!("padding made a column") };
+        assert_eq!((draft.codes.as_slice(), draft.values.text.as_str()), (&[1; 4][..], "Åby"));
     }
 
     #[test]

@@ -88,6 +88,7 @@ mod query;
 mod rank;
 mod read;
 mod role;
+mod scan;
 pub mod schema;
 mod sentence;
 mod step;

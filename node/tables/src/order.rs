@@ -4,7 +4,11 @@
 //! are compared numerically, so "Skola 9" comes before "Skola 10" and codes of equal length keep
 //! their order. The order is total.
 
+mod keys;
+
 use core::cmp::Ordering;
+
+pub(crate) use keys::{Keyed, by_rank, sort_texts};
 
 use crate::sentence::{beginning, trim};
 
@@ -46,6 +50,7 @@ fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
 }
 
 /// Divides a text after the digits it begins with, and drops zeros before them.
+#[inline]
 fn split_digits(text: &str) -> (&str, &str) {
     let end = text.bytes().position(|byte| !byte.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);
@@ -54,6 +59,7 @@ fn split_digits(text: &str) -> (&str, &str) {
 
 /// Returns the place of a character: signs, digits, letters, then å, ä, ö and the
 /// letters of other alphabets.
+#[inline]
 fn weight(character: char) -> u32 {
     let letter = |letter: char| 1_000 + 10 * (u32::from(letter) - u32::from('a'));
     match character {

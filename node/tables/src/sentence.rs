@@ -51,12 +51,15 @@ pub(crate) fn excerpt(text: &str) -> String {
 }
 
 /// Returns whether there is nothing to see in a text.
+#[inline]
 pub(crate) fn is_blank(text: &str) -> bool {
-    text.chars().all(char::is_whitespace)
+    !text.as_bytes().first().is_some_and(u8::is_ascii_graphic)
+        && text.chars().all(char::is_whitespace)
 }
 
 /// Returns a text without the spaces around it. Most cells have none, and this is asked
 /// millions of times.
+#[inline]
 pub(crate) fn trim(text: &str) -> &str {
     let is_plain = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_graphic);
     let bytes = text.as_bytes();

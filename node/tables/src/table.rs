@@ -235,12 +235,11 @@ fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Mark
     let mut headings = headings.into_iter();
     let mut evidence = Evidence::default();
     let mut tallied = Vec::new();
-    for draft in grid.into_drafts(count) {
+    for mut draft in grid.into_drafts(count) {
         let heading = headings.next().unwrap_or_default();
-        let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < draft.codes.len()));
-        let codes = filled.iter().map(|row| draft.code(*row)).collect();
+        let has_empty_tail = draft.keep_rows(rows);
         let origin = Origin::new(marks, draft.has_numbers_as_text, heading.declared);
-        let column = Column::unsorted(heading, draft.values, codes, !empty.is_empty());
+        let column = Column::unsorted(heading, draft.values, draft.codes, has_empty_tail);
         let tally = column.tally(column.unit());
         evidence.add(&tally, &column.heading, origin);
         tallied.push((column, tally, origin));

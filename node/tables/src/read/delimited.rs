@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crate::limits::{CELL_LINES_MAX, COLUMNS_MAX, SAMPLE_BYTES};
+use crate::scan::Finder;
 use crate::sentence::{beginning, is_blank};
 
 /// The delimiters that are tried, the most trustworthy first.
@@ -34,7 +35,7 @@ impl Syntax {
 /// Finds the delimiter that occurs equally often in most rows. `None` means one column.
 pub(crate) fn delimiter(text: &str) -> Option<u8> {
     let sample = beginning(text, SAMPLE_BYTES);
-    let escapes: &[bool] = if sample.contains("\\\"") { &[false, true] } else { &[false] };
+    let escapes: &[bool] = if has_escaped_quote(sample) { &[false, true] } else { &[false] };
     let mut best = (0, None);
     for delimiter in DELIMITERS.into_iter().filter(|mark| sample.as_bytes().contains(mark)) {
         let shares = escapes.iter().map(|&backslash_escapes| {
@@ -48,6 +49,11 @@ pub(crate) fn delimiter(text: &str) -> Option<u8> {
         }
     }
     best.1
+}
+
+/// Returns whether a text has a backslash before a quotation mark.
+pub(crate) fn has_escaped_quote(text: &str) -> bool {
+    memchr::memmem::find(text.as_bytes(), b"\\\"").is_some()
 }
 
 /// Returns the percentage of rows that have the most common number of cells, if that is above one.
@@ -201,6 +207,18 @@ fn unescape(cell: &str, delimiter: Option<char>) -> (String, bool) {
     (text, has_stray)
 }
 
+/// Resolves `""`. Returns `None` if a quotation mark stands alone.
+fn undoubled(mut cell: &str) -> Option<String> {
+    let mut text = String::with_capacity(cell.len());
+    while let Some(quote) = memchr::memchr(b'"', cell.as_bytes()) {
+        let (before, after) = cell.split_at(quote + 1);
+        text.push_str(before);
+        cell = after.strip_prefix('"')?;
+    }
+    text.push_str(cell);
+    Some(text)
+}
+
 /// Removes the quotation marks around whole lines, which CSV has after it was opened as one column
 /// and saved. Returns `None` unless all lines then have the same number of cells, at least three.
 pub(crate) fn unwrapped(text: &str) -> Option<String> {
@@ -229,6 +247,8 @@ pub(crate) struct Rows<'a> {
     syntax: Syntax,
     /// The first byte of the delimiter.
     lead: u8,
+    /// Finds the bytes that may end a cell or change its meaning.
+    specials: Finder<'a, 5>,
     line: usize,
     /// The position and line of the next closing quotation mark, so that it is searched for once.
     closing: Option<(usize, usize)>,
@@ -253,6 +273,7 @@ impl<'a> Rows<'a> {
             at: 0,
             syntax,
             lead: lead[0],
+            specials: Finder::new(text.as_bytes(), [lead[0], b'\n', b'\r', b'"', b'\\']),
             line: 0,
             closing: None,
             has_open_quote: false,
@@ -263,11 +284,17 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// Returns how many bytes have been read.
+    pub(crate) const fn position(&self) -> usize {
+        self.at
+    }
+
     fn byte(&self, at: usize) -> Option<u8> {
         self.text.as_bytes().get(at).copied()
     }
 
     /// Returns whether a delimiter, the end of a line or the end of the text is at a position.
+    #[inline]
     fn is_boundary(&self, at: usize) -> bool {
         match self.byte(at) {
             None | Some(b'\n' | b'\r') => true,
@@ -299,10 +326,12 @@ impl<'a> Rows<'a> {
             self.at += '\u{feff}'.len_utf8();
         }
         loop {
-            let cell = self.quoted().unwrap_or_else(|| self.bare());
             // A line can have a hundred million cells, and the grid keeps no more than this.
-            if cells.len() <= COLUMNS_MAX {
-                cells.push(without_formula(cell));
+            let is_kept = cells.len() <= COLUMNS_MAX;
+            match self.plain() {
+                Some(cell) if is_kept => cells.push(cell.into()),
+                Some(_) => {}
+                None => cells.extend(Some(self.cell()).filter(|_| is_kept)),
             }
             match self.byte(self.at) {
                 None => return true,
@@ -326,15 +355,44 @@ impl<'a> Rows<'a> {
         }
     }
 
+    /// Reads a cell of one line that has no backslash, and no quotation marks except around it.
+    /// Nearly all cells are such. [`Rows::cell`] gives the same result, more slowly.
+    #[inline]
+    fn plain(&mut self) -> Option<&'a str> {
+        let start = self.at;
+        let mut end = self.specials.next_from(start);
+        if self.is_boundary(end) {
+            self.at = end;
+            return self.text.get(start..end);
+        }
+        let is_searched = self.closing.is_some_and(|(closing, _)| closing > start);
+        if self.byte(start) != Some(b'"') || is_searched {
+            return None;
+        }
+        loop {
+            end = self.specials.next_from(end + 1);
+            match self.byte(end)? {
+                b'"' if self.is_boundary(end + 1) => break,
+                b'"' | b'\n' | b'\r' | b'\\' => return None,
+                _ => {}
+            }
+        }
+        self.at = end + 1;
+        self.text.get(start + 1..end)
+    }
+
+    /// Reads any cell.
+    #[inline(never)]
+    fn cell(&mut self) -> Cow<'a, str> {
+        without_formula(self.quoted().unwrap_or_else(|| self.bare()))
+    }
+
     /// Reads to the next delimiter or the end of the line.
     fn bare(&mut self) -> Cow<'a, str> {
-        let (start, lead, escapes) = (self.at, self.lead, self.syntax.backslash_escapes);
+        let (start, escapes) = (self.at, self.syntax.backslash_escapes);
         let (mut has_quote, mut has_escape) = (false, false);
         loop {
-            let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
-            let is_special =
-                |byte: &u8| *byte == lead || matches!(byte, b'\n' | b'\r' | b'"' | b'\\');
-            self.at += rest.iter().position(is_special).unwrap_or(rest.len());
+            self.at = self.specials.next_from(self.at);
             if self.is_boundary(self.at) {
                 break;
             }
@@ -379,9 +437,9 @@ impl<'a> Rows<'a> {
             return Some(cell.into());
         }
         // If one quotation mark is not doubled, none is.
-        let has_stray = cell.replace("\"\"", "").contains('"');
-        self.has_stray_quote |= has_stray;
-        Some(if has_stray { cell.into() } else { cell.replace("\"\"", "\"").into() })
+        let text = undoubled(cell);
+        self.has_stray_quote |= text.is_none();
+        Some(text.map_or(cell.into(), Cow::Owned))
     }
 
     /// Returns the position and line of the next quotation mark that can close a cell.
@@ -447,6 +505,31 @@ mod tests {
         let expected: [&[&str]; 3] =
             [&["a", " b ", "c;\"d\""], &["två\nrader", "", ""], &["x", "5\" rör", "5\" rör"]];
         assert_eq!(rows(text, b';'), expected);
+    }
+
+    #[test]
+    fn plain_cells_are_read_as_by_the_general_rules() {
+        let parts = ["a", "å", "\"", "\"", ";", ";", " ", "\n", "\r", "\\", "=", "¦", "§", "\0"];
+        let syntaxes = [Some(';'), Some('¦'), Some(' '), Some('\\'), None].map(|delimiter| {
+            [false, true]
+                .map(|backslash_escapes| Syntax { backslash_escapes, ..Syntax::new(delimiter) })
+        });
+        let state =
+            |rows: &Rows<'_>| (rows.at, rows.line, rows.has_open_quote, rows.has_stray_quote);
+        let mut compared = 0;
+        for text in crate::scan::random_texts(&parts, 10, 10_000) {
+            for syntax in syntaxes.into_iter().flatten() {
+                let (mut fast, mut general) = (Rows::new(&text, syntax), Rows::new(&text, syntax));
+                let Some(cell) = fast.plain() else {
+                    assert_eq!(fast.at, 0, "{text:?} {syntax:?}");
+                    continue;
+                };
+                assert_eq!(cell, general.cell(), "{text:?} {syntax:?}");
+                assert_eq!(state(&fast), state(&general), "{text:?} {syntax:?}");
+                compared += usize::from(text.starts_with('"'));
+            }
+        }
+        assert!(compared > 1_000, "{compared} quoted cells");
     }
 
     /// As programs write them that have never heard of doubling.

@@ -17,6 +17,9 @@ use preamble::Parts;
 /// Lines of one cell that are longer than this on average are prose.
 const PROSE_LINE_BYTES: usize = 300;
 
+/// The number of rows is estimated after one of this many parts of a file.
+const SAMPLE_PARTS: usize = 32;
+
 /// Reads delimited text.
 pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
     let stated = dialect.delimiter.filter(|mark| !['\0', '"', '\n', '\r'].contains(mark));
@@ -82,7 +85,12 @@ fn fill(
         around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
     }
     let (mut rows, mut open_quote) = (Rows::new(parts.body, syntax), None);
+    let mut is_reserved = false;
     while rows.read(&mut cells) && grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
+        if !is_reserved && rows.position() >= parts.body.len() / SAMPLE_PARTS {
+            grid.reserve(parts.body.len(), rows.position());
+            is_reserved = true;
+        }
         around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
         if rows.has_open_quote && open_quote.is_none() {
             open_quote = Some(grid.row_number(grid.rows.saturating_sub(1)));
@@ -135,7 +143,7 @@ fn choose_escapes(
     stated: Option<bool>,
     warnings: &mut Vec<Warning>,
 ) -> bool {
-    if !body.contains("\\\"") && (stated != Some(true) || !body.contains('"')) {
+    if !delimited::has_escaped_quote(body) && (stated != Some(true) || !body.contains('"')) {
         return stated.unwrap_or(false);
     }
     let [plain, escaped] = [false, true].map(|backslash_escapes| {

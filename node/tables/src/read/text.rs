@@ -8,11 +8,17 @@ mod guess;
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{CoderResult, Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use memchr::{memchr, memchr_iter};
+use simdutf8::compat::from_utf8;
 
+use crate::scan::non_ascii;
 use crate::sentence::{Sentence, excerpt, say};
 use crate::table::Table;
 use crate::warning::Warning;
+
+/// How much text is decoded at a time.
+const PIECE_BYTES: usize = 64 * 1024;
 
 /// A character encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,8 +50,17 @@ impl Charset {
 
     fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         match self {
-            Self::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
-            Self::Dos => Cow::Owned(bytes.iter().copied().map(dos).collect()),
+            Self::Web(encoding) if encoding == UTF_8 || bytes.len() <= PIECE_BYTES => {
+                encoding.decode_without_bom_handling(bytes).0
+            }
+            Self::Web(encoding) if encoding.is_ascii_compatible() && bytes.is_ascii() => {
+                encoding.decode_without_bom_handling(bytes).0
+            }
+            Self::Web(encoding) => Cow::Owned(decode_in_pieces(encoding, bytes)),
+            Self::Dos => {
+                let signs: Vec<char> = (0..=u8::MAX).map(dos).collect();
+                bytes.iter().filter_map(|byte| signs.get(usize::from(*byte)).copied()).collect()
+            }
         }
     }
 
@@ -61,6 +76,24 @@ impl Charset {
             format!("The file was read in the legacy character encoding {legacy}."),
         ));
         text
+    }
+}
+
+/// Decodes a long text. In one call, `encoding_rs` would take memory for the worst case, which is
+/// three times the file.
+fn decode_in_pieces(encoding: &'static Encoding, mut bytes: &[u8]) -> String {
+    let units = if encoding.is_ascii_compatible() { bytes.len() } else { bytes.len() / 2 };
+    let mut text = String::with_capacity(units + 2 * non_ascii(bytes).count());
+    let mut decoder = encoding.new_decoder_without_bom_handling();
+    let mut piece = String::with_capacity(PIECE_BYTES);
+    loop {
+        piece.clear();
+        let (result, read, _) = decoder.decode_to_string(bytes, &mut piece, true);
+        text.push_str(&piece);
+        if result == CoderResult::InputEmpty {
+            return text;
+        }
+        bytes = bytes.get(read..).unwrap_or_default();
     }
 }
 
@@ -135,12 +168,12 @@ fn unicode(bytes: &[u8], stated: Option<Charset>) -> Option<Text<'_>> {
 }
 
 fn is_utf8_text(bytes: &[u8]) -> bool {
-    utf16(bytes).is_none() && !is_binary(bytes) && core::str::from_utf8(bytes).is_ok()
+    utf16(bytes).is_none() && !is_binary(bytes) && from_utf8(bytes).is_ok()
 }
 
 /// Some old systems pad cells with NUL, so a file is binary only if it has other control bytes too.
 fn is_binary(bytes: &[u8]) -> bool {
-    bytes.contains(&0) && bytes.iter().any(|byte| matches!(byte, 1..=8 | 14..=25 | 27..=31))
+    memchr(0, bytes).is_some() && bytes.iter().any(|byte| matches!(byte, 1..=8 | 14..=25 | 27..=31))
 }
 
 /// Decodes UTF-32 by its byte order mark, which begins like that of UTF-16.
@@ -182,7 +215,7 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     let is_unicode =
         |charset: &Charset| [UTF_8, UTF_16LE, UTF_16BE].map(Charset::Web).contains(charset);
     let legacy = stated.filter(|charset| !is_unicode(charset));
-    if let Ok(text) = core::str::from_utf8(bytes) {
+    if let Ok(text) = from_utf8(bytes) {
         let text = match legacy {
             Some(charset) if text.is_ascii() => charset.read(bytes),
             _ => Text::new(Cow::Borrowed(text), "utf-8"),
@@ -209,9 +242,10 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
 /// Returns whether a file that is not valid UTF-8 has a word with a letter such as å in UTF-8. In
 /// Windows-1252 that is Ã before a symbol, which hardly ever occurs.
 fn is_mixed(bytes: &[u8]) -> bool {
-    bytes.windows(3).any(|three| match three {
-        [letter, 0xc3, 0x80..=0xbf] | [0xc3, 0x80..=0xbf, letter] => letter.is_ascii_alphabetic(),
-        _ => false,
+    let is_letter = |at: usize| bytes.get(at).is_some_and(u8::is_ascii_alphabetic);
+    memchr_iter(0xc3, bytes).any(|at| {
+        matches!(bytes.get(at + 1), Some(0x80..=0xbf))
+            && (is_letter(at.wrapping_sub(1)) || is_letter(at + 2))
     })
 }
 
@@ -285,6 +319,17 @@ mod tests {
             text(b"CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"\xd0iauliai\""),
             "CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"Šiauliai\""
         );
+    }
+
+    #[test]
+    fn a_long_text_is_decoded_as_in_one_call() {
+        let mut random = oorandom::Rand32::new(34);
+        let bytes = (0..3 * PIECE_BYTES + 1).map(|_| random.rand_u32().to_le_bytes()[0]);
+        let bytes: Vec<u8> = bytes.collect();
+        for encoding in [WINDOWS_1252, UTF_16LE, UTF_16BE, encoding_rs::SHIFT_JIS] {
+            let whole = encoding.decode_without_bom_handling(&bytes).0;
+            assert!(Charset::Web(encoding).decode(&bytes) == whole, "{}", encoding.name());
+        }
     }
 
     #[test]

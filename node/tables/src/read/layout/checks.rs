@@ -16,13 +16,18 @@ pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<
     // The header of a single column may well be one of its values.
     let headers = layout.header.iter().map(|row| (*row, grid.filled(*row).collect::<Vec<_>>()));
     let headers: Vec<_> = headers.filter(|(_, filled)| filled.len() > 1).collect();
-    layout.data.clone().partition(|row| {
-        !headers.iter().any(|(header, filled)| {
+    let is_repeated = |row: &usize| {
+        headers.iter().any(|(header, filled)| {
             let drafts = filled.iter().chain(&sheet.columns);
             let mut drafts = drafts.filter_map(|column| grid.drafts.get(*column));
             drafts.all(|draft| draft.code(*row) == draft.code(*header))
         })
-    })
+    };
+    let (mut rows, mut repeated) = (Vec::with_capacity(layout.data.len()), Vec::new());
+    for row in layout.data.clone() {
+        if is_repeated(&row) { &mut repeated } else { &mut rows }.push(row);
+    }
+    (rows, repeated)
 }
 
 pub(super) fn doubts(

@@ -14,6 +14,7 @@ use encoding_rs::{
 
 use super::Charset;
 use crate::limits::ENCODING_SAMPLE_BYTES;
+use crate::scan::non_ascii;
 use crate::sentence::{excerpt, say};
 use crate::warning::Warning;
 
@@ -66,10 +67,10 @@ impl Census {
     fn new(bytes: &[u8]) -> Self {
         let mut counts = [Occurrences::default(); 256];
         let (mut total, mut in_runs) = (0, 0);
-        for (at, byte) in bytes.iter().enumerate().filter(|(_, byte)| !byte.is_ascii()) {
-            let [before, after] =
-                [at.wrapping_sub(1), at + 1].map(|at| bytes.get(at).copied().unwrap_or(b' '));
-            let Some(count) = counts.get_mut(usize::from(*byte)) else { continue };
+        for at in non_ascii(bytes) {
+            let byte = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
+            let (before, after) = (byte(at.wrapping_sub(1)), byte(at + 1));
+            let Some(count) = counts.get_mut(usize::from(byte(at))) else { continue };
             let (follows, precedes) = (before.is_ascii_alphabetic(), after.is_ascii_alphabetic());
             count.all += 1;
             count.before_letter += usize::from(precedes);

@@ -1,0 +1,146 @@
+//! Finds the next of a few bytes in a text where they are only a cell apart.
+//!
+//! `memchr` is made for long distances, and costs more to start than a cell takes to read. This
+//! search compares 64 bytes at a time and keeps the result for the next cells.
+//!
+//! Invariant: the result is that of a plain search from the same position.
+
+/// The number of bytes that are compared at a time: one for each bit of a `u64`.
+const BLOCK: usize = 64;
+
+/// A search for any of `N` bytes.
+#[derive(Debug)]
+pub(crate) struct Finder<'a, const N: usize> {
+    bytes: &'a [u8],
+    wanted: [u8; N],
+    /// The position of the block that was compared last.
+    start: usize,
+    /// A bit for each wanted byte in that block.
+    found: u64,
+}
+
+impl<'a, const N: usize> Finder<'a, N> {
+    pub(crate) fn new(bytes: &'a [u8], wanted: [u8; N]) -> Self {
+        Self { bytes, wanted, start: 0, found: compare(bytes, wanted) }
+    }
+
+    /// Returns the position of the first wanted byte from `at` on, or the length of the text.
+    #[inline]
+    pub(crate) fn next_from(&mut self, at: usize) -> usize {
+        let offset = at.wrapping_sub(self.start);
+        if offset >= BLOCK {
+            return self.search_from(at);
+        }
+        match self.found >> offset {
+            0 => self.search_from(self.start + BLOCK),
+            rest => at + rest.trailing_zeros() as usize,
+        }
+    }
+
+    fn search_from(&mut self, mut at: usize) -> usize {
+        while let Some(rest) = self.bytes.get(at..) {
+            (self.start, self.found) = (at, compare(rest, self.wanted));
+            if self.found != 0 {
+                return at + self.found.trailing_zeros() as usize;
+            }
+            at += BLOCK;
+        }
+        self.bytes.len()
+    }
+}
+
+/// Returns the positions of the bytes that are not ASCII.
+pub(crate) fn non_ascii(bytes: &[u8]) -> impl Iterator<Item = usize> {
+    bytes.chunks(BLOCK).enumerate().flat_map(|(index, block)| {
+        let mut found = bits(block, |byte| !byte.is_ascii());
+        core::iter::from_fn(move || {
+            let offset = (found != 0).then(|| found.trailing_zeros() as usize)?;
+            found &= found - 1;
+            Some(index * BLOCK + offset)
+        })
+    })
+}
+
+#[inline]
+fn compare<const N: usize>(bytes: &[u8], wanted: [u8; N]) -> u64 {
+    bits(bytes, |byte| wanted.iter().fold(false, |is_wanted, one| is_wanted | (*one == byte)))
+}
+
+/// Returns a bit for each of the first 64 bytes that is wanted.
+#[inline]
+fn bits(bytes: &[u8], is_wanted: impl Fn(u8) -> bool) -> u64 {
+    /// Multiplying by this moves the lowest bit of each byte into the highest byte.
+    const GATHER: u64 = 0x0102_0408_1020_4080;
+    let Some(block) = bytes.first_chunk::<BLOCK>() else {
+        return bytes.iter().rfold(0, |bits, byte| bits << 1 | u64::from(is_wanted(*byte)));
+    };
+    // Without branches, this loop compiles to vector instructions.
+    let mut flags = [0; BLOCK];
+    for (flag, byte) in flags.iter_mut().zip(block) {
+        *flag = u8::from(is_wanted(*byte));
+    }
+    let words = flags.chunks_exact(8).filter_map(|word| word.first_chunk().copied());
+    words.rfold(0, |bits, word| bits << 8 | u64::from_le_bytes(word).wrapping_mul(GATHER) >> 56)
+}
+
+/// Counts the ASCII digits in a text, eight bytes at a time.
+#[inline]
+pub(crate) fn count_digits(bytes: &[u8]) -> usize {
+    const EACH: u64 = u64::from_le_bytes([1; 8]);
+    // Each byte becomes 1 if it is a digit. Adding 0x76 carries into the top bit from 10 on.
+    let flags = |word: &[u8; 8]| {
+        let values = u64::from_le_bytes(*word) ^ (EACH * 0x30);
+        (!(((values & (EACH * 0x7f)) + EACH * 0x76) | values) >> 7) & EACH
+    };
+    let sum = |flags: u64| (flags.wrapping_mul(EACH) >> 56) as usize;
+    let Some(last) = bytes.last_chunk() else {
+        return bytes.iter().filter(|byte| byte.is_ascii_digit()).count();
+    };
+    let (mut rest, mut count) = (bytes, 0);
+    while let Some((word, after @ [_, ..])) = rest.split_first_chunk() {
+        (rest, count) = (after, count + sum(flags(word)));
+    }
+    // The last word overlaps the one before it.
+    count + sum(flags(last) >> (64 - 8 * rest.len()))
+}
+
+/// Returns texts of up to `most` random parts, for tests that compare a fast path with a plain one.
+#[cfg(test)]
+pub(crate) fn random_texts(parts: &[&str], most: u32, count: usize) -> Vec<String> {
+    let mut random = oorandom::Rand32::new(34);
+    let text = |_| {
+        let length = random.rand_range(0..most + 1);
+        (0..length).map(|_| parts[random.rand_u32() as usize % parts.len()]).collect()
+    };
+    (0..count).map(text).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_finder_agrees_with_a_plain_search() {
+        let long = "x".repeat(70);
+        for text in random_texts(&["a", "å", ";", "\n", "\0", "text", &long], 40, 300) {
+            let bytes = text.as_bytes();
+            let mut finder = Finder::new(bytes, *b";\n\0");
+            for at in (0..=bytes.len()).chain((0..bytes.len()).rev().step_by(7)) {
+                let next = bytes[at..].iter().position(|byte| b";\n\0".contains(byte));
+                assert_eq!(finder.next_from(at), next.map_or(bytes.len(), |next| at + next));
+            }
+            assert!(non_ascii(bytes).eq((0..bytes.len()).filter(|at| !bytes[*at].is_ascii())));
+        }
+    }
+
+    #[test]
+    fn digits_are_counted_among_all_other_bytes() {
+        let bytes: Vec<u8> = (0..=u8::MAX).chain(*b"12a456789 012345678").collect();
+        for length in 0..30 {
+            for part in (0..bytes.len() - length).map(|start| &bytes[start..start + length]) {
+                let digits = part.iter().filter(|byte| byte.is_ascii_digit());
+                assert_eq!(count_digits(part), digits.count(), "{part:?}");
+            }
+        }
+    }
+}
