@@ -61,15 +61,39 @@ pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
     if text.len() < 6 || text.len() > 48 {
         return None;
     }
-    numeric(text, month_first).or_else(|| names::span(text))
+    iso(text).or_else(|| numeric(text, month_first)).or_else(|| names::span(text))
+}
+
+/// Parses `2024-03-31`, `2024-03-31 11:22:33` and `2024-03-31T11:22:33Z` quickly. The result is
+/// that of [`numeric`], which also reads all other forms.
+fn iso(text: &str) -> Option<Span> {
+    let (&[a, b, c, d, b'-', e, f, b'-', g, h], time) = text.as_bytes().split_first_chunk()? else {
+        return None;
+    };
+    let day = Span::of_days(days(digits(&[a, b, c, d])?, digits(&[e, f])?, digits(&[g, h])?)?, 1);
+    match *time {
+        [] => Some(day),
+        [b'T' | b' ', a, b, b':', c, d, b':', e, f]
+        | [b'T' | b' ', a, b, b':', c, d, b':', e, f, b'Z'] => {
+            let (hours, minutes, seconds) = (digits(&[a, b])?, digits(&[c, d])?, digits(&[e, f])?);
+            let start = day.start + hours * 3_600 + minutes * 60 + seconds;
+            (hours <= 24 && minutes < 60 && seconds <= 60).then_some(Span {
+                start,
+                length: 1,
+                offset: 0,
+            })
+        }
+        [b'T' | b' ', ..] => day.at(text.get(11..)?),
+        _ => None,
+    }
 }
 
 fn numeric(text: &str, month_first: bool) -> Option<Span> {
     if !text.starts_with(|first: char| first.is_ascii_digit()) {
         return None;
     }
-    let (date, time) = match text.split_once(['T', ' ']) {
-        Some((date, time)) => (date, Some(time)),
+    let (date, time) = match text.bytes().position(|byte| matches!(byte, b'T' | b' ')) {
+        Some(at) => (text.get(..at)?, text.get(at + 1..)),
         None => (text, None),
     };
     let span = day(date, month_first).map(|day| Span::of_days(day, 1)).or_else(|| period(date))?;
@@ -87,8 +111,15 @@ pub(crate) fn day_month_separator(text: &str) -> Option<u8> {
 
 /// Reads a number of a certain length.
 fn number(text: &str, lengths: core::ops::RangeInclusive<usize>) -> Option<i64> {
-    let is_number = lengths.contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
-    is_number.then(|| text.parse().ok())?
+    lengths.contains(&text.len()).then(|| digits(text.as_bytes()))?
+}
+
+/// Reads a few digits as a number.
+#[inline]
+fn digits(bytes: &[u8]) -> Option<i64> {
+    bytes.iter().try_fold(0_i64, |number, byte| {
+        byte.is_ascii_digit().then(|| number.wrapping_mul(10).wrapping_add(i64::from(byte - b'0')))
+    })
 }
 
 /// Reads a day: `2024-03-31`, `20240331`, `31/3/2024`, `31.03.2024`.
@@ -99,12 +130,12 @@ fn day(text: &str, month_first: bool) -> Option<i64> {
 
 /// Returns the year, the month and the day that a text names, in the calendar or not.
 fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
-    let Some(mark) = text.chars().find(|mark| ['-', '/', '.'].contains(mark)) else {
+    let Some(mark) = text.bytes().find(|mark| matches!(mark, b'-' | b'/' | b'.')) else {
         let whole = number(text, 8..=8)?;
         let year = whole / 10_000;
         return (1800..=2200).contains(&year).then_some((year, whole / 100 % 100, whole % 100));
     };
-    let mut parts = text.split(mark);
+    let mut parts = text.split([char::from(mark)]);
     let (Some(first), Some(second), Some(third), None) =
         (parts.next(), parts.next(), parts.next(), parts.next())
     else {
@@ -160,7 +191,10 @@ pub(crate) fn days(year: i64, month: i64, day: i64) -> Option<i64> {
     let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
     let in_cycle = year.rem_euclid(CYCLE_YEARS).try_into().ok()?;
     let date = Date::from_calendar_date(in_cycle, month, day.try_into().ok()?).ok()?;
-    Some((date - EPOCH).whole_days() + year.div_euclid(CYCLE_YEARS) * CYCLE_DAYS)
+    Some(
+        i64::from(date.to_julian_day() - EPOCH.to_julian_day())
+            + year.div_euclid(CYCLE_YEARS) * CYCLE_DAYS,
+    )
 }
 
 /// Converts days since 1970 to a year, a month and a day of the month.
@@ -196,7 +230,7 @@ fn time_of_day(text: &str) -> Option<(i64, i64)> {
 
 /// Parses a time without a zone into the seconds since midnight.
 fn seconds(time: &str) -> Option<i64> {
-    let mut parts = time.trim_end().split(':');
+    let mut parts = time.trim_end().split([':']);
     let hours = number(parts.next()?, 1..=2).filter(|hours| *hours <= 24)?;
     let minutes = number(parts.next()?, 2..=2).filter(|minutes| *minutes < 60)?;
     let seconds = match parts.next() {
@@ -227,6 +261,25 @@ mod tests {
         assert_eq!(value("2024-06-21 14:30:05.250+02:00", false), Some(midsummer + 45_005));
         assert_eq!(value("1970-01-01", false), Some(0));
         assert_eq!(value("1969-12-31", false), Some(-86_400));
+    }
+
+    #[test]
+    fn the_fast_path_agrees_with_the_general_one() {
+        let parts = ["00", "24", "25", "59", "60", "61", ":", ":", "11:22:", "Z", ".5", "+01", " "];
+        let mut compared = 0;
+        for time in crate::scan::random_texts(&parts, 6, 10_000) {
+            for day in ["2024-02-29T", "0001-01-01 ", "2023-02-29T", "2024-1x-01 ", "2024-12-31"] {
+                let text = format!("{day}{time}");
+                let Some(fast) = iso(&text) else { continue };
+                assert_eq!(Some(fast), numeric(&text, false), "{text}");
+                compared += 1;
+            }
+        }
+        assert!(compared > 1_000, "{compared} dates");
+        for time in ["24:59:60", "25:00:00", "00:60:00", "00:00:61"] {
+            let text = format!("2024-06-21 {time}");
+            assert_eq!(iso(&text), numeric(&text, false), "{text}");
+        }
     }
 
     #[test]

@@ -46,6 +46,9 @@ const MISSING: [&str; 10] =
 /// `#DIV/0!`, `#SAKNAS!`, `####`).
 pub(crate) fn is_missing(text: &str) -> bool {
     let text = trim(text);
+    if text.as_bytes().last().is_some_and(u8::is_ascii_digit) {
+        return false;
+    }
     text.chars().all(|mark| ['.', '-', '–', '—', '*', '…', '#'].contains(&mark))
         || (text.starts_with('#') && text.ends_with(['!', '?']))
         || MISSING.contains(&text)
@@ -86,13 +89,16 @@ fn is_geometry(text: &str) -> bool {
         return text.contains("\"coordinates\"") && beginning.contains("\"type\"")
             || text.contains("\"geometries\"");
     }
+    if !text.starts_with(['P', 'p', 'L', 'l', 'M', 'm', 'G', 'g', 'S']) {
+        return false;
+    }
     let text = match text.split_once(';') {
         Some((system, shape)) if system.starts_with("SRID=") => shape,
         _ => text,
     };
     let end = text.find(|character: char| !character.is_ascii_alphabetic()).unwrap_or(0);
     let name = text.get(..end).unwrap_or_default();
-    text.contains(['(']) && SHAPES.iter().any(|shape| name.eq_ignore_ascii_case(shape))
+    SHAPES.iter().any(|shape| name.eq_ignore_ascii_case(shape)) && text.contains('(')
 }
 
 impl Kind {

@@ -3,7 +3,10 @@
 //! Invariant: a text is a number only if it is unambiguous for the given decimal mark. Digits are
 //! never added, dropped or rounded.
 
+mod usual;
+
 use crate::sentence::trim;
+use usual::Usual;
 
 /// Spaces and signs that divide thousands, beside a point or a comma.
 const GROUP_MARKS: [char; 8] =
@@ -16,6 +19,12 @@ const MINUS: [char; 3] = ['-', '\u{2212}', '–'];
 /// as written, a point for decimals, nothing between thousands.
 pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     let text = trim(text);
+    // Most texts that are no numbers show it in their first bytes.
+    if text.bytes().take(12).any(|byte| {
+        matches!(byte, b'/' | b':') || (byte.is_ascii_alphabetic() && !matches!(byte, b'e' | b'E'))
+    }) {
+        return None;
+    }
     let text = text.strip_suffix('%').map_or(text, str::trim_end);
     let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
     // Some ledgers have the sign behind. Behind a whole number it may be "since".
@@ -92,13 +101,36 @@ fn push_groups(text: &str, other: char, number: &mut String) -> Option<()> {
 
 /// Returns the value of a number.
 pub(crate) fn value(text: &str, decimal_comma: bool) -> Option<f64> {
-    let is_simple = text.bytes().all(|byte| byte.is_ascii_digit()) && !text.is_empty();
-    let number = if is_simple {
-        text.parse::<f64>().ok()
-    } else {
-        plain(text, decimal_comma).and_then(|plain| plain.parse::<f64>().ok())
-    };
-    number.filter(|number| number.is_finite())
+    match Usual::parse(text) {
+        Some(usual) => usual.value(text, decimal_comma),
+        None => any_value(text, decimal_comma),
+    }
+}
+
+/// Returns the value of a number in any form.
+fn any_value(text: &str, decimal_comma: bool) -> Option<f64> {
+    plain(text, decimal_comma)?.parse::<f64>().ok().filter(|number| number.is_finite())
+}
+
+/// The values of a text with each decimal mark, and the marks that it has.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Readings {
+    pub(crate) with_comma: Option<f64>,
+    pub(crate) with_point: Option<f64>,
+    pub(crate) has_comma: bool,
+    pub(crate) has_point: bool,
+}
+
+/// Reads a text with both decimal marks. Returns `None` if it is a number with neither.
+pub(crate) fn readings(text: &str) -> Option<Readings> {
+    Usual::parse(text).map(|usual| usual.readings(text)).or_else(|| any_readings(text))
+}
+
+fn any_readings(text: &str) -> Option<Readings> {
+    let (with_comma, with_point) = (any_value(text, true), any_value(text, false));
+    with_comma.or(with_point)?;
+    let (has_comma, has_point) = (text.contains(','), text.contains('.'));
+    Some(Readings { with_comma, with_point, has_comma, has_point })
 }
 
 /// Currencies that spreadsheets write into the cells of a CSV file.
@@ -107,10 +139,11 @@ const CURRENCIES: [&str; 13] =
 
 /// Returns whether a text is a number with either decimal mark.
 pub(crate) fn is_number(text: &str) -> bool {
-    value(text, true).or_else(|| value(text, false)).is_some()
+    readings(text).is_some()
 }
 
 /// Removes a column's unit from a cell: `12 kr` becomes `12`.
+#[inline]
 pub(crate) fn without_unit<'a>(text: &'a str, unit: Option<&str>) -> &'a str {
     let Some(unit) = unit else { return text };
     let text = trim(text);
@@ -131,6 +164,10 @@ pub(crate) fn currency(text: &str) -> Option<&'static str> {
     if !text.starts_with(|first: char| !first.is_alphabetic() || "kSEUND".contains(first)) {
         return None;
     }
+    // An amount has a currency at one end, and every currency has one of these bytes at each.
+    let may_be_unit = |byte: &u8| !byte.is_ascii() || b"tmkr.SKERUDN$".contains(byte);
+    let bytes = text.as_bytes();
+    bytes.first().into_iter().chain(bytes.last()).find(|byte| may_be_unit(byte))?;
     CURRENCIES.into_iter().find(|unit| {
         text.strip_suffix(unit).or_else(|| text.strip_prefix(unit)).is_some_and(is_number)
     })
@@ -150,7 +187,7 @@ pub(crate) fn is_code(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or(text);
     let has_zero = matches!(digits.as_bytes(), [b'0', next, ..] if next.is_ascii_digit());
     has_zero
-        || (digits.bytes().all(|byte| byte.is_ascii_digit()) && (has_sign || digits.len() > 15))
+        || ((has_sign || digits.len() > 15) && digits.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 #[cfg(test)]
@@ -209,6 +246,17 @@ mod tests {
             assert_eq!(plain(text, true), None, "{text}");
         }
         assert_eq!(plain("0,123", false), None, "a comma after a zero is no thousand");
+    }
+
+    #[test]
+    fn every_currency_is_recognised_after_an_amount() {
+        for unit in CURRENCIES {
+            assert_eq!(currency(&format!("1 200 {unit}")), Some(unit));
+        }
+        assert_eq!(
+            ["$5", "€5", "SEK 5", "5"].map(currency),
+            [Some("$"), Some("€"), Some("SEK"), None]
+        );
     }
 
     #[test]

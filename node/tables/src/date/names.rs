@@ -47,7 +47,9 @@ enum Part {
 pub(super) fn span(text: &str) -> Option<Span> {
     use Part::{Month, Ordinal, Quarter, Year};
 
-    if !text.bytes().any(|byte| byte.is_ascii_digit()) {
+    let mut numbers = text.as_bytes().split(|byte| !byte.is_ascii_digit());
+    if !numbers.any(|number| number.len() == 4) || !text.bytes().any(|it| it.is_ascii_alphabetic())
+    {
         return None;
     }
     let mut rest = text;

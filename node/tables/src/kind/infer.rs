@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{Kind, Writing, boolean, is_geometry, is_missing, short_boolean};
 use crate::column::Heading;
 use crate::grid::Marks;
+use crate::number::Readings;
 use crate::schema::ColumnRole;
 use crate::sentence::trim;
 use crate::{date, number};
@@ -228,9 +229,11 @@ impl Tally {
         let count = |holds: bool| if holds { rows } else { 0 };
         self.rows += rows;
         self.short_booleans += count(short_boolean(text).is_some());
-        if self.add_number(number::without_unit(text, unit), rows) {
+        let bare = number::without_unit(text, unit);
+        if let Some(readings) = number::readings(bare) {
+            self.add_number(bare, readings, rows);
             // 20240131 is a date too.
-            if text.len() == 8 {
+            if text.len() == 8 && !readings.has_comma && !readings.has_point {
                 self.add_date(text, rows);
             }
             return;
@@ -246,13 +249,11 @@ impl Tally {
         }
     }
 
-    fn add_number(&mut self, text: &str, rows: usize) -> bool {
+    fn add_number(&mut self, text: &str, readings: Readings, rows: usize) {
         let count = |holds: bool| if holds { rows } else { 0 };
-        let with_comma = number::value(text, true);
-        let (has_comma, has_point) = (text.contains(','), text.contains('.'));
+        let Readings { with_comma, with_point, has_comma, has_point } = readings;
         if has_comma || has_point {
-            match (with_comma.is_some(), number::value(text, false).is_some()) {
-                (false, false) => return false,
+            match (with_comma.is_some(), with_point.is_some()) {
                 (true, true) => {
                     let mark = if has_comma { &mut self.comma } else { &mut self.point };
                     mark.either += rows;
@@ -260,18 +261,17 @@ impl Tally {
                 }
                 (true, false) if has_point => self.point.grouping += rows,
                 (true, false) => self.comma.decimal += rows,
-                (false, true) if has_comma => self.comma.grouping += rows,
-                (false, true) => self.point.decimal += rows,
+                (false, _) if has_comma => self.comma.grouping += rows,
+                (false, _) => self.point.decimal += rows,
             }
         } else {
-            let Some(size) = with_comma.map(f64::abs) else { return false };
+            let size = with_comma.map_or(0.0, f64::abs);
             self.hundreds += usize::from((100.0..1000.0).contains(&size));
             self.ungrouped += count(size >= 1000.0);
         }
         self.numbers += rows;
         self.percents += count(text.ends_with('%'));
         self.codes += count(number::is_code(text));
-        true
     }
 
     fn add_date(&mut self, text: &str, rows: usize) {

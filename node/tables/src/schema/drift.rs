@@ -21,7 +21,8 @@ impl Column {
     fn sole_punctuation(&self) -> Option<char> {
         let numbers =
             || self.different().filter(|text| text.contains(|it: char| it.is_ascii_digit()));
-        let mut used = [',', '.'].into_iter().filter(|mark| numbers().any(|it| it.contains(*mark)));
+        let marks = [',', '.'].into_iter().filter(|mark| self.values.text.contains(*mark));
+        let mut used = marks.filter(|mark| numbers().any(|it| it.contains(*mark)));
         used.next().filter(|_| used.next().is_none())
     }
 
