@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::column::Column;
 use crate::kind::Kind;
 use crate::privacy::mask_identity_numbers;
-use crate::privacy::tally::{Field, Judged, Tally};
+use crate::privacy::tally::{Field, Judged, Sieve, Tally};
 use crate::sentence::{Sentence, excerpt, say};
 use crate::table::{Hidden, Table};
 
@@ -87,15 +87,22 @@ fn persons(
 ) -> Option<Finding> {
     let mut tally = Tally::recording(seen);
     let field = Field { name: column.name(), ..Field::default() };
+    let sieve = Sieve::of(field.name);
+    let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
+    let mut left = flags.iter().filter(|flag| **flag).count();
     // Each value is searched once, in the order of the rows.
-    let mut flags = vec![false; column.values.ends.len()];
     for code in &column.codes {
-        if flags.get_mut(*code as usize).is_some_and(|flag| !core::mem::replace(flag, true)) {
-            tally.add(column.values.text(*code), field, *code as usize);
+        if left == 0 {
+            break;
+        }
+        if flags.get_mut(*code as usize).is_some_and(core::mem::take) {
+            tally.add_sifted(column.values.text(*code), field, *code as usize);
+            left -= 1;
         }
     }
+    let hits = Some(tally.finish()).filter(|hits| !hits.is_empty())?;
     flags.fill(false);
-    for hit in tally.finish() {
+    for hit in hits {
         reported.push(hit.number);
         flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
     }

@@ -67,6 +67,29 @@ impl Candidate {
     }
 }
 
+/// Returns whether a text has digits in groups that a candidate can have. This is much quicker than
+/// [`candidates`], and rules out most timestamps, amounts and coordinates.
+pub(crate) fn may_have_candidates(text: &str) -> bool {
+    // The lengths of the latest groups, four bits each.
+    let (mut lengths, mut length) = (0_u32, 0);
+    // These end `80-01-01-1234` and `8 001 011 234`. All other forms have six digits in a row.
+    let is_end = |lengths: u32| lengths > 0xfff && matches!(lengths & 0xfff, 0x224 | 0x333);
+    for byte in text.bytes() {
+        if byte.is_ascii_digit() {
+            length += 1;
+            if length == 6 {
+                return true;
+            }
+        } else if length > 0 {
+            (lengths, length) = (lengths << 4 | length, 0);
+            if is_end(lengths) {
+                return true;
+            }
+        }
+    }
+    is_end(lengths << 4 | length)
+}
+
 /// Returns all candidates in a text, in order.
 pub(crate) fn candidates(text: &str) -> impl Iterator<Item = Candidate> {
     let bytes = text.as_bytes();
@@ -130,6 +153,7 @@ fn is_space(character: char) -> bool {
 }
 
 /// Skips up to `most` matching characters and returns the offset after them.
+#[inline]
 fn skip(text: &str, at: usize, most: usize, matches: impl Fn(char) -> bool) -> usize {
     let characters = text.get(at..).unwrap_or_default().chars().take(most);
     at + characters.take_while(|character| matches(*character)).map(char::len_utf8).sum::<usize>()
@@ -341,4 +365,23 @@ fn touches_letters(before: &[u8], after: &[u8]) -> bool {
 fn is_among_numbers(before: &[u8], after: &[u8]) -> bool {
     matches!(before, [.., b'0'..=b'9', b' ' | b'/' | b'_'])
         || matches!(after, [b' ' | b'/' | b'_', b'0'..=b'9', ..])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_quick_test_passes_every_text_that_has_a_candidate() {
+        let mut parts = vec!["1", "12", "12", "121", "1212", "121212", "12-12-12", " 121 212"];
+        parts.extend(["-", "-", " ", " ", "–", "+", ".", "/", "E+", "9", "%20", "x", "\n"]);
+        let (mut found, mut ruled_out) = (0, 0);
+        for text in crate::scan::random_texts(&parts, 9, 100_000) {
+            let has_candidate = candidates(&text).next().is_some();
+            assert!(may_have_candidates(&text) || !has_candidate, "{text:?}");
+            found += usize::from(has_candidate);
+            ruled_out += usize::from(!may_have_candidates(&text));
+        }
+        assert!(found > 10_000 && ruled_out > 10_000, "{found} and {ruled_out}");
+    }
 }

@@ -3,23 +3,24 @@
 //! Invariant: every byte is searched, however the rows and quotation marks are formed.
 
 use super::label::Label;
-use super::tally::{Field, Tally};
+use super::tally::{Field, Sieve, Tally};
 use crate::limits::{COLUMNS_MAX, HEAD_ROWS};
 use crate::read::delimited;
+use crate::scan::Finder;
+
+const NO_HEADING: (&str, Sieve) = ("", Sieve::UNNAMED);
 
 /// Adds each cell as a value of its column. Positions are byte offsets.
 pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
     let delimiter = delimited::delimiter(text).unwrap_or(b'\n');
     let bytes = text.as_bytes();
-    let mut headings: Vec<Option<&str>> = Vec::new();
+    let mut finder = Finder::new(bytes, [b'\n', b'\r', b'"', delimiter]);
+    let mut headings: Vec<(&str, Sieve)> = Vec::new();
     let (mut start, mut row, mut index) = (0, 0, 0);
     let mut is_quoted = false;
     let mut next = 0;
-    while let Some(rest) = bytes.get(next..) {
-        let length = rest
-            .iter()
-            .position(|byte| matches!(*byte, b'\n' | b'\r' | b'"') || *byte == delimiter);
-        let at = next + length.unwrap_or(rest.len());
+    while next <= bytes.len() {
+        let at = finder.next_from(next);
         let byte = bytes.get(at).copied().unwrap_or(b'\n');
         next = at + 1;
         is_quoted ^= byte == b'"';
@@ -32,15 +33,13 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
         if is_line_end && at < bytes.len() && ends_inside_number(cell) {
             continue;
         }
-        let name = headings.get(index).copied().flatten();
-        tally.add(
-            cell,
-            Field { name: name.unwrap_or_default(), index, is_technical: false },
-            start,
-        );
-        if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_none() && is_heading(cell) {
-            headings.resize(headings.len().max(index + 1), None);
-            headings.get_mut(index).into_iter().for_each(|heading| *heading = Some(cell));
+        let (name, sieve) = headings.get(index).copied().unwrap_or(NO_HEADING);
+        if sieve.passes(cell) {
+            tally.add_sifted(cell, Field { name, index, is_technical: false }, start);
+        }
+        if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
+            headings.resize(headings.len().max(index + 1), NO_HEADING);
+            headings.get_mut(index).into_iter().for_each(|it| *it = (cell, Sieve::of(cell)));
         }
         start = next;
         if is_line_end {

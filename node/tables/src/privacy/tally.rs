@@ -6,13 +6,15 @@
 //!
 //! Invariant: a number is never dismissed because of numbers that are written differently.
 
-use core::hash::{BuildHasher as _, BuildHasherDefault};
+use core::hash::BuildHasher as _;
 use std::collections::{BTreeMap, HashSet};
-use std::hash::DefaultHasher;
+
+use foldhash::fast::RandomState;
 
 use super::label::Label;
 use crate::limits::{PRIVACY_GROUPS_MAX, PRIVACY_SAMPLE_MAX};
-use crate::person::{Candidate, Spelling, candidates};
+use crate::person::{Candidate, Spelling, candidates, may_have_candidates};
+use crate::scan::count_digits;
 
 /// The probability of a correct check digit in a number that has none.
 const CHECK_DIGIT_CHANCE: f64 = 0.1;
@@ -45,6 +47,40 @@ pub(crate) struct Field<'a> {
     pub(crate) is_technical: bool,
 }
 
+/// A quick test for the texts of one field, most of which cannot have an identity number.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sieve {
+    /// The shortest text in which seven or eight digits can count. They need a label, for which
+    /// dates and amounts have no room.
+    short_from: usize,
+}
+
+impl Sieve {
+    /// The sieve for a field without a name.
+    pub(super) const UNNAMED: Self = Self { short_from: 11 };
+
+    /// A sieve that suits a field of any name.
+    const WIDEST: Self = Self { short_from: 7 };
+
+    pub(crate) fn of(name: &str) -> Self {
+        match Label::of_name(name) {
+            _ if name.is_empty() => Self::UNNAMED,
+            Some(Label::Person) => Self::WIDEST,
+            // The shortest label has three letters.
+            _ => Self { short_from: 10 },
+        }
+    }
+
+    /// Returns `false` only if adding the text to a [`Tally`] would change nothing.
+    #[inline]
+    pub(crate) fn passes(self, text: &str) -> bool {
+        let digits_min = if text.len() < self.short_from { 9 } else { 7 };
+        text.len() >= digits_min
+            && count_digits(text.as_bytes()) >= digits_min
+            && may_have_candidates(text)
+    }
+}
+
 /// An identity number, and the position that the caller gave for its text.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hit {
@@ -57,17 +93,15 @@ pub(crate) struct Hit {
 pub(crate) struct Judged {
     /// Sorted.
     reported: Vec<u64>,
-    /// Sorted. Each number is doubled, plus one if its spelling was distinctive.
-    seen: Vec<u64>,
+    /// Each number is doubled, plus one if its spelling was distinctive.
+    seen: HashSet<u64, RandomState>,
 }
 
 impl Judged {
-    pub(crate) fn new(mut reported: Vec<u64>, mut seen: Vec<u64>) -> Self {
-        for numbers in [&mut reported, &mut seen] {
-            numbers.sort_unstable();
-            numbers.dedup();
-        }
-        Self { reported, seen }
+    pub(crate) fn new(mut reported: Vec<u64>, seen: Vec<u64>) -> Self {
+        reported.sort_unstable();
+        reported.dedup();
+        Self { reported, seen: seen.into_iter().collect() }
     }
 
     /// Returns the identity numbers, sorted.
@@ -93,7 +127,10 @@ pub(crate) struct Tally<'a> {
     record: Option<&'a mut Vec<u64>>,
     groups: BTreeMap<GroupKey, Group>,
     /// A repeated number is no new evidence, so each is counted once in its field.
-    distinct: HashSet<(u64, Spelling, u64)>,
+    distinct: HashSet<(u64, Spelling, u64), RandomState>,
+    field_hasher: foldhash::quality::RandomState,
+    /// The latest name of a field that had a valid number, and the label in it.
+    named: (String, Option<Label>),
     hits: Vec<Hit>,
 }
 
@@ -110,11 +147,14 @@ impl<'a> Tally<'a> {
 
     /// Adds the numbers in a text.
     pub(crate) fn add(&mut self, text: &str, field: Field<'_>, position: usize) {
-        // Seven or eight digits need a label, for which dates and amounts have no room.
-        let digits_min = if text.len() <= 10 && field.name.is_empty() { 9 } else { 7 };
-        if text.len() < digits_min || text.bytes().filter(u8::is_ascii_digit).count() < digits_min {
-            return;
+        let sieve = if field.name.is_empty() { Sieve::UNNAMED } else { Sieve::WIDEST };
+        if sieve.passes(text) {
+            self.add_sifted(text, field, position);
         }
+    }
+
+    /// Adds the numbers in a text that has passed the [`Sieve`] of its field.
+    pub(crate) fn add_sifted(&mut self, text: &str, field: Field<'_>, position: usize) {
         for candidate in candidates(text) {
             if candidate.spelling != Spelling::Short || candidate.is_valid() {
                 let before = text.as_bytes().get(..candidate.start).unwrap_or_default();
@@ -137,10 +177,10 @@ impl<'a> Tally<'a> {
             if is_reported && self.has_cells {
                 return;
             }
-            is_dismissed = !is_reported && judged.seen.binary_search(&Judged::key(one)).is_ok();
+            is_dismissed = !is_reported && judged.seen.contains(&Judged::key(one));
         }
         let hit = one.is_valid().then_some(Hit { number: one.number, position });
-        let label = hit.and_then(|_| Label::before(before).or_else(|| Label::of_name(field.name)));
+        let label = hit.and_then(|_| Label::before(before).or_else(|| self.label(field.name)));
         if label == Some(Label::Person) || (is_distinctive && one.recent_year.is_none()) {
             return self.hits.extend(hit);
         }
@@ -153,8 +193,7 @@ impl<'a> Tally<'a> {
         if self.distinct.len() == PRIVACY_SAMPLE_MAX {
             self.judge();
         }
-        let field_key =
-            BuildHasherDefault::<DefaultHasher>::new().hash_one((field.name, field.index));
+        let field_key = self.field_hasher.hash_one((field.name, field.index));
         let series = match one.spelling {
             Spelling::Distinctive => one.recent_year,
             Spelling::Twelve => one.recent_year.map(|_| 0),
@@ -174,6 +213,13 @@ impl<'a> Tally<'a> {
                 !one.is_ambiguous && !field.is_technical && label != Some(Label::Other);
             group.has_organisation_label |= label == Some(Label::Organisation);
         }
+    }
+
+    fn label(&mut self, name: &str) -> Option<Label> {
+        if self.named.0 != name {
+            self.named = (name.to_owned(), Label::of_name(name));
+        }
+        self.named.1
     }
 
     /// Judges the groups so far and starts new ones.
@@ -337,7 +383,24 @@ fn binomial_tail(successes: u32, trials: u32, chance: f64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::binomial_tail;
+    use super::*;
+
+    #[test]
+    fn a_sieve_holds_back_only_texts_that_change_nothing() {
+        // These have lost the leading zeros of 000101-1238 and 001010-1236.
+        let parts = ["1011238", "10101236", "pnr", "ssn ", "F", "1", "12", "-", " ", "1212"];
+        let mut found = 0;
+        for text in crate::scan::random_texts(&parts, 4, 3_000) {
+            for name in ["Fakturanr", "Personnummer", "Text"] {
+                let mut tally = Tally::default();
+                tally.add_sifted(&text, Field { name, ..Field::default() }, 0);
+                let is_unchanged = tally.hits.is_empty() && tally.groups.is_empty();
+                assert!(Sieve::of(name).passes(&text) || is_unchanged, "{name}: {text:?}");
+                found += usize::from(text.len() <= 10 && !tally.hits.is_empty());
+            }
+        }
+        assert!(found > 100, "{found} short numbers");
+    }
 
     #[test]
     fn binomial_tails_match_exact_values() {

@@ -177,7 +177,8 @@ impl<'a> Walk<'a> {
         }
         // Line numbers inside an office document would mean nothing to its author.
         self.log.add_numbers(&part.place, tally.finish(), part.package.is_none().then_some(text));
-        if is_encoded || (part.package.is_none() && text.contains(";base64,")) {
+        let has_base64 = || memchr::memmem::find(text.as_bytes(), b";base64,").is_some();
+        if is_encoded || (part.package.is_none() && has_base64()) {
             self.log.add_unsupported(&part.place);
         }
     }
