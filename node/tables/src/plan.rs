@@ -267,6 +267,7 @@ fn main_measure(columns: &[Column], is_trusted: bool) -> Option<(&Column, bool)>
     };
     let measures = (0..)
         .zip(columns)
+        .filter(|(_, column)| column.kind() == Kind::Number)
         .filter_map(|(index, column)| (!is_doubtful(index, column)).then_some(column))
         .filter(|column| column.proposed_role() == ColumnRole::Measure)
         .filter(|column| column.role() == Role::Measure);

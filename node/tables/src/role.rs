@@ -8,6 +8,7 @@ use crate::kind::Kind;
 use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::place;
 use crate::schema::ColumnRole;
+use crate::sentence::trim;
 
 /// The part that a column can play in a chart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -139,23 +140,24 @@ impl Column {
     }
 
     fn role_of_text(&self) -> ColumnRole {
-        let values = || (0..self.ranked).map(|code| self.values.text(code).trim());
-        let has_digit = |text: &str| text.contains(|character: char| character.is_ascii_digit());
+        let values = || (0..self.ranked).map(|code| trim(self.values.text(code)));
+        let has_digit = |text: &str| text.bytes().any(|byte| byte.is_ascii_digit());
         // A period has a number, or is a short name such as `september`.
         let may_be_period = |text: &str| has_digit(text) || text.len() <= 12;
         let is_reference = |text: &str| {
-            let has_capital = text.contains(|character: char| character.is_ascii_uppercase());
-            text.len() > 5 && !text.contains(' ') && has_digit(text) && has_capital
+            let has_capital = text.bytes().any(|byte| byte.is_ascii_uppercase());
+            text.len() > 5 && has_capital && has_digit(text) && text.bytes().all(|it| it != b' ')
         };
+        // More than nine in ten are references if fewer than this are not.
+        let others_max = (self.ranked as usize).div_ceil(10);
+        let others = values().filter(|text| !is_reference(text));
         if self.values.text.len() > self.ranked as usize * CATEGORY_BYTES_MAX {
             ColumnRole::Other
         } else if (self.is_called(PERIODS) && values().all(may_be_period))
             || values().all(is_year_span)
         {
             ColumnRole::Time
-        } else if self.kind == Kind::Code
-            || values().filter(|text| is_reference(text)).count() * 10 > self.ranked as usize * 9
-        {
+        } else if self.kind == Kind::Code || others.take(others_max).count() < others_max {
             ColumnRole::Code
         } else if self.is_unique() {
             ColumnRole::Identifier
@@ -218,7 +220,7 @@ impl Column {
     /// Returns the length of its values, if all are plain digits of the same length.
     fn common_length(&self) -> Option<usize> {
         let length = self.values.text(0).trim().len();
-        let mut values = (0..self.ranked).map(|code| self.values.text(code).trim());
+        let mut values = (0..self.ranked).map(|code| trim(self.values.text(code)));
         values
             .all(|text| text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit()))
             .then_some(length)
@@ -309,7 +311,12 @@ impl Column {
     }
 
     pub(crate) fn is_whole(&self) -> bool {
-        (0..self.ranked).all(|code| self.number(code).is_some_and(|number| number.fract() == 0.0))
+        let text = self.values.text.as_bytes();
+        let has_no_fractions =
+            || memchr::memchr2(b',', b'.', text).or(memchr::memchr2(b'e', b'E', text)).is_none();
+        let is_whole = |code| self.number(code).is_some_and(|number| number.fract() == 0.0);
+        (self.kind == Kind::Number && is_whole(0) && has_no_fractions())
+            || (0..self.ranked).all(is_whole)
     }
 }
 

@@ -219,7 +219,7 @@ impl<'t> Amounts<'t> {
 
 /// The number of rows with each non-blank value of a column.
 pub(crate) struct Counts {
-    rows_with: Vec<usize>,
+    rows_with: Vec<u32>,
     /// The number of values that some row has.
     pub(crate) used: usize,
     /// The number of rows with the most common value.
@@ -228,26 +228,27 @@ pub(crate) struct Counts {
 
 impl Counts {
     pub(crate) fn new(column: &Column, rows: &[u32]) -> Self {
-        let mut rows_with = vec![0; column.values.len() as usize];
+        let mut rows_with = vec![0_u32; column.values.len() as usize];
         for row in rows {
-            let code = column.code(*row as usize);
-            if let Some(count) = rows_with.get_mut(code as usize).filter(|_| column.has_label(code))
-            {
-                *count += 1;
+            if let Some(count) = rows_with.get_mut(column.code(*row as usize) as usize) {
+                *count = count.saturating_add(1);
             }
         }
+        for code in (column.ranked..column.values.len()).filter(|code| !column.has_label(*code)) {
+            rows_with.get_mut(code as usize).into_iter().for_each(|count| *count = 0);
+        }
         let used = rows_with.iter().filter(|rows| **rows > 0).count();
-        let most = rows_with.iter().copied().max().unwrap_or_default();
+        let most = rows_with.iter().copied().fold(0, u32::max) as usize;
         Self { rows_with, used, most }
     }
 
     pub(crate) fn of(&self, code: u32) -> usize {
-        self.rows_with.get(code as usize).copied().unwrap_or_default()
+        self.rows_with.get(code as usize).map_or(0, |rows| *rows as usize)
     }
 
     /// Returns the number of rows that are not blank.
     pub(super) fn rows(&self) -> usize {
-        self.rows_with.iter().sum()
+        self.rows_with.iter().map(|rows| *rows as usize).sum()
     }
 
     /// Returns the values that some row has, in the order of the column.
@@ -258,7 +259,7 @@ impl Counts {
     /// Returns whether each value has about as many rows, as in a table of statistics.
     pub(super) fn is_even(&self) -> bool {
         let least = self.rows_with.iter().copied().filter(|rows| *rows > 0).min();
-        least.is_some_and(|least| self.most * 2 <= least * 3)
+        least.is_some_and(|least| self.most * 2 <= least as usize * 3)
     }
 }
 
@@ -274,9 +275,37 @@ impl Groups {
         let [first, second] = columns;
         let keyed =
             rows.iter().filter_map(|row| Some(([code(first, *row)?, code(second, *row)?], *row)));
-        let mut keyed: Vec<_> = keyed.collect();
-        keyed.sort_unstable();
-        Self(keyed)
+        let mut groups = Self(Vec::with_capacity(rows.len()));
+        groups.0.extend(keyed);
+        if let Some(column) = second {
+            groups.sort_by(column, |[_, code]| code);
+        }
+        if let Some(column) = first {
+            groups.sort_by(column, |[code, _]| code);
+        }
+        groups
+    }
+
+    /// Sorts the rows by their codes in a column, with a counting sort, which is stable.
+    fn sort_by(&mut self, column: &Column, code: impl Fn([u32; 2]) -> u32) {
+        if self.0.is_sorted_by_key(|(codes, _)| code(*codes)) {
+            return;
+        }
+        let mut starts = vec![0_u32; column.values.len() as usize];
+        for (codes, _) in &self.0 {
+            starts.get_mut(code(*codes) as usize).into_iter().for_each(|count| *count += 1);
+        }
+        let mut next = 0;
+        for start in &mut starts {
+            next += core::mem::replace(start, next);
+        }
+        let mut sorted = vec![([0; 2], 0); self.0.len()];
+        for entry in &self.0 {
+            let Some(start) = starts.get_mut(code(entry.0) as usize) else { continue };
+            sorted.get_mut(*start as usize).into_iter().for_each(|slot| *slot = *entry);
+            *start += 1;
+        }
+        self.0 = sorted;
     }
 
     fn each(&self) -> impl Iterator<Item = &[([u32; 2], u32)]> {
@@ -294,15 +323,13 @@ impl Groups {
     /// Returns how many groups there would be if they were also grouped by a column.
     pub(super) fn count_with(&self, column: &Column) -> usize {
         let values = column.values.len();
-        let mut last_group = vec![usize::MAX; values as usize + 1];
+        let mut last_group = vec![0_u32; values as usize + 1];
         let mut count = 0;
-        for (group, rows) in self.each().enumerate() {
+        for (rows, group) in self.each().zip(1..) {
             for (_, row) in rows {
                 let code = column.code(*row as usize).min(values);
-                if let Some(last) = last_group.get_mut(code as usize).filter(|last| **last != group)
-                {
-                    *last = group;
-                    count += 1;
+                if let Some(last) = last_group.get_mut(code as usize) {
+                    count += usize::from(core::mem::replace(last, group) != group);
                 }
             }
         }
@@ -325,6 +352,7 @@ impl Column {
     }
 
     /// Returns whether a value can name a mark, which any value but a blank can.
+    #[inline]
     pub(crate) fn has_label(&self, code: u32) -> bool {
         code < self.ranked || !is_blank(self.values.text(code))
     }
