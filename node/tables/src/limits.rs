@@ -22,6 +22,25 @@ pub const VALUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 /// made on purpose, have more.
 pub const CELLS_PER_BYTE_MAX: usize = 4;
 
+/// The text that any download may have, whatever its file and its number of cells. A whole
+/// catalogue may be as large.
+pub const EXPORT_BYTES_MIN: u64 = 64 * 1024 * 1024;
+
+/// The text that a download may have for each byte of its file. Compression explains this much.
+pub const EXPORT_BYTES_PER_FILE_BYTE: u64 = 16;
+
+/// The text that a download may have for each of its cells; a ledger has 12 bytes. Only a result
+/// that exceeds all three limits is refused: a small file that repeats a long value in many rows.
+pub const EXPORT_BYTES_PER_CELL: u64 = 512;
+
+/// The memory for the rows of a Parquet row group, which is written one column at a time. It holds
+/// over 100,000 rows of a ledger.
+pub const EXPORT_ROW_GROUP_BYTES: usize = 16 * 1024 * 1024;
+
+/// The most column chunks (columns times row groups) of a Parquet download. Their metadata, about
+/// 600 bytes each, stays in memory until the footer is written.
+pub const EXPORT_COLUMN_CHUNKS_MAX: u64 = 65_536;
+
 /// The most tables that are read from one file. Workbooks with a sheet for each
 /// municipality have 290.
 pub const TABLES_MAX: usize = 400;

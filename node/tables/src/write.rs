@@ -1,4 +1,5 @@
-//! Writes rows as standard CSV, CSV for Swedish spreadsheets, or JSON.
+//! Writes rows as standard CSV, CSV for Swedish spreadsheets, or JSON. [`Export`] writes a whole
+//! result in chunks, also as Parquet.
 //!
 //! Invariant: every value is written exactly as stored, except that numbers use the output format's
 //! decimal mark and have no thousands separators or unit. Percentages, odd cells and markers for
@@ -6,6 +7,17 @@
 //!
 //! CSV for spreadsheets also prefixes an apostrophe to text that would run as a formula. Standard
 //! CSV does not, because a program would read the apostrophe as part of the value.
+//!
+//! The `csv` crate is not used. It cannot be told to quote one field that its own rule leaves bare,
+//! which a formula behind another delimiter needs (`a,=1` between semicolons), and it scans every
+//! cell, whereas an export formats each distinct value of a batch once.
+
+mod export;
+mod parquet;
+#[cfg(test)]
+mod tests;
+mod text;
+mod typed;
 
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -13,6 +25,9 @@ use std::io::{self, Write};
 use crate::column::Column;
 use crate::formula::spreadsheet_field;
 use crate::query::Page;
+
+pub use export::{Export, ExportFormat, check_export_size};
+pub use typed::{decimal_to_float, export_type};
 
 /// Which way CSV is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,17 +96,25 @@ impl Dialect {
     }
 
     fn write_table(self, page: &Page<'_>, out: &mut impl Write) -> io::Result<()> {
+        self.write_header(page.columns(), out)?;
+        self.write_rows(page, false, out)
+    }
+
+    fn write_header<'c>(
+        self,
+        columns: impl Iterator<Item = &'c Column>,
+        out: &mut impl Write,
+    ) -> io::Result<()> {
         if self.form == Csv::Semicolon {
             out.write_all("\u{feff}".as_bytes())?;
         }
-        for (index, column) in page.columns().enumerate() {
+        for (index, column) in columns.enumerate() {
             if index > 0 {
                 self.write_delimiter(out)?;
             }
             out.write_all(self.text_field(column.key()).as_bytes())?;
         }
-        out.write_all(b"\r\n")?;
-        self.write_rows(page, false, out)
+        out.write_all(b"\r\n")
     }
 
     fn write_rows(
@@ -109,21 +132,24 @@ impl Dialect {
                 if index > 0 || are_numbered {
                     self.write_delimiter(out)?;
                 }
-                let field = match plain(column, value) {
-                    Some(number) if self.form == Csv::Semicolon => number.replace('.', ",").into(),
-                    Some(number) => Cow::Owned(number),
-                    // A line with nothing on it would be no row.
-                    None if columns.len() == 1 && !are_numbered && value.is_empty() => {
-                        "\"\"".into()
-                    }
-                    None if is_percentage(column, value) => self.exact_field(value),
-                    None => self.text_field(value),
-                };
+                let field = self.field(column, value, columns.len() == 1 && !are_numbered);
                 out.write_all(field.as_bytes())?;
             }
             out.write_all(b"\r\n")?;
         }
         Ok(())
+    }
+
+    /// Returns a cell as a field. `is_alone` tells whether it is the only one on its line.
+    fn field<'a>(self, column: &Column, value: &'a str, is_alone: bool) -> Cow<'a, str> {
+        match plain(column, value) {
+            Some(number) if self.form == Csv::Semicolon => number.replace('.', ",").into(),
+            Some(number) => Cow::Owned(number),
+            // A line with nothing on it would be no row.
+            None if is_alone && value.is_empty() => "\"\"".into(),
+            None if is_percentage(column, value) => self.exact_field(value),
+            None => self.text_field(value),
+        }
     }
 
     fn write_delimiter(self, out: &mut impl Write) -> io::Result<()> {
@@ -139,7 +165,10 @@ impl Dialect {
     }
 
     fn exact_field(self, text: &str) -> Cow<'_, str> {
-        if text.contains(['"', '\n', '\r', self.form.delimiter()]) {
+        let delimiter = self.form.delimiter();
+        let is_special =
+            |byte: u8| matches!(byte, b'"' | b'\n' | b'\r') || char::from(byte) == delimiter;
+        if text.bytes().any(is_special) {
             format!("\"{}\"", text.replace('"', "\"\"")).into()
         } else {
             text.into()

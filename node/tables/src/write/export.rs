@@ -1,0 +1,244 @@
+//! Writes the whole result of a query in chunks, as CSV, JSON Lines or Parquet.
+//!
+//! Invariants: the memory in use does not grow with the number of rows, and no chunk takes more
+//! work than one batch or one row group. The last chunk is returned only after every row was
+//! written; a result that is too large is refused by [`check_export_size`] before the first.
+
+use core::mem;
+
+use super::parquet::ParquetWriter;
+use super::text::{FormattedBatch, Lines};
+use super::{Csv, Dialect};
+use crate::limits::{
+    EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE, EXPORT_COLUMN_CHUNKS_MAX,
+    EXPORT_ROW_GROUP_BYTES,
+};
+use crate::sentence::{Refusal, say};
+use crate::{Batch, Cursor, Field, QueryError, Request, TableFile};
+
+/// The size of a chunk of text. It is large enough that handing it to another thread costs nothing.
+const CHUNK_BYTES: usize = 512 * 1024;
+
+/// The format of an [`Export`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ExportFormat {
+    /// CSV, as [`write_csv`](super::write_csv) writes it.
+    Csv(Csv),
+    /// CSV, as [`write_spreadsheet_csv`](super::write_spreadsheet_csv) writes it.
+    SpreadsheetCsv(Csv),
+    /// One JSON object per line.
+    JsonLines,
+    /// Parquet, with typed columns.
+    Parquet,
+}
+
+/// A result that is being written.
+#[derive(Debug)]
+pub struct Export {
+    cursor: Cursor,
+    encoder: Encoder,
+}
+
+/// Converts batches to chunks.
+#[derive(Debug)]
+enum Encoder {
+    Text { lines: Lines, header: Vec<u8>, batch: Option<Box<FormattedBatch>> },
+    Parquet(Box<ParquetWriter<Vec<u8>>>),
+    Finished,
+}
+
+impl Export {
+    /// Starts to write the remaining rows of `cursor`. `metadata` describes their source, in the
+    /// formats that have a place for it.
+    pub fn new(
+        cursor: Cursor,
+        format: ExportFormat,
+        metadata: &[(&str, String)],
+    ) -> Result<Self, QueryError> {
+        let encoder = Encoder::new(&cursor, format, metadata)?;
+        Ok(Self { cursor, encoder })
+    }
+
+    /// Writes a small result at once. Returns `None` if it has more than `bytes_max` bytes.
+    pub fn at_once(
+        cursor: Cursor,
+        format: ExportFormat,
+        metadata: &[(&str, String)],
+        bytes_max: usize,
+    ) -> Result<Option<Vec<u8>>, QueryError> {
+        let mut encoder = Encoder::new(&cursor, format, metadata)?;
+        let mut batch = cursor.into_batch(bytes_max)?;
+        if batch.is_none() {
+            return Ok(None);
+        }
+        let mut bytes = Vec::new();
+        while let Some(chunk) = encoder.next_chunk(|| Ok(batch.take()))? {
+            bytes.extend_from_slice(&chunk);
+            if bytes.len() > bytes_max {
+                return Ok(None);
+            }
+        }
+        Ok(Some(bytes))
+    }
+
+    /// Returns the next chunk, which may be empty, or `None` when the output is complete. After an
+    /// error the output is incomplete, and the export must be dropped.
+    pub fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, QueryError> {
+        self.encoder.next_chunk(|| self.cursor.next_batch())
+    }
+}
+
+impl Encoder {
+    fn new(
+        cursor: &Cursor,
+        format: ExportFormat,
+        metadata: &[(&str, String)],
+    ) -> Result<Self, QueryError> {
+        let lines = match format {
+            ExportFormat::Csv(form) => Lines::Csv(Dialect::of(form)),
+            ExportFormat::SpreadsheetCsv(form) => {
+                Lines::Csv(Dialect { form, escapes_formulas: true })
+            }
+            ExportFormat::JsonLines => Lines::Json,
+            ExportFormat::Parquet => {
+                let writer =
+                    ParquetWriter::new(Vec::new(), cursor.fields(), cursor.warnings(), metadata);
+                return Ok(Self::Parquet(Box::new(writer?)));
+            }
+        };
+        let mut header = Vec::new();
+        if let Lines::Csv(dialect) = lines {
+            let columns = cursor.fields().iter().map(Field::column);
+            dialect.write_header(columns, &mut header)?;
+        }
+        Ok(Self::Text { lines, header, batch: None })
+    }
+
+    fn next_chunk(
+        &mut self,
+        next_batch: impl FnOnce() -> Result<Option<Batch>, QueryError>,
+    ) -> Result<Option<Vec<u8>>, QueryError> {
+        let last = match self {
+            Self::Finished => return Ok(None),
+            Self::Text { lines, header, batch } => {
+                if batch.is_none() {
+                    let next = next_batch()?.map(|next| FormattedBatch::new(*lines, next));
+                    *batch = next.transpose()?.map(Box::new);
+                }
+                let mut chunk = mem::take(header);
+                if let Some(rows) = batch {
+                    chunk.reserve(CHUNK_BYTES + CHUNK_BYTES / 16);
+                    if !rows.write(&mut chunk, CHUNK_BYTES) {
+                        *batch = None;
+                    }
+                    return Ok(Some(chunk));
+                }
+                chunk
+            }
+            Self::Parquet(writer) => {
+                if let Some(batch) = next_batch()? {
+                    writer.push(batch)?;
+                    return Ok(Some(mem::take(writer.output())));
+                }
+                writer.finish()?;
+                mem::take(writer.output())
+            }
+        };
+        *self = Self::Finished;
+        Ok(Some(last))
+    }
+}
+
+/// Refuses a result that is out of all proportion to its file of `file_bytes` bytes and to its
+/// number of cells, or too wide for its format. `format` is `None` for a format of another crate.
+pub fn check_export_size(
+    table: &TableFile,
+    request: &Request,
+    format: Option<ExportFormat>,
+    file_bytes: u64,
+) -> Result<(), QueryError> {
+    let mut request = request.clone();
+    if request.query.after == 0 && request.query.limit == usize::MAX {
+        // The order does not change the size.
+        (request.query.sort, request.then_by) = (None, Vec::new());
+    }
+    let mut cursor = table.run(&request)?;
+    let (rows, columns) = (cursor.remaining() as u64, cursor.fields().len() as u64);
+    let cells = rows.saturating_mul(columns);
+    let row_groups = cells.saturating_mul(4).div_ceil(EXPORT_ROW_GROUP_BYTES as u64);
+    if format == Some(ExportFormat::Parquet)
+        && row_groups.saturating_mul(columns) > EXPORT_COLUMN_CHUNKS_MAX
+    {
+        return Err(QueryError::Refused(too_wide(columns)));
+    }
+    let bytes_max = EXPORT_BYTES_MIN
+        .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
+        .max(cells.saturating_mul(EXPORT_BYTES_PER_CELL));
+    let mut bytes = 0;
+    if format == Some(ExportFormat::JsonLines) {
+        let keys: usize = cursor.fields().iter().map(|field| field.key().len()).sum();
+        bytes = rows.saturating_mul(keys as u64);
+    }
+    if !request.is_grouped() {
+        // For nearly every table this settles it, without reading the rows.
+        let bound = rows.saturating_mul(longest_row(table, cursor.fields())?);
+        if bytes.saturating_add(bound) <= bytes_max {
+            return Ok(());
+        }
+    }
+    while bytes <= bytes_max {
+        let Some(batch) = cursor.next_batch()? else { return Ok(()) };
+        bytes = bytes.saturating_add(text_bytes(&batch));
+    }
+    Err(QueryError::Refused(too_repetitive(bytes_max)))
+}
+
+/// Returns the length of a row that has the longest value of each of these columns.
+fn longest_row(table: &TableFile, fields: &[Field]) -> Result<u64, QueryError> {
+    let (scan, mut bytes) = (table.scan(), 0);
+    for field in fields {
+        let (cells, mut longest) = (scan.named(field.key())?, 0);
+        cells.each(0..cells.len(), |_, text| longest = text.len().max(longest));
+        bytes += longest as u64;
+    }
+    scan.finish(Ok(bytes))
+}
+
+/// Returns the length of all cells of a batch.
+pub(super) fn text_bytes(batch: &Batch) -> u64 {
+    let table = batch.table();
+    let of_column = |column: &crate::Column| -> u64 {
+        let lengths: Vec<usize> = column.different().map(str::len).collect();
+        let length = |row| lengths.get(column.code(row) as usize).copied().unwrap_or(0) as u64;
+        (0..table.rows()).map(length).sum()
+    };
+    table.columns().iter().map(of_column).sum()
+}
+
+fn too_repetitive(bytes_max: u64) -> Refusal {
+    let size = bytes_max >> 20;
+    Refusal::with_hint(
+        say(
+            format!("Tabellen upprepar så långa texter att hämtningen blir över {size} MiB."),
+            format!("the table repeats such long values that the download would exceed {size} MiB"),
+        ),
+        say(
+            "Välj färre rader eller kolumner, eller hämta originalfilen.",
+            "request fewer rows (_limit) or columns (_columns), or download the file instead",
+        ),
+    )
+}
+
+fn too_wide(columns: u64) -> Refusal {
+    Refusal::with_hint(
+        say(
+            format!("Så många rader med {columns} kolumner kan inte skrivas som Parquet."),
+            format!("so many rows of {columns} columns cannot be written as Parquet"),
+        ),
+        say(
+            "Välj färre rader eller kolumner, eller hämta CSV.",
+            "request fewer rows (_limit) or columns (_columns), or use _format=csv",
+        ),
+    )
+}

@@ -1,0 +1,311 @@
+//! Writes batches of rows as Parquet, with the `parquet` crate's column writers.
+//!
+//! Invariants: a column has the type that [`export_type`] gives it, and missing values are null. No
+//! odd cell is lost: it is null in its column, and its text is in a companion column. The same rows
+//! and metadata always give the same bytes.
+
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use ::parquet::basic::{
+    Compression, LogicalType, Repetition, TimeUnit, Type as Physical, ZstdLevel,
+};
+use ::parquet::data_type::{
+    BoolType, ByteArray, ByteArrayType, DataType, DoubleType, FixedLenByteArrayType, Int32Type,
+    Int64Type,
+};
+use ::parquet::errors::{ParquetError, Result};
+use ::parquet::file::metadata::KeyValue;
+use ::parquet::file::properties::{EnabledStatistics, WriterProperties};
+use ::parquet::file::writer::{SerializedColumnWriter, SerializedFileWriter};
+use ::parquet::schema::types::Type;
+use serde_json::json;
+
+use super::export::text_bytes;
+use super::typed::{decimal_to_float, export_type};
+use crate::limits::EXPORT_ROW_GROUP_BYTES;
+use crate::{Batch, Field, Value, ValueType, Warning};
+
+/// A row group is closed when it has this many rows. It is DuckDB's own size: smaller groups cost
+/// a reader more requests, and larger ones let it skip fewer rows.
+const ROW_GROUP_ROWS: usize = 122_880;
+
+/// A row group is also closed when its cells have this much text, which bounds its encoded size.
+const ROW_GROUP_TEXT_BYTES: u64 = 32 * 1024 * 1024;
+
+/// The number of values that are passed to a column writer at a time.
+const VALUES_AT_A_TIME: usize = 4_096;
+
+/// The precision of decimals that are stored in 64 bits. Others have 128 bits and 38 digits. A
+/// fixed precision keeps a column's type the same across editions.
+const SHORT_DECIMAL_DIGITS: u8 = 18;
+
+/// The end of the name of the column with another column's odd cells.
+const COMPANION: &str = "__text";
+
+/// A column of the Parquet file.
+#[derive(Debug)]
+struct Leaf {
+    name: String,
+    /// The index of its field.
+    index: usize,
+    value_type: ValueType,
+    /// Whether it holds the odd cells of its field.
+    is_companion: bool,
+}
+
+/// A Parquet file that is being written.
+#[derive(Debug)]
+pub(super) struct ParquetWriter<W: Write> {
+    file: SerializedFileWriter<W>,
+    fields: Vec<Field>,
+    leaves: Vec<Leaf>,
+    group: RowGroup,
+}
+
+/// The rows that wait to be written, and their size.
+#[derive(Debug, Default)]
+struct RowGroup {
+    batches: Vec<Batch>,
+    rows: usize,
+    memory_bytes: usize,
+    text_bytes: u64,
+}
+
+impl<W: Write + Send> ParquetWriter<W> {
+    pub(super) fn new(
+        out: W,
+        fields: &[Field],
+        warnings: &[Warning],
+        metadata: &[(&str, String)],
+    ) -> io::Result<Self> {
+        let leaves = leaves(fields);
+        let types = leaves.iter().map(|leaf| leaf.parquet_type().map(Arc::new));
+        let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);
+        let own = [
+            ("columns", describe(fields, &leaves)),
+            ("warnings", serde_json::to_string(warnings)?),
+        ];
+        let pairs = metadata.iter().chain(&own);
+        let pairs = pairs.map(|(key, value)| KeyValue::new(format!("dela.{key}"), value.clone()));
+        let properties = WriterProperties::builder()
+            .set_compression(Compression::ZSTD(ZstdLevel::default()))
+            .set_statistics_enabled(EnabledStatistics::Chunk)
+            .set_offset_index_disabled(true)
+            // A column of mostly distinct values then soon stops paying for a dictionary.
+            .set_dictionary_page_size_limit(256 * 1024)
+            .set_key_value_metadata(Some(pairs.collect()))
+            .build();
+        let file = SerializedFileWriter::new(out, Arc::new(schema.build()?), Arc::new(properties))?;
+        Ok(Self { file, fields: fields.to_vec(), leaves, group: RowGroup::default() })
+    }
+
+    /// Adds rows, and writes a row group if they complete one.
+    pub(super) fn push(&mut self, batch: Batch) -> io::Result<()> {
+        let (group, table) = (&mut self.group, batch.table());
+        let values = table.columns().iter().flat_map(crate::Column::different);
+        group.rows += table.rows();
+        group.memory_bytes += values.map(|value| value.len() + 4).sum::<usize>()
+            + 4 * table.rows() * table.columns().len();
+        group.text_bytes += text_bytes(&batch);
+        group.batches.push(batch);
+        if group.rows >= ROW_GROUP_ROWS
+            || group.memory_bytes >= EXPORT_ROW_GROUP_BYTES
+            || group.text_bytes >= ROW_GROUP_TEXT_BYTES
+        {
+            self.write_row_group()?;
+        }
+        Ok(())
+    }
+
+    /// Writes the remaining rows and the footer.
+    pub(super) fn finish(&mut self) -> io::Result<()> {
+        self.write_row_group()?;
+        self.file.finish()?;
+        self.file.flush()
+    }
+
+    /// Returns the output, so that the bytes written so far can be taken from it.
+    pub(super) fn output(&mut self) -> &mut W {
+        self.file.inner_mut()
+    }
+
+    fn write_row_group(&mut self) -> Result<()> {
+        let RowGroup { batches, rows, .. } = core::mem::take(&mut self.group);
+        if rows == 0 {
+            return Ok(());
+        }
+        let mut group = self.file.next_row_group()?;
+        for leaf in &self.leaves {
+            let (Some(mut column), Some(field)) =
+                (group.next_column()?, self.fields.get(leaf.index))
+            else {
+                return Err(ParquetError::General("the schema lacks a column".to_owned()));
+            };
+            Cells { leaf, field, batches: &batches }.write(&mut column)?;
+            column.close()?;
+        }
+        group.close()?;
+        Ok(())
+    }
+}
+
+fn has_companion(field: &Field) -> bool {
+    field.odd_cells() > 0 && field.value_type() != ValueType::Text
+}
+
+/// Returns the columns of the file, each with a name of its own.
+fn leaves(fields: &[Field]) -> Vec<Leaf> {
+    let mut taken = BTreeSet::new();
+    let mut unique = |mut name: String| {
+        while !taken.insert(name.clone()) {
+            name.push('_');
+        }
+        name
+    };
+    // The table's own columns choose their names first.
+    let names: Vec<String> = fields.iter().map(|field| unique(field.key().to_owned())).collect();
+    let mut leaves = Vec::new();
+    for (index, (field, name)) in fields.iter().zip(names).enumerate() {
+        let companion = has_companion(field).then(|| unique(format!("{name}{COMPANION}")));
+        leaves.push(Leaf { name, index, value_type: export_type(field), is_companion: false });
+        let value_type = ValueType::Text;
+        leaves.extend(companion.map(|name| Leaf { name, index, value_type, is_companion: true }));
+    }
+    leaves
+}
+
+/// Returns the titles, units and descriptions of the columns as JSON.
+fn describe(fields: &[Field], leaves: &[Leaf]) -> String {
+    let described = leaves.iter().filter_map(|leaf| {
+        let column = fields.get(leaf.index)?.column();
+        Some(if leaf.is_companion {
+            json!({ "name": leaf.name, "odd_cells_of": column.key() })
+        } else {
+            json!({
+                "name": leaf.name,
+                "kind": column.kind(),
+                "title": column.title(),
+                "unit": column.unit(),
+                "description": column.description(),
+            })
+        })
+    });
+    serde_json::Value::Array(described.collect()).to_string()
+}
+
+impl Leaf {
+    fn parquet_type(&self) -> Result<Type> {
+        let of = |physical, logical| {
+            Type::primitive_type_builder(&self.name, physical)
+                .with_repetition(Repetition::OPTIONAL)
+                .with_logical_type(logical)
+        };
+        let decimal = |physical, precision: i32, scale: u8| {
+            of(physical, Some(LogicalType::decimal(scale.into(), precision)))
+                .with_precision(precision)
+                .with_scale(scale.into())
+        };
+        match self.value_type {
+            ValueType::Text => of(Physical::BYTE_ARRAY, Some(LogicalType::String)),
+            ValueType::Integer => of(Physical::INT64, None),
+            ValueType::Decimal { precision, scale } if precision <= SHORT_DECIMAL_DIGITS => {
+                decimal(Physical::INT64, SHORT_DECIMAL_DIGITS.into(), scale)
+            }
+            ValueType::Decimal { scale, .. } => {
+                decimal(Physical::FIXED_LEN_BYTE_ARRAY, 38, scale).with_length(16)
+            }
+            ValueType::Float => of(Physical::DOUBLE, None),
+            ValueType::Boolean => of(Physical::BOOLEAN, None),
+            ValueType::Day => of(Physical::INT32, Some(LogicalType::Date)),
+            ValueType::Moment { is_utc } => {
+                of(Physical::INT64, Some(LogicalType::timestamp(is_utc, TimeUnit::MICROS)))
+            }
+        }
+        .build()
+    }
+}
+
+/// The cells of one column in a row group.
+struct Cells<'a> {
+    leaf: &'a Leaf,
+    field: &'a Field,
+    batches: &'a [Batch],
+}
+
+impl Cells<'_> {
+    fn write(&self, out: &mut SerializedColumnWriter<'_>) -> Result<()> {
+        match self.leaf.value_type {
+            ValueType::Text => self.write_as::<ByteArrayType>(out, |value| match value {
+                Value::Text(text) | Value::Odd(text) => Some(ByteArray::from(text)),
+                _ => None,
+            }),
+            ValueType::Decimal { precision, .. } if precision > SHORT_DECIMAL_DIGITS => {
+                self.write_as::<FixedLenByteArrayType>(out, |value| match value {
+                    Value::Decimal(unscaled) => Some(unscaled.to_be_bytes().to_vec().into()),
+                    _ => None,
+                })
+            }
+            ValueType::Integer | ValueType::Decimal { .. } | ValueType::Moment { .. } => {
+                self.write_as::<Int64Type>(out, |value| match value {
+                    Value::Integer(number) | Value::Moment(number) => Some(number),
+                    Value::Decimal(unscaled) => unscaled.try_into().ok(),
+                    _ => None,
+                })
+            }
+            ValueType::Float => self.write_as::<DoubleType>(out, |value| match value {
+                Value::Float(number) => Some(number),
+                Value::Decimal(unscaled) => Some(decimal_to_float(self.field, unscaled)),
+                _ => None,
+            }),
+            ValueType::Boolean => self.write_as::<BoolType>(out, |value| match value {
+                Value::Boolean(yes) => Some(yes),
+                _ => None,
+            }),
+            ValueType::Day => self.write_as::<Int32Type>(out, |value| match value {
+                Value::Day(day) => Some(day),
+                _ => None,
+            }),
+        }
+    }
+
+    /// Returns a cell's value in this column. A value that would be lost is an error.
+    fn convert<T>(&self, cell: &str, to: impl Fn(Value<'_>) -> Option<T>) -> Result<Option<T>> {
+        let value = self.field.value(cell);
+        let is_in_companion = matches!(value, Value::Odd(_)) && has_companion(self.field);
+        if matches!(value, Value::Missing) || is_in_companion != self.leaf.is_companion {
+            return Ok(None);
+        }
+        to(value).map(Some).ok_or_else(|| {
+            ParquetError::General(format!("a cell does not fit the type of {}", self.leaf.name))
+        })
+    }
+
+    fn write_as<T: DataType>(
+        &self,
+        out: &mut SerializedColumnWriter<'_>,
+        to: impl Fn(Value<'_>) -> Option<T::T>,
+    ) -> Result<()> {
+        let out = out.typed::<T>();
+        let (mut values, mut levels) = (Vec::new(), Vec::new());
+        for table in self.batches.iter().map(Batch::table) {
+            let Some(column) = table.columns().get(self.leaf.index) else {
+                return Err(ParquetError::General("a batch lacks a column".to_owned()));
+            };
+            let distinct = column.different().map(|cell| self.convert(cell, &to));
+            let distinct: Vec<Option<T::T>> = distinct.collect::<Result<_>>()?;
+            for start in (0..table.rows()).step_by(VALUES_AT_A_TIME) {
+                values.clear();
+                levels.clear();
+                for row in start..table.rows().min(start + VALUES_AT_A_TIME) {
+                    let value = distinct.get(column.code(row) as usize).and_then(Option::as_ref);
+                    levels.push(i16::from(value.is_some()));
+                    values.extend(value.cloned());
+                }
+                out.write_batch(&values, Some(&levels), None)?;
+            }
+        }
+        Ok(())
+    }
+}

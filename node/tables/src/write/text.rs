@@ -1,0 +1,102 @@
+//! Writes batches of rows as CSV or JSON Lines, formatting each distinct value only once.
+//!
+//! Invariant: the bytes are those that [`write_csv`](super::write_csv) and
+//! [`write_json_lines`](super::write_json_lines) write for the same rows.
+
+use std::io;
+
+use super::{Dialect, write_json_value};
+use crate::Batch;
+use crate::column::Column;
+
+/// How rows are written as lines of text.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Lines {
+    Csv(Dialect),
+    Json,
+}
+
+/// A batch whose values are formatted, and the next row to write.
+#[derive(Debug)]
+pub(super) struct FormattedBatch {
+    batch: Batch,
+    columns: Vec<FormattedColumn>,
+    line_end: &'static [u8],
+    next_row: usize,
+}
+
+/// The formatted values of a column, by their codes.
+#[derive(Debug)]
+struct FormattedColumn {
+    /// What precedes each value: a delimiter, or a JSON key.
+    prefix: Vec<u8>,
+    bytes: Vec<u8>,
+    /// Where each value starts, and where the last one ends. That one is the empty value.
+    offsets: Vec<usize>,
+}
+
+impl FormattedColumn {
+    fn new(lines: Lines, column: &Column, is_first: bool, is_alone: bool) -> io::Result<Self> {
+        let mut prefix = Vec::new();
+        match lines {
+            Lines::Csv(_) if is_first => {}
+            Lines::Csv(dialect) => dialect.write_delimiter(&mut prefix)?,
+            Lines::Json => {
+                prefix.push(if is_first { b'{' } else { b',' });
+                serde_json::to_writer(&mut prefix, column.key())?;
+                prefix.push(b':');
+            }
+        }
+        let (mut bytes, mut offsets) = (Vec::new(), vec![0]);
+        for value in column.different().chain([""]) {
+            match lines {
+                Lines::Csv(dialect) => {
+                    bytes.extend_from_slice(dialect.field(column, value, is_alone).as_bytes());
+                }
+                Lines::Json => write_json_value(column, value, &mut bytes)?,
+            }
+            offsets.push(bytes.len());
+        }
+        Ok(Self { prefix, bytes, offsets })
+    }
+
+    /// Returns the value with this code. A code without a value stands for the empty one.
+    fn value(&self, code: u32) -> &[u8] {
+        let code = (code as usize).min(self.offsets.len().saturating_sub(2));
+        match self.offsets.get(code..code + 2) {
+            Some(&[start, end]) => self.bytes.get(start..end).unwrap_or_default(),
+            _ => &[],
+        }
+    }
+}
+
+impl FormattedBatch {
+    pub(super) fn new(lines: Lines, batch: Batch) -> io::Result<Self> {
+        let all = batch.table().columns();
+        let format =
+            |(index, column)| FormattedColumn::new(lines, column, index == 0, all.len() == 1);
+        let columns = all.iter().enumerate().map(format).collect::<io::Result<_>>()?;
+        let line_end: &[u8] = match lines {
+            Lines::Csv(_) => b"\r\n",
+            Lines::Json => b"}\n",
+        };
+        Ok(Self { batch, columns, line_end, next_row: 0 })
+    }
+
+    /// Appends rows until `out` has at least `bytes` bytes. Returns whether any rows remain.
+    pub(super) fn write(&mut self, out: &mut Vec<u8>, bytes: usize) -> bool {
+        let table = self.batch.table();
+        while self.next_row < table.rows() && out.len() < bytes {
+            for (column, formatted) in table.columns().iter().zip(&self.columns) {
+                match formatted.prefix.as_slice() {
+                    [byte] => out.push(*byte),
+                    prefix => out.extend_from_slice(prefix),
+                }
+                out.extend_from_slice(formatted.value(column.code(self.next_row)));
+            }
+            out.extend_from_slice(self.line_end);
+            self.next_row += 1;
+        }
+        self.next_row < table.rows()
+    }
+}
