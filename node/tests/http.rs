@@ -50,6 +50,7 @@ mod site;
 mod sources;
 mod spellings;
 mod strict;
+mod table_downloads;
 mod table_page;
 mod table_schemas;
 mod tables;

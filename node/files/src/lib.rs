@@ -22,6 +22,7 @@ use sha2::Digest as _;
 
 mod contents;
 mod eviction;
+mod exports;
 mod integrity;
 mod schema;
 mod tables;
@@ -134,6 +135,7 @@ impl Files {
             }
         }
         let (drafts, ready, verdicts) = Default::default();
+        exports::clear(&folder)?;
         Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts })
     }
 
@@ -285,7 +287,7 @@ impl Files {
                 }
             }
         }
-        Ok(())
+        self.remove_exports(gone)
     }
 
     /// Answers another node; `None` if the file is missing or damaged, or has no such piece.

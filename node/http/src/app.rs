@@ -23,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use crate::access::Access;
 use crate::limits::Limits;
 use crate::response::cache::ResponseCache;
+use crate::response::download::WriterLocks;
 use crate::session::{AnyWorkspace, Sessions};
 
 /// The state that all handlers share. Cloning shares it.
@@ -36,6 +37,7 @@ pub struct App {
     pub(crate) stop: CancellationToken,
     pub(crate) limits: Arc<Limits>,
     pub(crate) response_cache: ResponseCache,
+    pub(crate) export_writers: WriterLocks,
     pub(crate) sessions: Sessions<AnyWorkspace>,
     pub(crate) withdrawals: Option<Withdrawals>,
     pub(crate) council: Option<Council>,
@@ -66,6 +68,7 @@ impl App {
             stop,
             limits: Arc::default(),
             response_cache: ResponseCache::default(),
+            export_writers: WriterLocks::default(),
             sessions: Sessions::default(),
             withdrawals: None,
             council: None,

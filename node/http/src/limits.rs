@@ -145,6 +145,9 @@ pub(crate) struct Limits {
     /// Clients that follow events: each costs a connection and a look at the log of
     /// changes per change.
     pub(crate) followers: ConcurrencyLimit,
+    /// Large table downloads, from their start to their last byte. Each holds a cursor and a batch
+    /// or a row group, which is up to about 40 MB.
+    pub(crate) downloads: ConcurrencyLimit,
 }
 
 impl Default for Limits {
@@ -158,6 +161,7 @@ impl Default for Limits {
             sent: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             answered: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             followers: ConcurrencyLimit::new(256, 64),
+            downloads: ConcurrencyLimit::new(8, 3),
         }
     }
 }

@@ -1,8 +1,10 @@
-//! Building responses: conditional requests, the response cache and CSV output.
+//! Building responses: conditional requests, the response cache, CSV, workbooks and downloads.
 
 pub(crate) mod cache;
 pub(crate) mod conditional;
 pub(crate) mod csv;
+pub(crate) mod download;
+pub(crate) mod workbook;
 
 /// A mark on an answer whose bytes are counted already, because others read them too.
 #[derive(Debug, Clone, Copy)]

@@ -29,6 +29,8 @@ pub const RESTORED_RECORDS: &str = "restored-records";
 pub const HTTP_ADDRESS: &str = "http-address";
 /// Copies of files that others share.
 pub const COPIES: &str = "copies";
+/// Tables that were converted to Parquet for download.
+pub const EXPORTS: &str = "exports";
 /// What belongs to federations that the node has left.
 pub const ELSEWHERE: &str = "elsewhere";
 /// Room that is kept for the next start.

@@ -47,13 +47,14 @@ const CATALOGUE: &str = "catalogue.ttl";
 const RESTORING: &str = "restoring";
 
 /// What others give back, what is made anew, and what would be untrue when it is restored.
-const LEFT_OUT: [&str; 13] = [
+const LEFT_OUT: [&str; 14] = [
     data_folder::RELOAD_FAILED,
     data_folder::HTTP_ADDRESS,
     data_folder::STORE,
     data_folder::SEARCH,
     data_folder::HIGH_WATER,
     data_folder::COPIES,
+    data_folder::EXPORTS,
     data_folder::ELSEWHERE,
     data_folder::RESERVE,
     data_folder::TOKEN,

@@ -19,7 +19,7 @@ use crate::error::{ApiError, Problems};
 use crate::request::{Parameters, blocking_large};
 use crate::response::csv;
 
-const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+const XLSX: &str = crate::response::workbook::MEDIA_TYPE;
 
 /// The media types with which an inventory may be sent. Its format is detected from its content.
 pub(crate) const MEDIA_TYPES: [&str; 6] = [

@@ -1,39 +1,43 @@
 //! The API endpoint for querying the tables in a dataset's files.
 
+mod download;
+mod parquet_file;
+mod source;
+
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LINK};
+use axum::http::header::{CONTENT_TYPE, LINK};
+use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
 use dela_protocol::id::FileId;
 use dela_tables::{
-    Csv, Cursor, Page, Query, Request, Table, TableFile, is_grouping_parameter, write_csv,
-    write_json, write_json_lines, write_spreadsheet_csv,
+    Csv, Cursor, ExportFormat, Query, Request, TableFile, Warning, is_grouping_parameter,
+    write_json,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
+use self::download::{Download, Format};
+use self::source::Source;
+use super::check::language_of;
 use super::files::Shared;
 use super::{datasets, files};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
-use crate::request::{Segment, blocking, blocking_large, shown, word};
-use crate::response::conditional::Preconditions;
+use crate::request::{Parameters, Segment, blocking, blocking_query, shown, word};
 
-/// The maximum number of rows in a JSON response. CSV is used to download whole tables.
+/// The maximum number of rows in a JSON response. The other formats have whole results.
 const ROWS_MAX: usize = 1_000;
 
 /// The maximum number of cells in a JSON response, where every row repeats the column names.
 const CELLS_MAX: usize = 200_000;
-
-/// The maximum number of rows in a CSV response: as many as a spreadsheet can hold.
-const CSV_ROWS_MAX: usize = 1_048_575;
 
 /// The header with the total number of matching rows, for which CSV and JSON Lines have no field.
 pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
@@ -41,8 +45,8 @@ pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
 /// The codes of the warnings about a table, for formats that have no place for them.
 const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
 
-/// The maximum size of a response, the same as for a whole catalogue. A small file can store a
-/// value once and use it in millions of rows.
+/// The maximum size of a response that is built in memory, the same as for a whole catalogue. A
+/// small file can store a value once and use it in many rows.
 const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A response buffer that returns an error when it would exceed the size limit.
@@ -63,47 +67,38 @@ impl Write for Answer {
     }
 }
 
-/// The output format of rows.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Form {
-    Json,
-    JsonLines,
-    Csv(Csv),
-    /// CSV in which formulas are escaped.
-    Spreadsheet(Csv),
-}
-
-impl Form {
-    /// Removes the format parameters from a query, and returns the format that they select.
-    fn take_from(question: &mut Question) -> Result<Self, ApiError> {
-        let form = match question.take("_format") {
-            Some(name) => word("_format", &name, &FORMS)?,
-            None => Self::Json,
-        };
-        let escapes_formulas = match question.take(ESCAPE_FORMULAS) {
-            Some(value) => word(ESCAPE_FORMULAS, &value, &[("true", true), ("false", false)])?,
-            None => false,
-        };
-        Ok(match form {
-            Self::Csv(csv) if escapes_formulas => Self::Spreadsheet(csv),
-            other => other,
-        })
-    }
-
-    const fn is_csv(self) -> bool {
-        matches!(self, Self::Csv(_) | Self::Spreadsheet(_))
-    }
-}
-
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
 pub(crate) const ESCAPE_FORMULAS: &str = "_escape_formulas";
 
-const FORMS: [(&str, Form); 4] = [
-    ("json", Form::Json),
-    ("jsonl", Form::JsonLines),
-    ("csv", Form::Csv(Csv::Comma)),
-    ("csv-semicolon", Form::Spreadsheet(Csv::Semicolon)),
+const PARQUET: Format = Format::Rows(ExportFormat::Parquet);
+
+/// The values of `_format`. JSON is a page, and the others are downloads.
+const FORMATS: [(&str, Option<Format>); 6] = [
+    ("json", None),
+    ("jsonl", Some(Format::Rows(ExportFormat::JsonLines))),
+    ("csv", Some(Format::Rows(ExportFormat::Csv(Csv::Comma)))),
+    ("csv-semicolon", Some(Format::Rows(ExportFormat::SpreadsheetCsv(Csv::Semicolon)))),
+    ("parquet", Some(PARQUET)),
+    ("xlsx", Some(Format::Xlsx)),
 ];
+
+/// Removes the format parameters from a query, and returns the download that they select.
+fn take_format(question: &mut Question) -> Result<Option<Format>, ApiError> {
+    let format = match question.take("_format") {
+        Some(name) => word("_format", &name, &FORMATS)?,
+        None => None,
+    };
+    let escapes_formulas = match question.take(ESCAPE_FORMULAS) {
+        Some(value) => word(ESCAPE_FORMULAS, &value, &[("true", true), ("false", false)])?,
+        None => false,
+    };
+    Ok(match format {
+        Some(Format::Rows(ExportFormat::Csv(csv))) if escapes_formulas => {
+            Some(Format::Rows(ExportFormat::SpreadsheetCsv(csv)))
+        }
+        other => other,
+    })
+}
 
 /// A query on one of a dataset's tables, parsed from URL parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -212,7 +207,7 @@ pub(crate) async fn find(
     app: &App,
     dataset: DatasetName,
     question: &Question,
-) -> Result<(Shared, Arc<Table>), ApiError> {
+) -> Result<(Shared, TableFile), ApiError> {
     let shared = question.find(app, dataset).await?;
     let table = Box::pin(app.table(&shared, question.table)).await?;
     UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
@@ -227,9 +222,17 @@ pub(crate) async fn find(
 /// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
 /// page.
 ///
-/// A JSON response has the `warnings` about the table, and `X-Table-Warnings` has their codes in
-/// every format. `left_out` counts the rows that a comparison skipped because their cell is not of
-/// the column's type, such as `<0,5` among numbers.
+/// `Plats__groupby` groups the rows, and `Datum__groupby=month` groups dates by year, quarter, month
+/// or day. `Halt__sum`, `Halt__avg`, `Halt__min`, `Halt__max`, `Halt__count` and `__count` each add
+/// a result column of that name, which can be sorted and filtered: `Halt__sum__greater=5`. `total`
+/// is then the number of groups, and `matching_rows` the number of rows in them.
+///
+/// A JSON response has the `warnings` about the table and the aggregates, and `X-Table-Warnings` has
+/// their codes in every format. `left_out` counts the rows that a comparison skipped because their
+/// cell is not of the column's type, such as `<0,5` among numbers.
+///
+/// Every format except JSON returns the whole result. A download that fails midway is aborted, so
+/// that the client reports an error. A result that does not fit a sheet is rejected as xlsx.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}/rows",
@@ -252,20 +255,24 @@ pub(crate) async fn find(
         ("_columns" = Option<String>, Query,
             description = "A comma-separated list of the columns to return"),
         ("_limit" = Option<u64>, Query,
-            description = "The number of rows to return, at most 1,000; CSV returns all rows by \
-            default"),
+            description = "The number of rows to return: in JSON 100 by default and at most 1,000, \
+            in other formats all by default"),
         ("_after" = Option<u64>, Query, description = "The number of rows to skip"),
         ("_format" = Option<String>, Query,
-            description = "The output format: json, jsonl, csv, or csv-semicolon (with decimal \
-            commas)"),
+            description = "The output format: json, jsonl, csv, csv-semicolon (with decimal \
+            commas), parquet or xlsx"),
         ("_escape_formulas" = Option<bool>, Query,
             description = "With csv, put an apostrophe before text that a spreadsheet would run as \
             a formula; csv-semicolon always does"),
     ),
     responses(
         (status = 200, content((Object = "application/json"), (String = "text/csv"),
-            (String = "application/x-ndjson")),
+            (String = "application/x-ndjson"), (Vec<u8> = "application/vnd.apache.parquet"),
+            (Vec<u8> = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
             description = "The matching rows"),
+        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
+            description = "The requested range of the whole table as Parquet"),
+        (status = 304, description = "The whole table as Parquet matches `If-None-Match`"),
         Problems
     )
 )]
@@ -273,30 +280,104 @@ pub(crate) async fn rows(
     State(app): State<App>,
     Segment(id): Segment,
     here: PublicAddress,
-    asked: Preconditions,
+    parts: Parts,
 ) -> Result<Response, ApiError> {
-    let mut question = Question::read(&asked.query)?;
-    let form = Form::take_from(&mut question)?;
-    let is_limited = question.rest.iter().any(|(name, _)| name == "_limit");
-    let mut query = question.query()?;
-    let (shared, table) = find(&app, datasets::name(&id)?, &question).await?;
-    let columns =
-        if query.columns.is_empty() { table.columns().len() } else { query.columns.len() };
-    let is_csv = form.is_csv();
-    query.limit = match is_csv {
-        true if !is_limited => CSV_ROWS_MAX,
-        true => query.limit.min(CSV_ROWS_MAX),
-        false => query.limit.min(rows_max(columns)),
+    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    let format = take_format(&mut question)?;
+    Box::pin(respond(app, datasets::name(&id)?, question, format, &here, parts)).await
+}
+
+/// Download a dataset's table as Parquet
+///
+/// The same as `rows` with `_format=parquet`, at a URL that programs recognise by its extension. It
+/// takes the same filters. Without any, it supports `Range`, `If-Range` and `If-None-Match`, so that
+/// DuckDB and Polars can query the table in place.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/rows.parquet",
+    operation_id = "rows_parquet",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("_file" = Option<String>, Query,
+            description = "The name of the file, if there are several"),
+        ("_table" = Option<u64>, Query,
+            description = "The index of the table in the file (the sheet of a workbook), starting \
+            at 0"),
+        ("_edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of an older edition to query"),
+    ),
+    responses(
+        (status = 200, content((Vec<u8> = "application/vnd.apache.parquet")),
+            description = "The table"),
+        (status = 206, content((Vec<u8> = "application/vnd.apache.parquet")),
+            description = "The requested range"),
+        (status = 304, description = "The table matches `If-None-Match`"),
+        Problems
+    )
+)]
+pub(crate) async fn parquet(
+    State(app): State<App>,
+    Segment(id): Segment,
+    here: PublicAddress,
+    parts: Parts,
+) -> Result<Response, ApiError> {
+    let mut question = Question::read(parts.uri.query().unwrap_or_default())?;
+    if let Some(name) = question.take("_format") {
+        word("_format", &name, &[("parquet", ())])?;
+    }
+    Box::pin(respond(app, datasets::name(&id)?, question, Some(PARQUET), &here, parts)).await
+}
+
+/// Responds with a download in `format`, or else with a page of JSON.
+async fn respond(
+    app: App,
+    dataset: DatasetName,
+    question: Question,
+    format: Option<Format>,
+    here: &PublicAddress,
+    parts: Parts,
+) -> Result<Response, ApiError> {
+    let (shared, table) = find(&app, dataset, &question).await?;
+    let mut request = question.request(&table)?;
+    let (path, query) =
+        (here.of(parts.uri.path()), parts.uri.query().unwrap_or_default().to_owned());
+    let url_after = move |after| format!("{path}?{}", with_after(&query, after));
+    let Some(format) = format else {
+        let page = move || {
+            request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
+            let cursor = table.run(&request)?;
+            let (summary, next) = (Summary::of(&cursor), cursor.next_after().map(&url_after));
+            let body = json_page(&table, &request, cursor, next.as_deref())?;
+            let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
+            Ok::<_, ApiError>(summary.add_to(response, url_after))
+        };
+        return blocking_query(page).await;
     };
-    let path = asked.path.clone();
-    let make = move || {
-        let page = table.query(&query).map_err(|error| refused(&error.0))?;
-        let next =
-            page.next.map(|next| here.of(&format!("{path}?{}", with_after(&asked.query, next))));
-        answer(&table, &page, form, &shared.name, next)
+    if !question.asked().any(|(name, _)| matches!(name, "_limit" | "_size")) {
+        request.query.limit = usize::MAX;
+    }
+    let (is_whole, index) = (question.asked().all(|(name, _)| name == EDITION), question.table);
+    let (finder, wanted) = (app.clone(), shared.clone());
+    let source = blocking(move || Source::find(&finder, &wanted, &question)).await?;
+    let language = language_of(&mut Parameters::default(), &parts.headers)?;
+    let download = Arc::new(Download { app, shared, table, request, format, source, language });
+    let (response, summary) = if is_whole && format == PARQUET {
+        parquet_file::respond(download, index, parts).await?
+    } else {
+        download.respond(&parts).await?
     };
-    // A whole table as CSV is about as large as its file.
-    if is_csv { blocking_large(make).await } else { blocking(make).await }
+    Ok(summary.add_to(response, url_after))
+}
+
+/// Returns the number of columns in the result of a request.
+fn width(table: &TableFile, request: &Request) -> usize {
+    match request.query.columns.len() {
+        0 if request.is_grouped() => request.groups.len() + request.aggregates.len(),
+        0 => table.fields().len(),
+        selected => selected,
+    }
 }
 
 /// Returns the maximum number of rows in a response with this many columns.
@@ -362,81 +443,41 @@ pub(crate) fn json_page(
     Ok(body.0)
 }
 
-/// Returns the fields of a JSON response, apart from its rows.
-fn json_head(table: &Table, page: &Page<'_>, next: Option<&str>) -> Value {
-    let columns = page.columns().map(|column| {
-        let mut described = json!({ "name": column.key(), "kind": column.kind() });
-        if let Some(unit) = column.unit() {
-            described["unit"] = unit.into();
-        }
-        if column.odd_cells() > 0 {
-            described["odd_cells"] = column.odd_cells().into();
-        }
-        described
-    });
-    let warnings = table.warnings().iter().map(|warning| {
-        json!({ "code": warning.code, "column": warning.column, "message": warning.message })
-    });
-    json!({
-        "total": page.total,
-        "next": next,
-        "columns": columns.collect::<Vec<_>>(),
-        "schema_status": table.status(),
-        "warnings": warnings.collect::<Vec<_>>(),
-        "left_out": page.left_out(),
-    })
+/// The facts about a result that every format has in its headers.
+#[derive(Debug)]
+struct Summary {
+    total: usize,
+    next_after: Option<usize>,
+    warning_codes: Option<HeaderValue>,
 }
 
-/// Returns the codes of a table's warnings. They are signed by any agency, and so are checked.
-fn warning_codes(table: &Table) -> Option<HeaderValue> {
-    let is_code = |code: &&str| {
-        (1..=40).contains(&code.len())
-            && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
-    };
-    let codes = table.warnings().iter().map(|warning| warning.code.as_str()).filter(is_code);
-    let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");
-    HeaderValue::from_str(&codes).ok().filter(|codes| !codes.is_empty())
-}
-
-fn answer(
-    table: &Table,
-    page: &Page<'_>,
-    form: Form,
-    name: &str,
-    next: Option<String>,
-) -> Result<Response, ApiError> {
-    let mut body = Answer::default();
-    let written = match form {
-        Form::Csv(csv) => write_csv(page, csv, &mut body),
-        Form::Spreadsheet(csv) => write_spreadsheet_csv(page, csv, &mut body),
-        Form::JsonLines => write_json_lines(page, &mut body),
-        Form::Json => {
-            let head = json_head(table, page, next.as_deref()).to_string();
-            let open = head.strip_suffix('}').unwrap_or(&head);
-            write!(body, "{open},\"rows\":")
-                .and_then(|()| write_json(page, &mut body))
-                .and_then(|()| body.write_all(b"}"))
-        }
-    };
-    written.map_err(|_| too_long("_limit"))?;
-    let media_type = match form {
-        Form::Json => "application/json",
-        Form::JsonLines => "application/x-ndjson",
-        Form::Csv(_) | Form::Spreadsheet(_) => crate::response::csv::MEDIA_TYPE,
-    };
-    let mut response = ([(CONTENT_TYPE, media_type)], body.0).into_response();
-    let headers = response.headers_mut();
-    headers.insert(TOTAL, page.total.into());
-    headers.extend(warning_codes(table).map(|codes| (WARNINGS, codes)));
-    if form.is_csv() {
-        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-        let saved = files::saved_as(&format!("{stem}.csv"));
-        headers
-            .extend(HeaderValue::from_str(&saved).ok().map(|value| (CONTENT_DISPOSITION, value)));
+impl Summary {
+    fn new(total: usize, next_after: Option<usize>, warnings: &[Warning]) -> Self {
+        // Any agency can sign a warning, so its code is checked.
+        let is_code = |code: &&str| {
+            (1..=40).contains(&code.len())
+                && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
+        };
+        let codes = warnings.iter().map(|warning| warning.code.as_str()).filter(is_code);
+        let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");
+        let warning_codes = HeaderValue::from_str(&codes).ok().filter(|codes| !codes.is_empty());
+        Self { total, next_after, warning_codes }
     }
-    let link = next.and_then(|next| HeaderValue::from_str(&format!("<{next}>; rel=\"next\"")).ok());
-    headers.extend(link.map(|link| (LINK, link)));
-    Ok(response)
+
+    fn of(cursor: &Cursor) -> Self {
+        Self::new(cursor.total(), cursor.next_after(), cursor.warnings())
+    }
+
+    /// Adds the headers. `url_after` returns the URL of the rows after an offset.
+    fn add_to(self, mut response: Response, url_after: impl Fn(usize) -> String) -> Response {
+        let link = self.next_after.map(|after| format!("<{}>; rel=\"next\"", url_after(after)));
+        let link = link.and_then(|link| HeaderValue::from_str(&link).ok());
+        let headers = response.headers_mut();
+        headers.insert(TOTAL, self.total.into());
+        headers.extend(self.warning_codes.map(|codes| (WARNINGS, codes)));
+        headers.extend(link.map(|link| (LINK, link)));
+        response
+    }
 }
 
 #[cfg(test)]
@@ -450,6 +491,7 @@ mod tests {
         let query = question.query().unwrap();
         assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
         assert_eq!(Question::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
+        assert_eq!(Question::read("a__groupby&b__sum=&c=").unwrap().asked().count(), 2);
         assert_eq!(Question::read("_table=&_format=&_file=").unwrap(), Question::default());
         assert!(Question::read("_table=x").is_err());
     }

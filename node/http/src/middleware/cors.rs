@@ -72,7 +72,8 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
     if is_allowed && !is_page {
         let headers = response.headers_mut();
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-        let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link";
+        let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link, \
+                       accept-ranges, content-range, content-disposition";
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }
     response
@@ -82,9 +83,11 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
 fn may(reading: Reading) -> Response {
     let (methods, headers) = match reading {
         Reading::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
-        Reading::Plain | Reading::HereOnly => {
-            ("GET, HEAD", "content-type, if-none-match, if-modified-since, range, last-event-id")
-        }
+        Reading::Plain | Reading::HereOnly => (
+            "GET, HEAD",
+            "content-type, if-none-match, if-modified-since, range, last-event-id, if-range, \
+             if-match",
+        ),
     };
     let headers = [
         (ACCESS_CONTROL_ALLOW_ORIGIN, "*"),

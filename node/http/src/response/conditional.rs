@@ -17,7 +17,7 @@ use axum::http::header::{
     CACHE_CONTROL, CONTENT_TYPE, ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, VARY,
 };
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use dela_protocol::time::Timestamp;
 
@@ -164,12 +164,8 @@ impl Version {
     /// Whether the client has this version. Its tag decides, if it sends one
     /// (RFC 9110, section 13.2.2).
     fn is_held(&self, tag: &str, headers: &HeaderMap) -> bool {
-        let tags = headers.get_all(IF_NONE_MATCH);
         if headers.contains_key(IF_NONE_MATCH) {
-            return tags.iter().filter_map(|value| value.to_str().ok()).any(|value| {
-                let mut held = value.split(',').map(str::trim);
-                held.any(|held| held == "*" || held.strip_prefix("W/").unwrap_or(held) == tag)
-            });
+            return lists_tag(headers, &IF_NONE_MATCH, tag);
         }
         let since = headers.get(IF_MODIFIED_SINCE).and_then(|value| value.to_str().ok());
         let since = since.and_then(|value| httpdate::parse_http_date(value).ok());
@@ -179,9 +175,16 @@ impl Version {
     }
 }
 
+/// Returns whether a header such as `If-None-Match` lists an entity tag, or `*`.
+pub(crate) fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
+    let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
+    let mut listed = values.flat_map(|value| value.split(',')).map(str::trim);
+    listed.any(|held| held == "*" || held.strip_prefix("W/").unwrap_or(held) == tag)
+}
+
 /// Returns no body, and does not say that the one that was not made is empty: a
 /// length of 0 would be taken for that of the answer.
-fn untold() -> Body {
+pub(crate) fn untold() -> Body {
     Body::from_stream(futures::stream::empty::<Result<&[u8], core::convert::Infallible>>())
 }
 

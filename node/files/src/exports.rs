@@ -1,0 +1,157 @@
+//! A disk cache of exports: files that are derived from stored tables, such as Parquet files.
+//!
+//! Exports are in the data folder's `exports`, which the agency's files and the cached files share.
+//! The folder is emptied at startup and is not backed up, because any export can be written again.
+//!
+//! Invariants: an export is visible only when it is complete, and is removed with its file.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use dela_os::data_folder;
+use dela_protocol::id::FileId;
+
+use crate::{Draft, Files};
+
+/// The disk space for exports. The least recently used are removed beyond it. A ledger of 1 GiB is
+/// about 100 MB as Parquet.
+const EXPORTS_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
+
+/// The extension of a complete export.
+const EXTENSION: &str = "export";
+
+/// Returns the folder of exports, given a folder of files.
+fn folder(files: &Path) -> PathBuf {
+    files.with_file_name(data_folder::EXPORTS)
+}
+
+/// Treats a missing file as success: another thread may have removed it.
+fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        other => other.map(Some),
+    }
+}
+
+/// Removes all exports, given a folder of files.
+pub(crate) fn clear(files: &Path) -> io::Result<()> {
+    unless_missing(fs::remove_dir_all(folder(files))).map(drop)
+}
+
+impl Files {
+    fn export_path(&self, file: &FileId, key: &blake3::Hash) -> PathBuf {
+        folder(self.folder()).join(format!("{file}.{key}.{EXTENSION}"))
+    }
+
+    /// Returns the path of an export of a file, if it is there, and marks it as used. `key` is the
+    /// hash of everything else that determines its bytes.
+    pub fn export(&self, file: &FileId, key: &blake3::Hash) -> Option<PathBuf> {
+        let path = self.export_path(file, key);
+        let opened = File::open(&path).ok()?;
+        if let Err(error) = opened.set_modified(SystemTime::now()) {
+            tracing::debug!(%error, "cannot mark an export as used");
+        }
+        Some(path)
+    }
+
+    /// Returns the place to write an export to. It must have only one writer at a time.
+    pub fn export_draft(&self, file: &FileId, key: &blake3::Hash) -> io::Result<Draft> {
+        fs::create_dir_all(folder(self.folder()))?;
+        Draft::beside(&self.export_path(file, key))
+    }
+
+    /// Stores a complete export, evicts others if they exceed the budget, and returns its path.
+    pub fn keep_export(
+        &self,
+        file: &FileId,
+        key: &blake3::Hash,
+        draft: &Draft,
+    ) -> io::Result<PathBuf> {
+        let path = self.export_path(file, key);
+        self.shrink_exports(EXPORTS_BYTES_MAX.saturating_sub(draft.path().metadata()?.len()))?;
+        fs::rename(draft.path(), &path)?;
+        // The file may have been taken back while the export was written.
+        if self.find(file).is_none() {
+            unless_missing(fs::remove_file(&path))?;
+            return Err(io::ErrorKind::NotFound.into());
+        }
+        Ok(path)
+    }
+
+    /// Removes the least recently used exports, until the others have at most `bytes_max` bytes.
+    pub fn shrink_exports(&self, bytes_max: u64) -> io::Result<()> {
+        let mut exports = Vec::new();
+        for path in self.exports()? {
+            if let Some(metadata) = unless_missing(path.metadata())? {
+                exports.push((metadata.modified()?, metadata.len(), path));
+            }
+        }
+        exports.sort_unstable();
+        let mut total = 0;
+        for (_, bytes, path) in exports.into_iter().rev() {
+            total += bytes;
+            if total > bytes_max {
+                unless_missing(fs::remove_file(path))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the exports of these files.
+    pub(crate) fn remove_exports(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
+        for path in self.exports()? {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            let file = name.split('.').next().and_then(|hash| hash.parse::<FileId>().ok());
+            if file.is_some_and(|file| gone.contains(&file)) {
+                unless_missing(fs::remove_file(&path))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the paths of all complete exports.
+    fn exports(&self) -> io::Result<Vec<PathBuf>> {
+        let entries = unless_missing(fs::read_dir(folder(self.folder())))?.into_iter().flatten();
+        let paths = entries.map(|entry| entry.map(|entry| entry.path()));
+        let mut paths = paths.collect::<io::Result<Vec<_>>>()?;
+        paths.retain(|path| path.extension().is_some_and(|extension| extension == EXTENSION));
+        Ok(paths)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::{Duration, UNIX_EPOCH};
+
+    use super::*;
+
+    fn export(files: &Files, file: &FileId, key: &blake3::Hash) -> io::Result<PathBuf> {
+        let draft = files.export_draft(file, key)?;
+        fs::write(draft.path(), [0; 100])?;
+        assert_eq!(files.export(file, key), None, "a draft is not served");
+        files.keep_export(file, key, &draft)
+    }
+
+    #[test]
+    fn exports_are_evicted_by_last_use_and_removed_with_their_file() {
+        let data = tempfile::tempdir().unwrap();
+        let (files, file) = (Files::own(data.path()).unwrap(), FileId::from_bytes([7; 32]));
+        fs::write(files.place(&file), "a").unwrap();
+        let keys = [b"a", b"b", b"c"].map(|key| blake3::hash(key));
+        for (age, key) in (1..).zip(&keys) {
+            let stored = File::open(export(&files, &file, key).unwrap()).unwrap();
+            stored.set_modified(UNIX_EPOCH + Duration::from_secs(age)).unwrap();
+        }
+        files.export(&file, &keys[0]).unwrap();
+        files.shrink_exports(250).unwrap();
+        assert_eq!(keys.map(|key| files.export(&file, &key).is_some()), [true, false, true]);
+
+        files.remove(&BTreeSet::from([file])).unwrap();
+        let late = export(&files, &file, &keys[1]).unwrap_err();
+        assert_eq!(late.kind(), io::ErrorKind::NotFound);
+        assert_eq!(fs::read_dir(folder(files.folder())).unwrap().count(), 0);
+    }
+}

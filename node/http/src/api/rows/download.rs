@@ -1,0 +1,187 @@
+//! Downloads of a query's whole result, as CSV, JSON Lines, Parquet or a workbook.
+//!
+//! A small result is written at once. A large one takes a permit of the `downloads` limit, and is
+//! streamed in chunks. A workbook is written to a temporary file first, and so is the response to
+//! HTTP/1.0, where a stream that breaks off would look complete.
+//!
+//! Invariant: a result is never cut. It is refused before the response starts, or the response
+//! fails visibly.
+
+use std::fs::File;
+use std::io::{BufWriter, Write as _};
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, Version};
+use axum::response::Response;
+use dela_catalogue::language::Language;
+use dela_tables::{Cursor, Export, ExportFormat, Request, TableFile, check_export_size};
+
+use super::Summary;
+use super::source::Source;
+use crate::api::files::{Shared, saved_as};
+use crate::app::App;
+use crate::error::{ApiError, Kind};
+use crate::limits::{Permit, turn};
+use crate::request::blocking_query;
+use crate::response::conditional::untold;
+use crate::response::download::{Watchdog, chunked, spooled, stopping};
+use crate::response::workbook::{self, WorkbookWriter};
+
+/// The most cells of a result that is written at once. A workbook of so many takes 10 MB of memory.
+const SMALL_CELLS_MAX: usize = 100_000;
+
+/// The most bytes of a result that is written at once.
+const SMALL_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The format of a download.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    Rows(ExportFormat),
+    Xlsx,
+}
+
+impl Format {
+    /// Returns the media type and, unless the format is shown in place, the file name extension.
+    const fn names(self) -> (&'static str, Option<&'static str>) {
+        match self {
+            Self::Rows(ExportFormat::JsonLines) => ("application/x-ndjson", None),
+            Self::Rows(ExportFormat::Parquet) => {
+                ("application/vnd.apache.parquet", Some("parquet"))
+            }
+            Self::Rows(_) => (crate::response::csv::MEDIA_TYPE, Some("csv")),
+            Self::Xlsx => (workbook::MEDIA_TYPE, Some("xlsx")),
+        }
+    }
+}
+
+/// A requested download.
+#[derive(Debug)]
+pub(super) struct Download {
+    pub(super) app: App,
+    pub(super) shared: Shared,
+    pub(super) table: TableFile,
+    pub(super) request: Request,
+    pub(super) format: Format,
+    pub(super) source: Source,
+    pub(super) language: Language,
+}
+
+impl Download {
+    /// Responds with the result. The caller adds the headers of the summary.
+    pub(super) async fn respond(
+        self: Arc<Self>,
+        parts: &Parts,
+    ) -> Result<(Response, Summary), ApiError> {
+        let this = Arc::clone(&self);
+        let (small, summary) = blocking_query(move || {
+            let cursor = this.table.run(&this.request)?;
+            let summary = Summary::of(&cursor);
+            Ok::<_, ApiError>((this.write_if_small(cursor)?, summary))
+        })
+        .await?;
+        let mut response = match small {
+            Some(bytes) => Response::new(Body::from(bytes)),
+            None if parts.method == Method::HEAD => Response::new(untold()),
+            // The cursor is not kept meanwhile, so a request that waits takes no memory.
+            None => Arc::clone(&self).respond_large(parts.version).await?,
+        };
+        response.headers_mut().insert(ACCEPT_RANGES, HeaderValue::from_static("none"));
+        self.describe(&mut response);
+        Ok((response, summary))
+    }
+
+    /// Sets the media type and the file name.
+    pub(super) fn describe(&self, response: &mut Response) {
+        let ((media_type, extension), name) = (self.format.names(), self.shared.name.as_str());
+        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+        let saved = extension.map(|extension| saved_as(&format!("{stem}.{extension}")));
+        let saved = saved.and_then(|saved| HeaderValue::from_str(&saved).ok());
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+        headers.extend(saved.map(|saved| (CONTENT_DISPOSITION, saved)));
+    }
+
+    fn write_if_small(&self, cursor: Cursor) -> Result<Option<Vec<u8>>, ApiError> {
+        if self.format == Format::Xlsx {
+            workbook::check_fit(&cursor)?;
+        }
+        if cursor.remaining().saturating_mul(cursor.fields().len()) > SMALL_CELLS_MAX {
+            return Ok(None);
+        }
+        if let Format::Rows(format) = self.format {
+            return Ok(Export::at_once(cursor, format, &self.source.metadata(), SMALL_BYTES_MAX)?);
+        }
+        let mut workbook = self.workbook(&cursor, None)?;
+        let Some(batch) = cursor.into_batch(SMALL_BYTES_MAX)? else { return Ok(None) };
+        let mut bytes = Vec::new();
+        workbook.push(&batch)?;
+        workbook.finish(&mut bytes)?;
+        Ok(Some(bytes))
+    }
+
+    async fn respond_large(self: Arc<Self>, version: Version) -> Result<Response, ApiError> {
+        let permit = wait_for_permit().await?;
+        let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
+        let (Format::Rows(format), true) = (self.format, version >= Version::HTTP_11) else {
+            let write = move |watchdog: &Watchdog, file: &File| self.write_to(watchdog, file);
+            return spooled(files, &stop, permit, write).await;
+        };
+        let start = move || {
+            let export = Export::new(self.open()?, format, &self.source.metadata())?;
+            Ok::<_, ApiError>((export, stop, permit))
+        };
+        let started = tokio::task::spawn_blocking(start).await;
+        let state = started.map_err(|error| ApiError::internal(&error))??;
+        let body = chunked(state, |(export, stop, _permit)| {
+            if stop.is_cancelled() { Err(stopping()) } else { Ok(export.next_chunk()?) }
+        });
+        Ok(Response::new(body))
+    }
+
+    /// Runs the query, unless its result is too large.
+    fn open(&self) -> Result<Cursor, ApiError> {
+        let format = match self.format {
+            Format::Rows(format) => Some(format),
+            Format::Xlsx => None,
+        };
+        check_export_size(&self.table, &self.request, format, self.shared.edition.bytes)?;
+        Ok(self.table.run(&self.request)?)
+    }
+
+    /// Writes the whole result to a file.
+    pub(super) fn write_to(&self, watchdog: &Watchdog, file: &File) -> Result<(), ApiError> {
+        let (mut cursor, mut out) = (self.open()?, BufWriter::new(watchdog.watch(file)));
+        if let Format::Rows(format) = self.format {
+            let mut export = Export::new(cursor, format, &self.source.metadata())?;
+            while let Some(chunk) = export.next_chunk()? {
+                out.write_all(&chunk).map_err(|error| watchdog.explain(&error))?;
+            }
+        } else {
+            let mut workbook = self.workbook(&cursor, Some(watchdog))?;
+            while let Some(batch) = cursor.next_batch()? {
+                workbook.push(&batch)?;
+            }
+            workbook.finish(&mut out)?;
+        }
+        out.flush().map_err(|error| watchdog.explain(&error))
+    }
+
+    fn workbook<'w>(
+        &self,
+        cursor: &Cursor,
+        watchdog: Option<&'w Watchdog>,
+    ) -> Result<WorkbookWriter<'w>, ApiError> {
+        WorkbookWriter::new(cursor, &self.source.labelled(self.language), self.language, watchdog)
+    }
+}
+
+/// Waits until this client may start a large download.
+pub(super) async fn wait_for_permit() -> Result<Option<Permit>, ApiError> {
+    turn(|all| &all.downloads).await.map_err(|_| {
+        let hint = "retry when one has finished, and run at most three at a time";
+        ApiError::new(Kind::Unavailable, "too many large downloads are in progress", hint)
+    })
+}

@@ -1,0 +1,241 @@
+//! Response bodies of any size: chunked streams, temporary files, and stored files with ranges.
+//!
+//! Invariants:
+//! - A client can tell an incomplete body from a complete one. A chunked body that fails is aborted
+//!   without its last chunk, and every other body has a `Content-Length`.
+//! - No thread waits for a client. The next chunk is made only when the previous one was taken.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{self, Seek as _, Write};
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use axum::body::Body;
+use axum::http::header::{
+    CACHE_CONTROL, CONTENT_LENGTH, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
+    IF_UNMODIFIED_SINCE, LAST_MODIFIED, RANGE,
+};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Request, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use dela_files::Files;
+use dela_os::disk::{Disk, DiskSpace};
+use futures::StreamExt as _;
+use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
+use tokio_util::io::ReaderStream;
+use tokio_util::sync::CancellationToken;
+use tower_http::services::ServeFile;
+
+use super::Accounted;
+use super::conditional::lists_tag;
+use crate::error::{ApiError, Kind};
+use crate::limits::Permit;
+
+/// The bytes that may be written to disk between two calls of [`Watchdog::check`].
+pub(crate) const CHECK_EVERY_BYTES: usize = 1024 * 1024;
+
+/// The disk must take this much at each check: what all downloads write until their next one.
+const ROOM_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The size of the reads from a temporary file.
+const READ_BYTES: usize = 256 * 1024;
+
+/// Returns a body whose chunks are made by `next`, on a blocking thread. `state` is dropped when the
+/// body ends or the client leaves.
+pub(crate) fn chunked<S: Send + 'static>(
+    state: S,
+    next: fn(&mut S) -> Result<Option<Vec<u8>>, ApiError>,
+) -> Body {
+    Body::from_stream(futures::stream::try_unfold(state, move |mut state| async move {
+        let step = move || next(&mut state).map(|chunk| chunk.map(|chunk| (chunk, state)));
+        let stepped = tokio::task::spawn_blocking(step).await.map_err(io::Error::other)?;
+        stepped.map_err(|error| io::Error::other(error.problem.detail))
+    }))
+}
+
+/// Stops work that writes to the disk when it is no longer wanted or the disk is nearly full.
+#[derive(Debug, Clone)]
+pub(crate) struct Watchdog {
+    pub(crate) files: Files,
+    pub(crate) cancelled: CancellationToken,
+}
+
+impl Watchdog {
+    /// Fails if the work must stop.
+    pub(crate) fn check(&self) -> Result<(), ApiError> {
+        if self.cancelled.is_cancelled() {
+            return Err(stopping());
+        }
+        let is_ample = Disk::of(self.files.folder()).room() == DiskSpace::Ample;
+        if is_ample && self.files.demand_room(ROOM_BYTES).is_ok() {
+            return Ok(());
+        }
+        Err(ApiError::new(
+            Kind::Unavailable,
+            "the node has too little disk space to prepare this download",
+            "use _format=csv or _format=jsonl over HTTP/1.1, which need none, or another node",
+        ))
+    }
+
+    /// Returns the error for a failed write, which this watchdog may have caused.
+    pub(crate) fn explain(&self, error: &dyn std::error::Error) -> ApiError {
+        self.check().err().unwrap_or_else(|| ApiError::internal(error))
+    }
+
+    /// Returns a writer that fails when the work must stop.
+    pub(crate) const fn watch<'a>(&'a self, file: &'a File) -> WatchedFile<'a> {
+        WatchedFile { watchdog: self, file, unchecked_bytes: 0 }
+    }
+}
+
+/// Returns the error for work that ends because the node stops.
+pub(crate) fn stopping() -> ApiError {
+    ApiError::new(Kind::Unavailable, "the node is stopping", "retry when it has restarted")
+}
+
+/// A file that is written under a [`Watchdog`].
+#[derive(Debug)]
+pub(crate) struct WatchedFile<'a> {
+    watchdog: &'a Watchdog,
+    file: &'a File,
+    unchecked_bytes: usize,
+}
+
+impl Write for WatchedFile<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.unchecked_bytes += bytes.len();
+        if self.unchecked_bytes >= CHECK_EVERY_BYTES || self.watchdog.cancelled.is_cancelled() {
+            self.watchdog.check().map_err(|error| io::Error::other(error.problem.detail))?;
+            self.unchecked_bytes = 0;
+        }
+        self.file.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
+    }
+}
+
+/// Lets `write` fill a temporary file, and then responds with it. The file has no name, so it is
+/// gone with the response, even after a crash. The work stops if this future is dropped.
+pub(crate) async fn spooled(
+    files: Files,
+    stop: &CancellationToken,
+    permit: Option<Permit>,
+    write: impl FnOnce(&Watchdog, &File) -> Result<(), ApiError> + Send + 'static,
+) -> Result<Response, ApiError> {
+    let watchdog = Watchdog { files, cancelled: stop.child_token() };
+    let _cancel_on_drop = watchdog.cancelled.clone().drop_guard();
+    let work = move || {
+        let failed = |error: io::Error| watchdog.explain(&error);
+        watchdog.check()?;
+        let mut file = tempfile::tempfile_in(watchdog.files.folder()).map_err(failed)?;
+        write(&watchdog, &file)?;
+        let bytes = file.stream_position().map_err(failed)?;
+        file.rewind().map_err(failed)?;
+        Ok::<_, ApiError>((file, bytes, permit))
+    };
+    let written = tokio::task::spawn_blocking(work).await;
+    let (file, bytes, permit) = written.map_err(|error| ApiError::internal(&error))??;
+    let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
+    // The permit limits the disk space of temporary files until they are sent.
+    let chunks = chunks.map(move |chunk| {
+        let _held = &permit;
+        chunk
+    });
+    Ok(([(CONTENT_LENGTH, HeaderValue::from(bytes))], Body::from_stream(chunks)).into_response())
+}
+
+/// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
+pub(crate) async fn ranged(
+    path: &Path,
+    tag: &HeaderValue,
+    mut request: Parts,
+) -> Result<Response, ApiError> {
+    let (headers, text) = (&mut request.headers, tag.to_str().unwrap_or_default());
+    if headers.contains_key(IF_MATCH) && !lists_tag(headers, &IF_MATCH, text) {
+        let hint = "read it again from the start; with _edition, a new edition does not change it";
+        let mut error = ApiError::new(Kind::BadRequest, "the table has changed", hint);
+        error.problem.status = StatusCode::PRECONDITION_FAILED.as_u16();
+        return Err(error);
+    }
+    let mut response = if lists_tag(headers, &IF_NONE_MATCH, text) {
+        StatusCode::NOT_MODIFIED.into_response()
+    } else {
+        if headers.get(IF_RANGE).is_some_and(|held| held != tag) {
+            headers.remove(RANGE);
+        }
+        // The file's time of change is that of its last use, so only the tag identifies it.
+        for name in [IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_MODIFIED_SINCE, IF_UNMODIFIED_SINCE] {
+            headers.remove(name);
+        }
+        let served =
+            ServeFile::new(path).try_call(Request::from_parts(request, Body::empty())).await;
+        served.map_err(|error| ApiError::internal(&error))?.into_response()
+    };
+    if response.status() == StatusCode::NOT_FOUND {
+        let detail = "the file was just removed from this node";
+        return Err(ApiError::new(Kind::Unavailable, detail, "retry the request"));
+    }
+    let headers = response.headers_mut();
+    headers.remove(LAST_MODIFIED);
+    headers.insert(ETAG, tag.clone());
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    response.extensions_mut().insert(Accounted);
+    Ok(response)
+}
+
+/// One lock for each file that is being written, so that concurrent requests write it once.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct WriterLocks(Arc<Mutex<LocksByKey>>);
+
+type LocksByKey = HashMap<blake3::Hash, Weak<AsyncMutex<()>>>;
+
+impl WriterLocks {
+    /// Waits until nobody else writes the file with this key.
+    pub(crate) async fn lock(&self, key: blake3::Hash) -> OwnedMutexGuard<()> {
+        let lock = {
+            let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            locks.retain(|_, lock| lock.strong_count() > 0);
+            let lock = locks.get(&key).and_then(Weak::upgrade).unwrap_or_default();
+            locks.insert(key, Arc::downgrade(&lock));
+            lock
+        };
+        lock.lock_owned().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failed_chunk_fails_the_body_and_chunks_are_made_on_demand() {
+        let made = Arc::new(Mutex::new(0));
+        let body = chunked(Arc::clone(&made), |made| {
+            let mut made = made.lock().unwrap();
+            *made += 1;
+            if *made < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
+        });
+        let mut chunks = body.into_data_stream();
+        for count in 1..3 {
+            assert_eq!(chunks.next().await.unwrap().unwrap(), "a");
+            assert_eq!(*made.lock().unwrap(), count);
+        }
+        assert!(chunks.next().await.unwrap().is_err());
+        assert_eq!(Arc::strong_count(&made), 1, "the state is dropped");
+    }
+
+    #[tokio::test]
+    async fn only_writers_of_the_same_file_wait_for_each_other() {
+        let (locks, key) = (WriterLocks::default(), blake3::hash(b"a"));
+        let held = locks.lock(key).await;
+        assert!(locks.lock(key).now_or_never().is_none());
+        assert!(locks.lock(blake3::hash(b"b")).now_or_never().is_some());
+        drop(held);
+        assert!(locks.lock(key).now_or_never().is_some());
+    }
+}

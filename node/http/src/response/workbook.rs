@@ -1,0 +1,343 @@
+//! Writes the rows of a table as an xlsx workbook, with a second sheet about their source.
+//!
+//! Invariants: no cell is a formula, and no value is changed. A cell that a spreadsheet cannot hold
+//! as a number or a date is text: a code, a number of over 15 digits, a date before March 1900, an
+//! odd cell, or a marker for a missing value. Rows that do not fit a sheet are refused, never cut.
+
+use std::borrow::Cow;
+use std::io::Write;
+
+use dela_catalogue::language::{Language, Words, words};
+use dela_tables::{
+    Batch, Cursor, Field, Kind as ColumnKind, Value, ValueType, decimal_to_float, export_type,
+    plain_cell,
+};
+use rust_xlsxwriter::{Format, FormatAlign, IgnoreError, Workbook, Worksheet, XlsxError};
+
+use super::download::{CHECK_EVERY_BYTES, Watchdog};
+use crate::error::{ApiError, Kind};
+use crate::request::shown;
+
+/// The media type of a workbook.
+pub(crate) const MEDIA_TYPE: &str =
+    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+
+/// The rows of a sheet, apart from the header.
+const ROWS_MAX: u32 = 1_048_575;
+
+/// The columns of a sheet.
+const COLUMNS_MAX: u16 = 16_384;
+
+/// The length of a cell, in UTF-16 code units.
+const CELL_CHARS_MAX: usize = 32_767;
+
+/// Spreadsheets keep 15 digits, so an integer must be below this.
+const EXACT_BELOW: u128 = 1_000_000_000_000_000;
+
+/// The serial number of 1970-01-01.
+const UNIX_EPOCH_SERIAL: f64 = 25_569.0;
+
+/// The days since 1970 that all spreadsheets agree on: 1900-03-01 to 9999-12-31.
+const DAYS: core::ops::RangeInclusive<i64> = -25_508..=2_932_896;
+
+const MICROSECONDS_PER_DAY: i64 = 86_400_000_000;
+
+/// The XML around a cell's value.
+const CELL_MARKUP_BYTES: usize = 64;
+
+/// A sheet with this much XML may need ZIP64, which is otherwise avoided for older readers.
+const ZIP64_FROM_BYTES: usize = 3 << 30;
+
+/// The narrowest and the widest column, in characters.
+const WIDTHS: (u8, u8) = (8, 60);
+
+/// The cells of the sheet about the source are cut to this length, which always fits.
+const ABOUT_CHARS_MAX: usize = CELL_CHARS_MAX / 2;
+
+const ABOUT_SHEET: Words = words("Om", "About");
+const WARNINGS_SHEET: Words = words("Om och varningar", "About and warnings");
+const WARNING: Words = words("Varning", "Warning"); // typos: svenska
+const COLUMN: Words = words("Kolumn", "Column");
+
+/// Refuses a result with more rows or columns than a sheet has.
+pub(crate) fn check_fit(cursor: &Cursor) -> Result<(), ApiError> {
+    let (rows, columns) = (cursor.remaining(), cursor.fields().len());
+    if rows > ROWS_MAX as usize {
+        let detail = format!("the result has {rows} rows, and a sheet holds {ROWS_MAX}");
+        return Err(does_not_fit(detail, "filter or group the rows, or request fewer with _limit"));
+    }
+    if columns > COLUMNS_MAX.into() {
+        let detail = format!("the result has {columns} columns, and a sheet holds {COLUMNS_MAX}");
+        return Err(does_not_fit(detail, "select columns with _columns"));
+    }
+    Ok(())
+}
+
+fn does_not_fit(detail: String, remedy: &str) -> ApiError {
+    let hint = format!("download it as csv or parquet instead, or {remedy}");
+    ApiError::new(Kind::BadRequest, detail, hint)
+}
+
+/// A workbook that is being written.
+pub(crate) struct WorkbookWriter<'w> {
+    workbook: Workbook,
+    fields: Vec<Field>,
+    /// The longest value so far in each column, in characters.
+    widths: Vec<usize>,
+    rows: u32,
+    /// The estimated size of the sheet's XML.
+    bytes: usize,
+    watchdog: Option<&'w Watchdog>,
+}
+
+impl<'w> WorkbookWriter<'w> {
+    /// Starts a workbook for the rows of `cursor`. `source` has the labels and values of the second
+    /// sheet. With a watchdog the rows go to a temporary file, and without one they stay in memory.
+    pub(crate) fn new(
+        cursor: &Cursor,
+        source: &[(&str, &str)],
+        language: Language,
+        watchdog: Option<&'w Watchdog>,
+    ) -> Result<Self, ApiError> {
+        check_fit(cursor)?;
+        let fields = cursor.fields().to_vec();
+        // The filter button covers three characters.
+        let widths = fields.iter().map(|field| field.key().chars().count() + 3).collect();
+        let mut writer =
+            Self { workbook: Workbook::new(), fields, widths, rows: 0, bytes: 0, watchdog };
+        for field in &writer.fields {
+            check_length(field, field.key())?;
+        }
+        writer.start().map_err(|error| explain(watchdog, &error))?;
+        let about = about_sheet(cursor, source, language);
+        writer.workbook.push_worksheet(about.map_err(|error| ApiError::internal(&error))?);
+        Ok(writer)
+    }
+
+    fn start(&mut self) -> Result<(), XlsxError> {
+        let sheet = match self.watchdog {
+            Some(watchdog) => self
+                .workbook
+                .set_tempdir(watchdog.files.folder())?
+                .add_worksheet_with_constant_memory()?,
+            None => self.workbook.add_worksheet(),
+        };
+        sheet.set_name("Data")?.set_freeze_panes(1, 0)?;
+        let bold = Format::new().set_bold();
+        for (column, field) in (0..COLUMNS_MAX).zip(&self.fields) {
+            if let Some(format) = number_format(field) {
+                sheet.set_column_format(column, &Format::new().set_num_format(format))?;
+            }
+            sheet.write_string_with_format(0, column, field.key(), &bold)?;
+        }
+        Ok(())
+    }
+
+    /// Appends rows.
+    pub(crate) fn push(&mut self, batch: &Batch) -> Result<(), ApiError> {
+        let (table, watchdog) = (batch.table(), self.watchdog);
+        let failed = |error: XlsxError| explain(watchdog, &error);
+        let sheet = self.workbook.worksheet_from_index(0).map_err(failed)?;
+        for (column, width) in table.columns().iter().zip(&mut self.widths) {
+            let chars = |value: &str| value.chars().take(WIDTHS.1.into()).count();
+            *width = column.different().map(chars).fold(*width, usize::max);
+        }
+        let mut unchecked_bytes = CHECK_EVERY_BYTES;
+        for row in 0..table.rows() {
+            self.rows += 1;
+            for ((column, field), text) in (0..COLUMNS_MAX).zip(&self.fields).zip(table.row(row)) {
+                // The library panics if it cannot write its temporary file, so room comes first.
+                if unchecked_bytes >= CHECK_EVERY_BYTES {
+                    watchdog.map(Watchdog::check).transpose()?;
+                    unchecked_bytes = 0;
+                }
+                unchecked_bytes += text.len() + CELL_MARKUP_BYTES;
+                self.bytes += text.len() + CELL_MARKUP_BYTES;
+                match Cell::of(field, text) {
+                    Cell::Number(number) => sheet.write_number(self.rows, column, number),
+                    Cell::Boolean(yes) => sheet.write_boolean(self.rows, column, yes),
+                    Cell::Text(text) => {
+                        check_length(field, &text)?;
+                        sheet.write_string(self.rows, column, text)
+                    }
+                }
+                .map_err(failed)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Compresses the workbook into `out`.
+    pub(crate) fn finish(mut self, out: impl Write + Send) -> Result<(), ApiError> {
+        self.save(out).map_err(|error| explain(self.watchdog, &error))
+    }
+
+    fn save(&mut self, out: impl Write + Send) -> Result<(), XlsxError> {
+        let sheet = self.workbook.worksheet_from_index(0)?;
+        let mut last = 0;
+        for ((column, field), chars) in (0..COLUMNS_MAX).zip(&self.fields).zip(&self.widths) {
+            let width = (*chars).max(formatted_width(field, *chars)) + 2;
+            let width = u8::try_from(width).unwrap_or(u8::MAX).clamp(WIDTHS.0, WIDTHS.1);
+            sheet.set_column_width(column, width)?;
+            last = column;
+        }
+        sheet.autofilter(0, 0, self.rows, last)?;
+        // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
+        sheet.ignore_error_range(0, 0, self.rows, last, IgnoreError::NumberStoredAsText)?;
+        // The default level takes twice as long, for a file that is a tenth smaller.
+        self.workbook.set_zip_compression_level(2);
+        self.workbook.use_zip_large_file(self.bytes >= ZIP64_FROM_BYTES).save_to_writer(out)
+    }
+}
+
+fn explain(watchdog: Option<&Watchdog>, error: &XlsxError) -> ApiError {
+    watchdog.map_or_else(|| ApiError::internal(error), |watchdog| watchdog.explain(error))
+}
+
+fn check_length(field: &Field, text: &str) -> Result<(), ApiError> {
+    if text.len() <= CELL_CHARS_MAX || text.encode_utf16().count() <= CELL_CHARS_MAX {
+        return Ok(());
+    }
+    let detail = format!(
+        "the column “{}” has a value that is longer than the {CELL_CHARS_MAX} characters of a cell",
+        shown(field.key())
+    );
+    Err(does_not_fit(detail, "select the other columns with _columns"))
+}
+
+/// Returns the number format of a column. A percentage keeps its value: 12 % is 12, not 0.12.
+fn number_format(field: &Field) -> Option<String> {
+    let percent = if field.is_percent() { "\" %\"" } else { "" };
+    Some(match export_type(field) {
+        ValueType::Text if field.column().kind() == ColumnKind::Code => "@".to_owned(),
+        ValueType::Integer | ValueType::Decimal { scale: 0, .. } => format!("0{percent}"),
+        ValueType::Decimal { scale, .. } => format!("#,##0.{}{percent}", "0".repeat(scale.into())),
+        ValueType::Float if field.is_percent() => format!("General{percent}"),
+        ValueType::Day => "yyyy-mm-dd".to_owned(),
+        ValueType::Moment { is_utc: false } => "yyyy-mm-dd hh:mm:ss".to_owned(),
+        ValueType::Moment { is_utc: true } => "yyyy-mm-dd hh:mm:ss\" UTC\"".to_owned(),
+        _ => return None,
+    })
+}
+
+/// Returns the width that a column's number format needs for values of `chars` characters. A
+/// number that does not fit is shown as `####`.
+fn formatted_width(field: &Field, chars: usize) -> usize {
+    match export_type(field) {
+        ValueType::Decimal { scale, .. } => chars + chars / 3 + usize::from(scale),
+        ValueType::Day => "2026-01-31".len(),
+        ValueType::Moment { .. } => "2026-01-31 08:30:00 UTC".len(),
+        _ => chars,
+    }
+}
+
+/// A value as a sheet stores it. Empty text leaves the cell blank.
+#[derive(Debug, PartialEq)]
+enum Cell<'a> {
+    Number(f64),
+    Boolean(bool),
+    Text(Cow<'a, str>),
+}
+
+impl<'a> Cell<'a> {
+    fn of(field: &Field, text: &'a str) -> Self {
+        let exact = |unscaled: i128| {
+            if has_15_digits(unscaled) || export_type(field) == ValueType::Float {
+                Self::Number(decimal_to_float(field, unscaled))
+            } else {
+                Self::Text(plain_cell(field.column(), text))
+            }
+        };
+        match field.value(text) {
+            Value::Integer(number) => exact(number.into()),
+            Value::Decimal(unscaled) => exact(unscaled),
+            Value::Float(number) => Self::Number(number),
+            Value::Boolean(yes) => Self::Boolean(yes),
+            Value::Day(day) if DAYS.contains(&i64::from(day)) => {
+                Self::Number(UNIX_EPOCH_SERIAL + f64::from(day))
+            }
+            Value::Moment(time) if DAYS.contains(&time.div_euclid(MICROSECONDS_PER_DAY)) => {
+                #[expect(clippy::cast_precision_loss, reason = "a sheet keeps only milliseconds")]
+                let days = time as f64 / MICROSECONDS_PER_DAY as f64;
+                Self::Number(UNIX_EPOCH_SERIAL + days)
+            }
+            Value::Missing => Self::Text(text.trim().into()),
+            _ => Self::Text(text.into()),
+        }
+    }
+}
+
+/// Returns whether a number has at most 15 digits, apart from trailing zeros.
+const fn has_15_digits(number: i128) -> bool {
+    let mut digits = number.unsigned_abs();
+    while digits >= EXACT_BELOW && digits.is_multiple_of(10) {
+        digits /= 10;
+    }
+    digits < EXACT_BELOW
+}
+
+/// Returns the sheet with the warnings, the source, and the columns' units and descriptions.
+fn about_sheet(
+    cursor: &Cursor,
+    source: &[(&str, &str)],
+    language: Language,
+) -> Result<Worksheet, XlsxError> {
+    let warnings = cursor.warnings().iter().map(|warning| {
+        let message = &warning.message;
+        let text = if language == Language::Swedish { &message.swedish } else { &message.english };
+        (WARNING.text(language), text.clone())
+    });
+    let source = source.iter().map(|(label, value)| (*label, (*value).to_owned()));
+    let columns = cursor.fields().iter().map(Field::column).filter_map(|column| {
+        let facts = [column.title(), column.unit(), column.description()];
+        let facts = facts.into_iter().flatten().collect::<Vec<_>>().join("; ");
+        (!facts.is_empty()).then(|| (COLUMN.text(language), format!("{}: {facts}", column.key())))
+    });
+    let text = Format::new().set_text_wrap().set_align(FormatAlign::Top);
+    let bold = text.clone().set_bold();
+    let mut sheet = Worksheet::new();
+    let name = if cursor.warnings().is_empty() { ABOUT_SHEET } else { WARNINGS_SHEET };
+    sheet.set_name(name.text(language))?.set_column_width(0, 14)?.set_column_width(1, 110)?;
+    for (row, (label, value)) in (0..ROWS_MAX).zip(warnings.chain(source).chain(columns)) {
+        let value: String = value.chars().take(ABOUT_CHARS_MAX).collect();
+        sheet.write_string_with_format(row, 0, label, &bold)?;
+        sheet.write_string_with_format(row, 1, value, &text)?;
+    }
+    Ok(sheet)
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_tables::{Hint, TableFile, read};
+
+    use super::*;
+
+    #[test]
+    fn a_value_is_a_number_only_if_a_sheet_keeps_it_unchanged() {
+        let text = |text: &'static str| Cell::Text(text.into());
+        let columns = [
+            ("Kommunkod", [("0164", text("0164")), ("1480", text("1480"))]),
+            ("Namn", [("=1+1", text("=1+1")), ("Å", text("Å"))]),
+            (
+                "Belopp",
+                [
+                    ("1 200,50", Cell::Number(1200.5)),
+                    ("12 345 678 901 234,56", text("12345678901234.56")),
+                ],
+            ),
+            ("Datum", [("1900-03-01", Cell::Number(61.0)), ("1899-12-31", text("1899-12-31"))]),
+            ("Halt", [("2,5", Cell::Number(2.5)), ("..", text(".."))]),
+            ("Öppen", [("ja", Cell::Boolean(true)), ("nej", Cell::Boolean(false))]),
+        ];
+        let header = columns.each_ref().map(|(name, _)| *name).join(";");
+        let [first, second] =
+            [0, 1].map(|row| columns.each_ref().map(|(_, cells)| cells[row].0).join(";"));
+        let csv = format!("{header}\n{first}\n{second}\n");
+        let file = TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0]);
+        for (name, cells) in columns {
+            for (written, expected) in cells {
+                assert_eq!(Cell::of(file.field(name).unwrap(), written), expected, "{name}");
+            }
+        }
+    }
+}
