@@ -43,6 +43,7 @@ pub use decode::UnknownValue;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
+pub(crate) use rows::RowDownload;
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub(crate) use schemas::{ListedFile, SentFile, TableNotices};
 pub use token::{TokenError, TokenSource};
@@ -64,6 +65,10 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// minutes, and the node itself returns an error after fifty.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
+/// The timeout for a workbook or a Parquet file that the node writes before it responds. A full
+/// sheet of a ledger takes half a minute, and one with ten times the columns five minutes.
+const PREPARE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
 /// The timeout between two reads of a response.
 const PAUSE_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -78,6 +83,10 @@ const ASK_FIRST_BYTES: u64 = 1024 * 1024;
 /// The body of a POST or PUT that has none. It is sent with `Content-Length: 0`, whereas `()` is
 /// sent chunked, and a server that answers without reading it closes the connection.
 const EMPTY_BODY: &[u8] = &[];
+
+/// Marks a request for a file that the node writes completely before it responds.
+#[derive(Debug, Clone, Copy)]
+struct PreparedFirst;
 
 /// A client of one node.
 #[derive(Debug, Clone)]
@@ -264,9 +273,14 @@ impl Client {
     fn run(&self, request: Request<impl AsSendBody>) -> Result<Response<Body>, ClientError> {
         let is_upload = matches!(*request.method(), Method::POST | Method::PUT);
         let is_stream = request.uri().path().ends_with("/api/v1/events");
+        let is_prepared_first = request.extensions().get::<PreparedFirst>().is_some();
         let mut configured = request.with_agent(&self.agent).configure();
         if is_upload {
             configured = configured.timeout_recv_response(Some(IMPORT_TIMEOUT));
+        } else if is_prepared_first {
+            configured = configured
+                .timeout_recv_response(Some(PREPARE_TIMEOUT))
+                .timeout_per_read(Some(PREPARE_TIMEOUT));
         } else if !is_stream {
             configured = configured.timeout_per_read(Some(PAUSE_TIMEOUT));
         }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use ureq::http::{HeaderMap, Request, StatusCode, header};
 
-use super::{Answer, Client, ClientError, ResponseReader};
+use super::{Answer, Client, ClientError, PreparedFirst, ResponseReader};
 
 /// The output format of streamed rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,6 +57,16 @@ pub struct RowStream {
     pub next: Option<u64>,
 }
 
+/// A stream of rows, with the facts that [`RowStream`] has no fields for.
+#[derive(Debug)]
+pub(crate) struct RowDownload {
+    pub(crate) stream: RowStream,
+    /// Whether there are warnings about the table or the result.
+    pub(crate) has_warnings: bool,
+    /// The length of the body, if the node states it.
+    pub(crate) bytes: Option<u64>,
+}
+
 impl core::fmt::Debug for RowStream {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         f.debug_struct("RowStream").field("total", &self.total).finish_non_exhaustive()
@@ -80,19 +90,23 @@ impl Client {
         question: &[(&str, &str)],
         format: RowFormat,
     ) -> Result<RowStream, ClientError> {
-        Ok(self.row_stream_with_flag(dataset, question, format)?.0)
+        Ok(self.row_download(dataset, question, format.name())?.stream)
     }
 
-    /// Like [`Self::row_stream`], and also returns whether the table has warnings.
-    pub(crate) fn row_stream_with_flag(
+    /// Like [`Self::row_stream`], for any value of `_format`.
+    pub(crate) fn row_download(
         &self,
         dataset: &str,
         question: &[(&str, &str)],
-        format: RowFormat,
-    ) -> Result<(RowStream, bool), ClientError> {
-        let query = [question, &[("_format", format.name())]].concat();
+        format: &str,
+    ) -> Result<RowDownload, ClientError> {
+        let query = [question, &[("_format", format)]].concat();
         let url = self.node.url(&["api", "v1", "datasets", dataset, "rows"], &query);
-        let mut response = self.send(Request::get(url), (), None)?;
+        let mut request = Request::get(url);
+        if matches!(format, "parquet" | "xlsx") {
+            request = request.extension(PreparedFirst);
+        }
+        let mut response = self.send(request, (), None)?;
         if response.status() != StatusCode::OK {
             return Err(self.refusal(&mut response, None));
         }
@@ -100,9 +114,10 @@ impl Client {
         let total = text(headers, "x-total-count").and_then(|total| total.parse().ok());
         let next = text(headers, header::LINK.as_str()).and_then(after);
         let has_warnings = headers.contains_key("x-table-warnings");
+        let bytes = response.body().content_length();
         let body = response.into_body().into_reader();
         let body = Box::new(ResponseReader { body, node: self.node.to_string() });
-        Ok((RowStream { body, total, next }, has_warnings))
+        Ok(RowDownload { stream: RowStream { body, total, next }, has_warnings, bytes })
     }
 }
 

@@ -1,12 +1,18 @@
 //! `dela rows`: queries a table in a dataset's file.
 
+mod download;
+mod grouping;
+
 use core::str::FromStr;
-use std::io::{BufRead as _, BufReader};
+use std::path::PathBuf;
 
 use clap::Args;
+use dela_tables::is_grouping_parameter;
 
+use self::download::Format;
+use self::grouping::Grouping;
 use crate::args::Global;
-use crate::client::{Client, RowFormat, RowPage};
+use crate::client::{Client, ClientError, RowPage};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Column, Output, Table, clean, count, number, shorten, width};
@@ -14,16 +20,13 @@ use crate::output::{Column, Output, Table, clean, count, number, shorten, width}
 /// How many rows are shown unless told otherwise: they fit a screen.
 const SHOWN: u64 = 20;
 
-/// How many rows are asked for at a time where all are copied: as many as a node gives.
-const PAGE_ROWS: u64 = 1_000;
-
 /// The widest that a value is shown; as CSV and JSON it is whole.
 const CELL_COLUMNS_MAX: usize = 60;
 
 /// The widest that the name of a column of short numbers is shown.
 const HEADING_COLUMNS_MAX: usize = 16;
 
-/// Query a dataset's table: filter and sort its rows, or export them as CSV
+/// Query a dataset's table: filter, sort and sum its rows, or download them
 ///
 /// Any node can query the files of any agency. Values are compared by the column's type: numbers by
 /// value, dates by date, and text exactly, except that `~` ignores case. Exits with 1 if no row
@@ -36,7 +39,8 @@ pub(crate) struct RowsArgs {
     /// Show only rows that contain these words, in any column
     words: Vec<String>,
     /// Filter by a condition such as 'kommun=Umeå' (can be repeated). The operators are = != > < >=
-    /// <=, ~ (contains) and !~ (does not contain); 'kommun=' matches empty cells
+    /// <=, ~ (contains) and !~ (does not contain); 'kommun=' matches empty cells. A condition on an
+    /// aggregate, such as `belopp__sum>1000`, filters the groups
     #[arg(long = "where", short = 'w', value_name = "CONDITION")]
     conditions: Vec<Condition>,
     /// Sort by this column; prefix it with - for descending order
@@ -45,7 +49,7 @@ pub(crate) struct RowsArgs {
     /// Show only these columns (comma-separated; put a name that has a comma in double quotes)
     #[arg(long, short, value_name = "COLUMNS")]
     columns: Option<String>,
-    /// Show at most this many rows [default: 20, or all with --csv and --jsonl]
+    /// Show at most this many rows [default: 20, or all in a download]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     limit: Option<u64>,
     /// Skip this many rows
@@ -63,6 +67,14 @@ pub(crate) struct RowsArgs {
     /// Print the rows as JSON Lines, one object per line
     #[arg(long, conflicts_with = "json")]
     jsonl: bool,
+    /// Download the rows in this format [default: by the extension of --output]
+    #[arg(long, value_name = "FORMAT", conflicts_with_all = ["csv", "jsonl", "json"])]
+    format: Option<Format>,
+    /// Download the rows to this file, which appears only if the download is complete
+    #[arg(long, short, value_name = "FILE", conflicts_with = "json")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    grouping: Grouping,
 }
 
 /// The reasons to doubt a page of rows.
@@ -122,6 +134,15 @@ impl FromStr for Condition {
         });
         let name = |name: &str| if quoted.is_some() { begins.to_owned() } else { name.to_owned() };
         match found.map(|(column, word, value)| (name(column), word, value)) {
+            // The API's grouping parameters: `datum__groupby=month`, `belopp__sum`.
+            Some((column, "exact", period))
+                if column.ends_with("__groupby") && !period.is_empty() =>
+            {
+                Ok(Self { parameter: column, value: period.to_owned() })
+            }
+            None if is_grouping_parameter(text) => {
+                Ok(Self { parameter: text.to_owned(), value: grouping::SET.to_owned() })
+            }
             Some((column, word, value)) if !column.is_empty() => {
                 let word = match (word, value) {
                     ("exact", "") => "isnull",
@@ -140,10 +161,11 @@ impl FromStr for Condition {
 
 impl RowsArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let format = self.download_format(output)?;
         let client = global.client();
         let dataset = self.dataset.resolve(&client)?;
-        if self.csv || self.jsonl {
-            return self.copy(&client, &dataset, output);
+        if let Some(format) = format {
+            return self.download(&client, &dataset, format, output);
         }
         let limit = self.limit.or(Some(SHOWN).filter(|_| !output.is_json()));
         let answer =
@@ -167,6 +189,7 @@ impl RowsArgs {
         }
         let conditions = self.conditions.iter();
         question.extend(conditions.map(|one| (one.parameter.as_str(), one.value.clone())));
+        question.extend(self.grouping.parameters());
         question.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
             Some(column) => ("_sort_desc", column.to_owned()),
             None => ("_sort", column.to_owned()),
@@ -179,37 +202,17 @@ impl RowsArgs {
         question
     }
 
-    /// Copies all rows, or as many as are wanted.
-    fn copy(&self, client: &Client, dataset: &str, output: &mut Output) -> Result<(), Error> {
-        let format = if self.csv { RowFormat::Csv } else { RowFormat::JsonLines };
-        let mut after = self.offset.unwrap_or_default();
-        let end = self.limit.map_or(u64::MAX, |limit| after.saturating_add(limit));
-        loop {
-            // CSV comes in one piece, but where it is longer than a spreadsheet.
-            let limit = if self.csv {
-                self.limit.map(|_| end - after)
-            } else {
-                Some(PAGE_ROWS.min(end - after))
-            };
-            let (stream, has_warnings) = ask(&self.question(limit, Some(after)), |question| {
-                client.row_stream_with_flag(dataset, question, format)
-            })?;
-            if has_warnings && after == self.offset.unwrap_or_default() {
-                // These formats have no place for warnings, so one row is requested as JSON.
-                let row = ask(&self.question(Some(1), None), |it| client.rows(dataset, it))?;
-                row.extension::<Doubts>().print(output);
-            }
-            let mut body = BufReader::new(stream.body);
-            if self.csv && after > self.offset.unwrap_or_default() {
-                // The names of the columns stand above the first piece.
-                body.skip_until(b'\n')?;
-            }
-            if self.csv { output.stream(body) } else { output.json_lines(body) }?;
-            match stream.next.filter(|next| (after + 1..end).contains(next)) {
-                Some(next) => after = next,
-                None => return self.demand_rows(stream.total.unwrap_or(1)),
-            }
-        }
+    /// Prints the warnings of a download. Its format has no place for them, so this requests one
+    /// row as JSON.
+    fn print_warnings(
+        &self,
+        client: &Client,
+        dataset: &str,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let row = ask(&self.question(Some(1), None), |it| client.rows(dataset, it))?;
+        row.extension::<Doubts>().print(output);
+        Ok(())
     }
 
     fn demand_rows(&self, total: u64) -> Result<(), Error> {
@@ -283,10 +286,10 @@ impl RowsArgs {
 /// Asks with parameters that borrow from those who made them.
 fn ask<T>(
     question: &[(&str, String)],
-    asked: impl FnOnce(&[(&str, &str)]) -> Result<T, crate::client::ClientError>,
-) -> Result<T, Error> {
+    asked: impl FnOnce(&[(&str, &str)]) -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
     let question: Vec<_> = question.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    Ok(asked(&question)?)
+    asked(&question)
 }
 
 /// Returns a value of JSON as it is shown, its digits as they came.
@@ -311,6 +314,9 @@ mod tests {
             ("dag!=2026-01-01", "dag__differs", "2026-01-01"),
             ("namn~vik=a", "namn__contains", "vik=a"),
             ("namn!~vik", "namn__notcontains", "vik"),
+            ("belopp__sum", "belopp__sum", "true"),
+            ("belopp__sum>5", "belopp__sum__strictly_greater", "5"),
+            ("dag__groupby=month", "dag__groupby", "month"),
             ("namn=", "namn__isnull", ""),
             ("namn!=", "namn__isnotnull", ""),
             ("\"Andel <18 år\" < 5", "Andel <18 år__strictly_less", "5"),

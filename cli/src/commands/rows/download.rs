@@ -1,0 +1,260 @@
+//! The downloads of `dela rows`: a whole result in a chosen format, to stdout or to a file.
+//!
+//! Invariant: the command succeeds only if it has every requested row, also from an older node that
+//! returns them in pages. A file appears only when it is complete.
+
+use std::io::{self, BufRead as _, BufReader, Read};
+use std::path::Path;
+
+use clap::ValueEnum;
+use indicatif::{HumanBytes, ProgressBar};
+
+use super::{RowsArgs, ask};
+use crate::client::{Client, ClientError, RowDownload};
+use crate::error::Error;
+use crate::output::{Output, count, write_file};
+
+/// The rows of a page, for a node that refuses the whole result. It is an older node's limit for
+/// JSON Lines.
+const PAGE_ROWS: u64 = 1_000;
+
+/// The same for CSV, of which an older node returns 64 MiB at a time.
+const CSV_PAGE_ROWS: u64 = 20_000;
+
+/// The size of the reads from the node.
+const READ_BYTES: usize = 256 * 1024;
+
+/// The format of a download.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum Format {
+    /// CSV with commas and decimal points, for programs
+    Csv,
+    /// CSV with semicolons, decimal commas and escaped formulas, for Swedish spreadsheets
+    CsvSemicolon,
+    /// One JSON object per line
+    Jsonl,
+    /// Parquet, with typed columns
+    Parquet,
+    /// An Excel workbook
+    Xlsx,
+}
+
+impl Format {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Csv => "csv",
+            Self::CsvSemicolon => "csv-semicolon",
+            Self::Jsonl => "jsonl",
+            Self::Parquet => "parquet",
+            Self::Xlsx => "xlsx",
+        }
+    }
+
+    const fn is_text(self) -> bool {
+        !matches!(self, Self::Parquet | Self::Xlsx)
+    }
+
+    fn of_path(path: &Path) -> Result<Self, Error> {
+        let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        match extension.as_str() {
+            "csv" => Ok(Self::Csv),
+            "jsonl" | "ndjson" => Ok(Self::Jsonl),
+            "parquet" => Ok(Self::Parquet),
+            "xlsx" => Ok(Self::Xlsx),
+            _ => Err(Error::usage(format!("the name {} does not tell a format", path.display()))
+                .hint("end it with .csv, .jsonl, .parquet or .xlsx, or use `--format`")),
+        }
+    }
+}
+
+impl RowsArgs {
+    /// Returns the format of the download that the flags ask for, if they ask for one.
+    pub(super) fn download_format(&self, output: &Output) -> Result<Option<Format>, Error> {
+        let flags = [(self.csv, Format::Csv), (self.jsonl, Format::Jsonl)];
+        let flagged = flags.into_iter().find_map(|(is_set, format)| is_set.then_some(format));
+        let format = match (self.format.or(flagged), &self.output) {
+            (Some(format), _) => format,
+            (None, Some(path)) => Format::of_path(path)?,
+            (None, None) => return Ok(None),
+        };
+        if !format.is_text() && self.path().is_none() && output.is_terminal() {
+            let name = format.name();
+            return Err(Error::usage(format!("{name} cannot be shown in a terminal"))
+                .hint(format!("save it with `-o rows.{name}`")));
+        }
+        Ok(Some(format))
+    }
+
+    /// Returns the file to write; `-` is stdout.
+    fn path(&self) -> Option<&Path> {
+        self.output.as_deref().filter(|path| *path != Path::new("-"))
+    }
+
+    /// Downloads all rows, or as many as are requested.
+    pub(super) fn download(
+        &self,
+        client: &Client,
+        dataset: &str,
+        format: Format,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let mut pages = Pages { args: self, client, dataset, format, page_rows: u64::MAX };
+        let offset = self.offset.unwrap_or_default();
+        let waiting = output.spinner("waiting for the node");
+        let first = pages.first(offset);
+        waiting.finish_and_clear();
+        let RowDownload { stream, has_warnings, bytes } = first?;
+        if has_warnings {
+            self.print_warnings(client, dataset, output)?;
+        }
+        let (total, limit) = (stream.total, self.limit.unwrap_or(u64::MAX));
+        let rows = total.map(|total| total.saturating_sub(offset).min(limit));
+        let (meter, bar) = match (format.is_text(), rows, bytes) {
+            // A bar would be drawn between the rows.
+            _ if self.path().is_none() && output.is_terminal() => {
+                (Meter::Bytes, ProgressBar::hidden())
+            }
+            (true, Some(rows), _) => (Meter::Lines, output.progress(rows, "downloading", false)),
+            (_, _, Some(bytes)) => (Meter::Bytes, output.progress(bytes, "downloading", true)),
+            _ => (Meter::Unbounded, output.spinner("downloading")),
+        };
+        let (body, next) = (stream.body, stream.next);
+        let all = AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
+        let written = self.write(BufReader::with_capacity(READ_BYTES, all), format, output);
+        bar.finish_and_clear();
+        written?;
+        self.demand_rows(total.unwrap_or(1))?;
+        if let (Some(path), Some(rows)) = (self.path(), rows) {
+            output.say(&format!("wrote {} to {}", count(rows, "row", "rows"), path.display()));
+        }
+        Ok(())
+    }
+
+    fn write(&self, body: impl Read, format: Format, output: &mut Output) -> Result<(), Error> {
+        let Some(path) = self.path() else {
+            let is_json = format == Format::Jsonl;
+            return Ok(if is_json { output.json_lines(body) } else { output.stream(body) }?);
+        };
+        write_file(path, body).map(drop).map_err(|error| match error.downcast::<ClientError>() {
+            Ok(of_node) => of_node.into(),
+            Err(error) => Error::refused(format!("{} cannot be written: {error}", path.display()))
+                .hint("choose a path in an existing folder, on a disk with free space"),
+        })
+    }
+}
+
+/// Requests the pages of a result. A current node returns all rows as the first.
+struct Pages<'a> {
+    args: &'a RowsArgs,
+    client: &'a Client,
+    dataset: &'a str,
+    format: Format,
+    /// The most rows that are requested at a time.
+    page_rows: u64,
+}
+
+impl Pages<'_> {
+    /// Returns the offset after the last requested row.
+    fn end(&self) -> u64 {
+        let offset = self.args.offset.unwrap_or_default();
+        self.args.limit.map_or(u64::MAX, |limit| offset.saturating_add(limit))
+    }
+
+    fn request(&self, after: u64) -> Result<RowDownload, ClientError> {
+        let remaining = self.args.limit.map_or(u64::MAX, |_| self.end().saturating_sub(after));
+        let limit = Some(remaining.min(self.page_rows)).filter(|limit| *limit < u64::MAX);
+        // Without either, the node serves a whole table as Parquet from its cache.
+        let question = self.args.question(limit, Some(after).filter(|after| *after > 0));
+        ask(&question, |it| self.client.row_download(self.dataset, it, self.format.name()))
+    }
+
+    fn first(&mut self, after: u64) -> Result<RowDownload, ClientError> {
+        let first = self.request(after);
+        let is_too_long = matches!(&first, Err(ClientError::Refused { problem, .. })
+            if problem.status == 400 && problem.detail.ends_with(" MiB"));
+        if self.format == Format::Jsonl {
+            self.page_rows = PAGE_ROWS;
+        } else if is_too_long && self.format.is_text() {
+            self.page_rows = CSV_PAGE_ROWS;
+        }
+        if is_too_long && self.format.is_text() { self.request(after) } else { first }
+    }
+}
+
+/// How the progress of a download is measured.
+#[derive(Debug, Clone, Copy)]
+enum Meter {
+    /// In lines, which are nearly the rows.
+    Lines,
+    /// In bytes, of a known number.
+    Bytes,
+    /// In bytes, of an unknown number.
+    Unbounded,
+}
+
+/// The bodies of all pages, as one.
+struct AllPages<'a> {
+    pages: Pages<'a>,
+    body: Box<dyn Read>,
+    /// The offset of the current page.
+    after: u64,
+    next: Option<u64>,
+    total: Option<u64>,
+    meter: Meter,
+    bar: ProgressBar,
+}
+
+impl AllPages<'_> {
+    /// Moves to the next page. Returns whether there is one.
+    fn turn_page(&mut self) -> io::Result<bool> {
+        let Some(next) = self.next.filter(|next| *next < self.pages.end()) else {
+            return Ok(false);
+        };
+        let broken = |reason: &str| {
+            let (node, reason) = (self.pages.client.node().to_string(), reason.to_owned());
+            io::Error::other(ClientError::BrokenOff { node, reason })
+        };
+        if next <= self.after || !self.pages.format.is_text() {
+            return Err(broken("the node returned only some of the rows"));
+        }
+        let stream = self.pages.request(next).map_err(io::Error::other)?.stream;
+        if stream.total != self.total {
+            return Err(broken("the table changed during the download"));
+        }
+        let mut body = BufReader::new(stream.body);
+        if self.pages.format != Format::Jsonl {
+            // Every page starts with the names of the columns.
+            body.skip_until(b'\n')?;
+        }
+        self.body = Box::new(body);
+        (self.after, self.next) = (next, stream.next);
+        Ok(true)
+    }
+
+    fn show_progress(&self, bytes: &[u8]) {
+        if self.bar.is_hidden() {
+            return;
+        }
+        let amount = match self.meter {
+            Meter::Lines => bytes.split(|byte| *byte == b'\n').count() - 1,
+            Meter::Bytes | Meter::Unbounded => bytes.len(),
+        };
+        let position = self.bar.position().saturating_add(amount as u64);
+        self.bar.set_position(position.min(self.bar.length().unwrap_or(u64::MAX)));
+        if matches!(self.meter, Meter::Unbounded) {
+            self.bar.set_message(format!("downloading {}", HumanBytes(position)));
+        }
+    }
+}
+
+impl Read for AllPages<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        loop {
+            let read = self.body.read(buffer)?;
+            if read > 0 || buffer.is_empty() || !self.turn_page()? {
+                self.show_progress(buffer.get(..read).unwrap_or_default());
+                return Ok(read);
+            }
+        }
+    }
+}

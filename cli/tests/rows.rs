@@ -1,0 +1,82 @@
+//! Grouping and downloads with `dela rows`, also from older nodes that return rows in pages.
+
+use std::fs;
+
+use crate::node::{Canned, FakeNode, ID};
+
+#[test]
+fn grouping_flags_become_parameters_that_an_older_node_does_not_ignore() {
+    let node = FakeNode::start();
+    let flags = "--group-by dag:month -g namn --sum belopp --count --count=namn -w belopp__max";
+    let arguments: Vec<&str> = ["rows", ID].into_iter().chain(flags.split(' ')).collect();
+    node.dela(&arguments).done();
+    let line = node.received().pop().unwrap().line.replace("%5F", "_");
+    let expected = "belopp__max=true&dag__groupby=month&namn__groupby=true&belopp__sum=true&\
+                    __count=true&namn__count=true";
+    assert!(line.contains(expected), "{line}");
+}
+
+#[test]
+fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
+    let node = FakeNode::answering(|request| {
+        if let Some((_, format)) = request.line.split_once("format=") {
+            return Canned::new(200, "application/octet-stream", format)
+                .with("x-total-count", "2")
+                .with("x-table-warnings", "includes-totals");
+        }
+        let warning = r#"{"code":"includes-totals","message":{"sv":"Totaler.","en":"has totals"}}"#;
+        let page = format!(r#"{{"total":2,"columns":[],"rows":[],"warnings":[{warning}]}}"#);
+        Canned::new(200, "application/json", page)
+    });
+    let folder = tempfile::tempdir().unwrap();
+    for (name, format) in [("a.csv", "csv"), ("a.XLSX", "xlsx"), ("a.parquet", "parquet")] {
+        let path = folder.path().join(name);
+        let ended = node.dela(&["rows", ID, "-o", path.to_str().unwrap()]);
+        assert_eq!(ended.code, 0, "{ended:?}");
+        assert!(ended.stderr.contains("warning: has totals\nwrote 2 rows to "), "{ended:?}");
+        assert_eq!(fs::read_to_string(path).unwrap(), format);
+    }
+    let unknown = node.dela(&["rows", ID, "-o", "a.pdf"]);
+    assert!(unknown.code == 2 && unknown.stderr.contains("--format"), "{unknown:?}");
+}
+
+#[test]
+fn a_broken_download_fails_and_leaves_the_earlier_file() {
+    let node = FakeNode::answering(|_| Canned::new(200, "text/csv", "a\r\n1\r\n").broken_off());
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("a.csv");
+    fs::write(&path, "earlier").unwrap();
+    assert_ne!(node.dela(&["rows", ID, "-o", path.to_str().unwrap()]).code, 0);
+    assert_eq!(fs::read_to_string(&path).unwrap(), "earlier");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    assert_ne!(node.dela(&["rows", ID, "--csv"]).code, 0);
+}
+
+/// Starts a node that refuses unlimited CSV and returns one row at a time, of two. The second
+/// page reports `later_total`.
+fn paging_node(later_total: &'static str) -> FakeNode {
+    FakeNode::answering(move |request| {
+        let (is_csv, is_first) = (request.line.contains("=csv"), !request.line.contains("after=1"));
+        if is_csv && !request.line.contains("limit=") {
+            return Canned::problem(400, "bad-request", "the answer is longer than 64 MiB", "");
+        }
+        let row = if is_first { 1 } else { 2 };
+        let body = if is_csv { format!("a\r\n{row}\r\n") } else { format!("{{\"a\":{row}}}\n") };
+        let page = Canned::new(200, "text/plain", body);
+        if is_first {
+            page.with("x-total-count", "2").with("link", "</rows?_after=1>; rel=\"next\"")
+        } else {
+            page.with("x-total-count", later_total)
+        }
+    })
+}
+
+#[test]
+fn the_pages_of_an_older_node_are_joined_unless_the_table_changes() {
+    let node = paging_node("2");
+    assert_eq!(node.dela(&["rows", ID, "--csv"]).done(), "a\r\n1\r\n2\r\n");
+    assert_eq!(node.dela(&["rows", ID, "--jsonl"]).done(), "{\"a\":1}\n{\"a\":2}\n");
+    assert_eq!(node.dela(&["rows", ID, "--csv", "--limit", "1"]).done(), "a\r\n1\r\n");
+    let changed = paging_node("3").dela(&["rows", ID, "--csv"]);
+    assert!(changed.code != 0 && changed.stderr.contains("the table changed"), "{changed:?}");
+}
