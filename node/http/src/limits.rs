@@ -131,7 +131,7 @@ pub(crate) struct Limits {
     /// Answers that may be as long as a whole catalogue, while they are made: with
     /// its graph, one of the largest Swedish publisher takes a hundred megabytes.
     pub(crate) large: ConcurrencyLimit,
-    /// Steps of table queries and downloads. Most take a few megabytes, and the largest grouping
+    /// Table queries and small downloads. Most take a few megabytes, and the largest grouping
     /// 50. They use the processor throughout, so more at once would not be faster.
     pub(crate) queries: ConcurrencyLimit,
     /// Files of strangers that are checked: each may take a reader's gigabyte.

@@ -101,7 +101,7 @@ fn parquet_has_true_types_and_keeps_odd_cells() {
     assert_eq!(cell(0, "Kommunkod"), Cell::Str("0164".to_owned()));
     assert_eq!((cell(0, "Namn"), cell(2, "Namn")), (Cell::Str("=1+1".to_owned()), Cell::Null));
     assert!(matches!(cell(0, "Belopp"), Cell::Decimal(_)));
-    assert_eq!([0, 1].map(|row| cell(row, "Belopp").to_string()), ["1200.50", "-.05"]);
+    assert_eq!([0, 1].map(|row| cell(row, "Belopp").to_string()), ["1200.50", "-0.05"]);
     assert_eq!((cell(0, "Antal"), cell(1, "Antal")), (Cell::Long(3), Cell::Null));
     assert_eq!((cell(1, "Halt"), cell(0, "Halt__text")), (Cell::Null, Cell::Null));
     assert_eq!(cell(1, "Halt__text"), Cell::Str("<0,5".to_owned()));
