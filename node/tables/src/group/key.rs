@@ -102,7 +102,9 @@ impl<'s> Level<'s> {
     fn column(&self, mut codes: Vec<u32>, room: &mut u64) -> Result<Column, Unanswerable> {
         let Input { field, cells } = self.input;
         if self.period.is_some() {
-            codes.iter_mut().for_each(|run| *run = *self.runs.get(*run as usize).unwrap_or(&0));
+            for run in &mut codes {
+                *run = *self.runs.get(*run as usize).unwrap_or(&0);
+            }
         }
         let used = renumber(&mut codes, cells.len());
         let texts = read_within(self.input, &used, room)?;
@@ -116,7 +118,9 @@ impl<'s> Level<'s> {
                 values.add(&name).unwrap_or_default()
             }));
         }
-        codes.iter_mut().for_each(|code| *code = *renamed.get(*code as usize).unwrap_or(&0));
+        for code in &mut codes {
+            *code = *renamed.get(*code as usize).unwrap_or(&0);
+        }
         let Some(period) = self.period else {
             return Ok(field.column.with_cells(values, codes, field.column.count_classes(&kept)));
         };

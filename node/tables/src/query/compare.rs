@@ -145,10 +145,10 @@ fn period(column: &Column, operand: &str) -> Option<Span> {
 /// A timestamp belongs to the day that it is written with, whatever its time zone. A week belongs
 /// to the month, quarter and year of its Thursday, as in ISO 8601.
 fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut Bits) {
-    let column = cells.column;
     const WEEK: i64 = 7 * DAY;
     /// Neither rule moves a date this far from its place in the column's order.
     const MARGIN: i64 = 5 * DAY;
+    let column = cells.column;
     let span = |text: &str| date::span(text, column.writing.month_first);
     let first_from = |moment: i64| {
         first_where(column.ranked, |code| {
@@ -239,8 +239,8 @@ fn is_amount(text: &str) -> bool {
 
 /// Returns whether at least half of the distinct values of a text column are numbers or dates.
 fn has_amounts_as_text(cells: Cells<'_>) -> bool {
-    let column = cells.column;
     const SAMPLE: usize = 1_000;
+    let column = cells.column;
     if column.notation.doubt.is_some() {
         return true;
     }

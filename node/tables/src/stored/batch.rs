@@ -106,7 +106,9 @@ pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
         slots.sort_unstable_by_key(|(code, _)| *code);
         for (equal, index) in slots.chunk_by_mut(|one, next| one.0 == next.0).zip(0..) {
             used.extend(equal.first().map(|(code, _)| *code));
-            equal.iter_mut().for_each(|(_, slot)| **slot = index);
+            for (_, slot) in equal {
+                **slot = index;
+            }
         }
     }
     used

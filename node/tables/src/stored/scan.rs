@@ -224,7 +224,9 @@ impl<'s> Cells<'s> {
         } else {
             let (text, at) = (self.column.values.text.as_bytes(), |at| usize::try_from(at).ok());
             let part = |span: &Range<u64>| text.get(at(span.start)?..at(span.end)?);
-            spans.iter().for_each(|span| add(part(span).unwrap_or_default()));
+            for span in spans {
+                add(part(span).unwrap_or_default());
+            }
         }
         values
     }
@@ -249,7 +251,7 @@ impl<'s> Cells<'s> {
                 _ => codes.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes)),
             }
         }
-        if codes.iter().fold(false, |is_bad, code| is_bad | (*code >= extent.values)) {
+        if codes.iter().map(|code| u32::from(*code >= extent.values)).fold(0, u32::max) > 0 {
             self.scan.fail(Damaged::Content);
             codes.clear();
         }
