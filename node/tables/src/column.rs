@@ -316,7 +316,11 @@ impl Column {
         match self.kind {
             Kind::Text | Kind::Code => order::sort_texts(&mut order, text),
             Kind::Geometry => order.sort_unstable_by_key(|code| text(*code)),
-            Kind::Number | Kind::Date | Kind::Boolean => order.extend(order::by_rank(ranks, text)),
+            Kind::Number => {
+                let exact = |code| (self.exact(text(code), self.writing), text(code));
+                order.extend(order::by_rank(ranks, exact));
+            }
+            Kind::Date | Kind::Boolean => order.extend(order::by_rank(ranks, text)),
         }
         order::sort_texts(&mut odd, text);
         // The empty value is the very last.

@@ -65,6 +65,7 @@ mod chart;
 mod column;
 mod date;
 pub mod diff;
+mod exact;
 pub mod exchange;
 mod field;
 mod findings;

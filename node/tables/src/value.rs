@@ -140,17 +140,6 @@ impl Column {
             .or_else(|| decimal(&number::plain(number::without_unit(text, self.unit()), comma)?))
     }
 
-    /// Returns one text for all spellings of a number.
-    pub(crate) fn canonical_number(&self, text: &str) -> Option<String> {
-        let Some((mut digits, mut scale)) = self.decimal(text) else {
-            return self.parse(text, self.writing).map(|number| format!("{number:e}"));
-        };
-        while scale > 0 && digits % 10 == 0 {
-            (digits, scale) = (digits / 10, scale - 1);
-        }
-        Some(format!("{digits}/{scale}"))
-    }
-
     /// Returns the amount of a ranked cell in a column of numbers of this type.
     pub(crate) fn amount(&self, text: &str, value_type: ValueType) -> Option<Amount> {
         let Some(scale) = value_type.scale() else {

@@ -186,3 +186,12 @@ fn a_sum_that_includes_totals_has_a_warning() {
     let long = stored(&format!("Post;Ett;Två\n{}", (0..11_000).map(entry).collect::<String>()));
     assert_eq!(cautions(&long, "Ett__sum"), ["includes-totals", "sum-unconfirmed"]);
 }
+
+#[test]
+fn numbers_that_a_float_cannot_tell_apart_keep_their_order() {
+    let file = stored("Tal\n-12345678901234,567891\n-12345678901234,567892\n0,10000000000000001\n");
+    assert_eq!(rows(&file, "Tal__min&Tal__count"), ["-12345678901234,567892|3"]);
+    assert_eq!(rows(&file, "Tal=-12345678901234.567891"), ["-12345678901234,567891"]);
+    assert_eq!(rows(&file, "Tal__lt=-12345678901234.567891"), ["-12345678901234,567892"]);
+    assert_eq!(rows(&file, "Tal=0.1"), ["0,10000000000000001"]);
+}

@@ -12,6 +12,7 @@ use foldhash::fast::RandomState;
 use super::{Input, Merging, fewer_groups, too_many_groups};
 use crate::column::{Column, Heading, Values};
 use crate::date::{self, DAY};
+use crate::exact::Exact;
 use crate::field::Field;
 use crate::kind::Kind;
 use crate::kind::infer::{Notation, Typing};
@@ -158,7 +159,7 @@ pub(super) fn read_within(
 enum Identity<'a> {
     Missing,
     Text(Cow<'a, str>),
-    Number(String),
+    Number(Exact),
     Pair(i64, i64),
 }
 
@@ -186,7 +187,7 @@ fn identify<'a>(
     }
     let identity = match column.kind {
         _ if code >= column.ranked => None,
-        Kind::Number => column.canonical_number(text).map(Identity::Number),
+        Kind::Number => column.exact(text, column.writing).map(Identity::Number),
         Kind::Boolean => {
             column.parse(text, column.writing).map(|it| Identity::Pair((it > 0.0).into(), 0))
         }

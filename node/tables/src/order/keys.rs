@@ -40,13 +40,13 @@ fn sort_into_ties(entries: &mut [Keyed]) -> impl Iterator<Item = &mut [Keyed]> {
     entries.chunk_by_mut(|one, next| one.key() == next.key()).filter(|run| run.len() > 1)
 }
 
-/// Returns the codes of ranked values in order.
-pub(crate) fn by_rank<'a>(
+/// Returns the codes of ranked values in order. Those of equal rank are ordered by `tie_key`.
+pub(crate) fn by_rank<K: Ord>(
     mut ranks: Vec<Keyed>,
-    text: impl Fn(u32) -> &'a str,
+    tie_key: impl Fn(u32) -> K,
 ) -> impl Iterator<Item = u32> {
     for tie in sort_into_ties(&mut ranks) {
-        tie.sort_unstable_by_key(|entry| text(entry.number()));
+        tie.sort_by_cached_key(|entry| tie_key(entry.number()));
     }
     ranks.into_iter().map(Keyed::number)
 }

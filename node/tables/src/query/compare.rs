@@ -12,6 +12,7 @@ use super::{Comparison, Unanswerable};
 use crate::bits::Bits;
 use crate::column::Column;
 use crate::date::{self, DAY, Span};
+use crate::exact::Exact;
 use crate::kind::{Kind, Writing};
 use crate::sentence::{Refusal, excerpt, say};
 use crate::stored::scan::Cells;
@@ -181,15 +182,24 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
 fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
     let column = cells.column;
     if !column.kind.has_ranks() {
-        return Some(range_by(cells, |code| match column.kind {
+        return Some(range_by(0..column.ranked, |code| match column.kind {
             Kind::Geometry => (*cells.text(code)).cmp(operand),
             _ => order::compare(&cells.text(code), operand),
         }));
     }
     let read_with = |decimal_comma| {
-        let rank = column.parse(operand, Writing { decimal_comma, ..column.writing })?;
+        let writing = Writing { decimal_comma, ..column.writing };
+        let rank = column.parse(operand, writing)?;
         let compare = |code| cells.number(code).map_or(Ordering::Less, |it| it.total_cmp(&rank));
-        Some(range_by(cells, compare))
+        let rounded = range_by(0..column.ranked, compare);
+        if column.kind != Kind::Number {
+            return Some(rounded);
+        }
+        let number = column.exact(operand, writing);
+        let compare = |code| column.exact(&cells.text(code), column.writing).cmp(&number);
+        let exact = range_by(rounded.clone(), compare);
+        // A program that has read 0.10000000000000001 as a float writes it as 0.1.
+        Some(if exact.is_empty() && number == Exact::of_float(rank) { rounded } else { exact })
     };
     let own = read_with(column.writing.decimal_comma);
     // Programs write a decimal point whatever the column has, but a cell is equal to its own text.
@@ -203,9 +213,10 @@ fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
     own.or_else(|| read_with(!column.writing.decimal_comma))
 }
 
-fn range_by(cells: Cells<'_>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
-    let first =
-        |holds: fn(Ordering) -> bool| first_where(cells.column.ranked, |code| holds(compare(code)));
+fn range_by(codes: Range<u32>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
+    let first = |holds: fn(Ordering) -> bool| {
+        codes.start + first_where(codes.end - codes.start, |at| holds(compare(codes.start + at)))
+    };
     first(Ordering::is_ge)..first(Ordering::is_gt)
 }
 

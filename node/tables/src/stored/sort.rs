@@ -146,7 +146,7 @@ fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
     let (mut firsts, mut run) = (Vec::new(), (None, 0));
     if cells.column.ranked as usize <= 4 * WINDOW {
         cells.each(0..cells.column.ranked, |code, text| {
-            let number = cells.column.parse(text, cells.column.writing);
+            let number = cells.column.exact(text, cells.column.writing);
             if number != run.0 {
                 run = (number, code);
             }
