@@ -164,7 +164,7 @@ fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
     let (mut firsts, mut run) = (Vec::new(), (None, 0));
     if cells.column.kind == Kind::Number && cells.column.ranked <= SPELLINGS_MAX {
         cells.each(0..cells.column.ranked, |code, text| {
-            let number = cells.column.canonical_number(text);
+            let number = cells.column.exact(text, cells.column.writing);
             if number.is_none() || number != run.0 {
                 run = (number, code);
             }
