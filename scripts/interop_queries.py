@@ -47,7 +47,9 @@ CASES_MIN = 400
 PAGE_ROWS_MAX = 1_000
 DOWNLOAD_ROWS_MAX = 3_000
 
+# The most decimals of an exact number in Parquet, and the most digits of a number in a sheet.
 PARQUET_DECIMALS_MAX = 9
+SHEET_DIGITS_MAX = 15
 
 SQL_TYPES = {
     "text": "VARCHAR",
@@ -116,7 +118,7 @@ class Dela:
         if form == "csv":
             names, *lines = csv.reader(io.StringIO(body.decode(), newline=""))
             are_numbers = [column.kind == "number" for column in case.columns]
-            rows = [list(map(csv_cell, line, are_numbers)) for line in lines]
+            rows = [list(map(parse_text, line, are_numbers)) for line in lines]
             return Result(total, names, rows)
         return read_parquet(total, body)
 
@@ -130,7 +132,8 @@ def url(case: Case, form: str) -> str:
     return f"rows?{urllib.parse.urlencode(parameters)}"
 
 
-def csv_cell(text: str, is_number: bool) -> object:
+def parse_text(text: str, is_number: bool) -> object:
+    """Returns a plain number by value. Odd cells and markers stay text."""
     try:
         return Decimal(text) if is_number else text or None
     except InvalidOperation:
@@ -307,11 +310,13 @@ def sheet_cell(cell: Cell) -> tuple[str, object]:
     """Returns the type and the value that openpyxl must find."""
     value = cell.value
     if value is None:
-        return ("s", cell.text) if cell.is_odd else ("n", None)
+        return ("s", cell.text) if cell.text.strip() else ("n", None)
     if isinstance(value, bool):
         return "b", value
     if isinstance(value, Decimal):
-        return "n", float(value)
+        # A longer number is text, because a spreadsheet would round it.
+        fits = len(value.normalize().as_tuple().digits) <= SHEET_DIGITS_MAX
+        return ("n", float(value)) if fits else ("s", value)
     if isinstance(value, date):
         return "d", value if isinstance(value, datetime) else datetime.combine(value, time())
     return "s", value
@@ -322,7 +327,13 @@ def check_workbook(run: trial.Trial, dela: Dela, table: Table) -> None:
     sheet = openpyxl.load_workbook(io.BytesIO(body)).worksheets[0]
     wrong: list[object] = []
     for column, cells in zip(table.columns, sheet.iter_cols(), strict=True):
-        found = [(cell.data_type, cell.value) for cell in cells]
+        is_number = column.kind == "number"
+        found = [
+            ("s", parse_text(it.value, is_number))
+            if it.data_type == "s"
+            else (it.data_type, it.value)
+            for it in cells
+        ]
         expected = [("s", column.name), *map(sheet_cell, column.cells)]
         wrong.extend(pair for pair in zip(found, expected, strict=True) if pair[0] != pair[1])
     run.check("openpyxl reads the workbook's types and values", not wrong, wrong[:5])
