@@ -104,7 +104,8 @@ impl Download {
         headers.extend(saved.map(|saved| (CONTENT_DISPOSITION, saved)));
     }
 
-    fn write_if_small(&self, cursor: Cursor) -> Result<Option<Vec<u8>>, ApiError> {
+    /// Returns the whole result if it is small.
+    pub(super) fn write_if_small(&self, cursor: Cursor) -> Result<Option<Vec<u8>>, ApiError> {
         if self.format == Format::Xlsx {
             workbook::check_fit(&cursor)?;
         }

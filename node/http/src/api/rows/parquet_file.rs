@@ -4,7 +4,7 @@
 //! tag belong to the same file, even if it was evicted and written again between them.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use dela_files::Files;
 use super::Summary;
 use super::download::{Download, wait_for_permit};
 use crate::error::{ApiError, Kind};
-use crate::request::blocking;
+use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
 
 /// Responds with the file of the table with this index, or a range of it.
@@ -51,17 +51,23 @@ async fn find_or_write(
     if let Some(path) = find(files.clone()).await? {
         return Ok(path);
     }
-    let (permit, download) = (wait_for_permit().await?, Arc::clone(download));
+    // A small table does not wait for other clients' large downloads.
+    let (this, download) = (Arc::clone(download), Arc::clone(download));
+    let small = blocking_query(move || this.write_if_small(this.table.run(&this.request)?)).await?;
+    let permit = if small.is_some() { None } else { wait_for_permit().await? };
     // The work goes on if the client leaves, so that its next attempt finds the file.
     let written = tokio::task::spawn_blocking(move || {
         let _held = (lock, permit);
-        write(&download, &Watchdog { files, cancelled: download.app.stop.clone() }, &key)
+        let watchdog = Watchdog { files, cancelled: download.app.stop.clone() };
+        write(&download, small.as_deref(), &watchdog, &key)
     });
     written.await.map_err(|error| ApiError::internal(&error))?
 }
 
+/// Stores the file. `small` has its bytes if they were written at once.
 fn write(
     download: &Download,
+    small: Option<&[u8]>,
     watchdog: &Watchdog,
     key: &blake3::Hash,
 ) -> Result<PathBuf, ApiError> {
@@ -78,6 +84,10 @@ fn write(
         files.shrink_exports(0).map_err(failed)?;
     }
     let draft = files.export_draft(file, key).map_err(failed)?;
-    download.write_to(watchdog, &File::create(draft.path()).map_err(failed)?)?;
+    let out = File::create(draft.path()).map_err(failed)?;
+    match small {
+        Some(bytes) => watchdog.watch(&out).write_all(bytes).map_err(failed)?,
+        None => download.write_to(watchdog, &out)?,
+    }
     files.keep_export(file, key, &draft).map_err(failed)
 }
