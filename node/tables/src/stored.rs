@@ -8,6 +8,7 @@
 
 mod batch;
 mod cursor;
+mod lookup;
 pub(crate) mod scan;
 mod sort;
 

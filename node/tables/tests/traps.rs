@@ -287,3 +287,11 @@ fn a_gzip_file_of_several_members_is_read_whole() {
     let file = members.map(|member| crate::privacy::gzip(member.as_bytes())).concat();
     assert_eq!(tables(&file)[0].rows(), 20_001);
 }
+
+#[test]
+fn a_cell_that_no_query_can_return_has_a_warning() {
+    let cell = "x".repeat(dela_tables::limits::CELL_BYTES_MAX + 1);
+    let table = tables(format!(r#"[{{"Ort":"Provby","Text":"{cell}"}}]"#).as_bytes()).remove(0);
+    let warning = table.warnings().iter().find(|warning| warning.code == "cell-too-large");
+    assert_eq!(warning.unwrap().column.as_deref(), Some("Text"));
+}

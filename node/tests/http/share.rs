@@ -140,6 +140,21 @@ impl<'a> Browser<'a> {
         send(&self.node.router, request.body(body.into()).unwrap()).await
     }
 
+    /// Sends the start of a file of a dataset, in a request that declares this length.
+    pub(super) async fn announce_file(&self, dataset: &str, language: &str, length: u64) -> Answer {
+        let part = "--border\r\nContent-Disposition: form-data; name=";
+        let body = format!(
+            "{part}\"secret\"\r\n\r\n{}\r\n{part}\"dataset\"\r\n\r\n{dataset}\r\n\
+             {part}\"file\"; filename=\"a.csv\"\r\n\r\na;b\r\n--border--\r\n",
+            self.secret().await
+        );
+        let request = Request::post(format!("/share/files/send?lang={language}"))
+            .header(header::CONTENT_TYPE, "multipart/form-data; boundary=border")
+            .header(header::CONTENT_LENGTH, length)
+            .header(header::COOKIE, &self.cookie);
+        send(&self.node.router, request.body(body.into()).unwrap()).await
+    }
+
     /// Follows where an answer sends on to.
     pub(super) async fn follow(&self, answer: &Answer) -> Answer {
         assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());

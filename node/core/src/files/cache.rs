@@ -45,7 +45,7 @@ const BYTES_PER_SECOND: u64 = 150_000;
 
 /// How long a visitor waits for a download, which then goes on without them: a little less than
 /// an HTTP request may take, so that the response can say when to retry.
-const WAIT_MAX: Duration = Duration::from_secs(55);
+pub const WAIT_MAX: Duration = Duration::from_secs(55);
 
 /// The pause before a request is repeated, or an interrupted download resumes.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);

@@ -90,6 +90,25 @@ pub(super) fn unchecked(name: &str, warning: &Sentence, language: Language) -> F
     )
 }
 
+/// Warns that a new edition was not compared with the previous one.
+pub(super) fn not_compared(name: &str, language: Language) -> Finding {
+    let message = words(
+        "Tabellen är för stor för att jämföras med förra utgåvan, så ändrade rader visas inte.",
+        "The table is too large to compare with the previous edition, so changed rows are not shown.",
+    );
+    finding(
+        "not-compared",
+        name,
+        message.text(language).to_owned(),
+        words("", ""),
+        words(
+            "ingen: alla rader går att söka i och hämta",
+            "none: all rows can be queried and downloaded",
+        ),
+        language,
+    )
+}
+
 /// Reports a warning about a table. `source` names the table, if the file has several.
 pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
     let message = in_language(&warning.message, language);

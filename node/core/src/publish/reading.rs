@@ -38,6 +38,7 @@ pub struct FileOptions {
 
 /// A file that was read, and can be shared.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct ReadFile {
     /// The uploaded bytes.
     pub received: Received,
@@ -49,6 +50,8 @@ pub struct ReadFile {
     pub edition: Edition,
     /// How its main table differs from that of the previous edition.
     pub difference: Option<Difference>,
+    /// Whether it has no `difference` because its main table, or the previous one, is too large.
+    pub is_too_large_to_compare: bool,
     /// The name of the file that it replaces, if that is another name.
     pub(super) replaces: Option<String>,
     /// How many editions there may be of it.
@@ -111,7 +114,9 @@ impl ReadFile {
             let warnings = table.warnings.iter();
             warnings.map(move |one| file_warnings::table_warning(&self.name, source, one, language))
         });
-        unchecked.chain(of_tables.take(WARNINGS_MAX)).collect()
+        let not_compared =
+            self.is_too_large_to_compare.then(|| file_warnings::not_compared(&self.name, language));
+        unchecked.chain(of_tables.take(WARNINGS_MAX)).chain(not_compared).collect()
     }
 
     /// Returns a warning that the file has no table, and why.
@@ -303,6 +308,7 @@ impl Publisher {
             contents,
             edition,
             difference: None,
+            is_too_large_to_compare: false,
             replaces: None,
             editions_max: EDITIONS_PER_FILE_MAX,
             is_uploaded: true,
@@ -342,8 +348,13 @@ impl Publisher {
         let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
         let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
         blocking(move || {
-            let new = old.fits_in_memory().then(|| file.table(0).ok().flatten()).flatten();
-            file.difference = new.and_then(|new| Some(diff::compare(&old.load().ok()?, &new)));
+            let Ok(Some(new)) = file.table_file(0) else { return Ok(file) };
+            file.is_too_large_to_compare = !(old.fits_in_memory() && new.fits_in_memory());
+            if !file.is_too_large_to_compare
+                && let (Ok(old), Ok(new)) = (old.load(), new.load())
+            {
+                file.difference = Some(diff::compare(&old, &new));
+            }
             let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
             if let Some(schema) = &mut file.contents.schema {
                 schema.changes = whole.map(|difference| Changes::new(since, difference.counts));

@@ -22,9 +22,8 @@ use super::rows::{self, Question};
 use super::{datasets, files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
-use crate::limits::IMPORT_TIMEOUT;
 use crate::request::{
-    Parameters, Segment, blocking, blocking_large, blocking_query, body, in_time, to_the_end,
+    Parameters, Segment, blocking, blocking_large, blocking_query, body, to_the_end,
 };
 use crate::response::conditional::Preconditions;
 
@@ -51,9 +50,8 @@ pub(crate) type FileReport = Extended<UploadReport, TableNotices>;
 /// Describes the tables of a file that was read, and gives the file back.
 pub(crate) async fn describe(file: ReadFile) -> Result<(ReadFile, TableNotices), ApiError> {
     blocking_large(move || {
-        // A table that is too large to load ends the list.
-        let tables = (0..REPORTED_MAX).map_while(|index| file.table(index).ok().flatten());
-        let schemas = tables.map(|table| exchange::export(&table)).collect();
+        let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
+        let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let notices = TableNotices { schemas, difference: file.difference.clone() };
         Ok::<_, ApiError>((file, notices))
     })
@@ -209,7 +207,7 @@ pub(crate) async fn set(
         base.more.warnings.extend(supplied.ignored);
         Ok::<_, ApiError>(Extended { base, more })
     };
-    in_time(IMPORT_TIMEOUT, to_the_end(Box::pin(work))).await.map(Json)
+    to_the_end(Box::pin(work)).await.map(Json)
 }
 
 /// Puts supplied schemas among the current ones of a file: at `place`, or else first.
@@ -293,7 +291,13 @@ pub(crate) async fn preview(
         let (file, tables) = describe(file).await?;
         let warnings = file.warnings(language).into_iter().chain(supplied.ignored).collect();
         let no_table = file.contents.refusal.map(|refusal| in_language(&refusal.message, language));
-        Ok(FilePreview { name: name.clone(), edition: file.edition, no_table, warnings, tables })
+        Ok::<_, ApiError>(FilePreview {
+            name: name.clone(),
+            edition: file.edition,
+            no_table,
+            warnings,
+            tables,
+        })
     };
-    in_time(IMPORT_TIMEOUT, Box::pin(work)).await.map(Json)
+    Box::pin(work).await.map(Json)
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
-use dela_core::files::cache::DatasetRef;
+use dela_core::files::cache::{DatasetRef, WAIT_MAX};
 use dela_core::files::tables::{edition_schema, instructions};
 use dela_core::query::{DatasetName, IndexError};
 use dela_files::{EditionSchema, StoredTable};
@@ -44,6 +44,7 @@ impl App {
 
     /// Returns a table of an edition. The file is fetched, or read again, if that is needed.
     pub(crate) async fn table(&self, shared: &Shared, index: usize) -> Result<TableFile, ApiError> {
+        let until = tokio::time::Instant::now() + WAIT_MAX;
         let (files, file) = (self.shelf(shared).await?, shared.edition.file);
         let (app, wanted) = (self.clone(), shared.clone());
         let how = move || instructions(&app.index, wanted.named, &wanted.name, &wanted.edition);
@@ -57,7 +58,9 @@ impl App {
         let mut table = blocking_query(open).await?;
         if matches!(table, StoredTable::Outdated) {
             let edition = (shared.name.as_str(), &shared.edition);
-            let read = self.publisher.tables().read_again(&files, edition, how, index).await;
+            let read = self.publisher.tables().read_again(&files, edition, how, index);
+            let pending = |_| ApiError::file_pending("this node is still reading the file");
+            let read = tokio::time::timeout_at(until, read).await.map_err(pending)?;
             table = read.map_err(|error| unread(&error))?;
         }
         match table {

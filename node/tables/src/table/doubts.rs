@@ -9,7 +9,7 @@ use super::{Table, one_line};
 use crate::column::Column;
 use crate::kind::Kind;
 use crate::kind::infer::Doubt;
-use crate::limits::WARNED_COLUMNS_MAX;
+use crate::limits::{CELL_BYTES_MAX, WARNED_COLUMNS_MAX};
 use crate::schema::Status;
 use crate::sentence::{Sentence, excerpt, is_blank, say};
 use crate::warning::Warning;
@@ -24,7 +24,8 @@ impl Table {
         let mut by_code: BTreeMap<&str, Vec<(String, Sentence)>> = BTreeMap::new();
         for column in &self.columns {
             let serial = column.serial_dates().filter(|_| self.status != Status::Confirmed);
-            for (code, message) in column.doubt().into_iter().chain(serial) {
+            for (code, message) in column.doubt().into_iter().chain(serial).chain(oversized(column))
+            {
                 by_code.entry(code).or_default().push((column.key.clone(), message));
             }
         }
@@ -221,4 +222,23 @@ impl Column {
             ),
         }
     }
+}
+
+/// Warns of a cell that is too long for any query to return.
+fn oversized(column: &Column) -> Option<(&'static str, Sentence)> {
+    let is_too_long = |text: &str| text.len() > CELL_BYTES_MAX;
+    (is_too_long(&column.values.text) && column.different().any(is_too_long)).then(|| {
+        let (name, size) = (excerpt(column.key()), CELL_BYTES_MAX >> 20);
+        let message = say(
+            format!(
+                "Kolumnen ”{name}” har en cell som är större än {size} MiB. Den finns i filen, men \
+                 kan inte visas eller sökas i."
+            ),
+            format!(
+                "The column “{name}” has a cell larger than {size} MiB. It is in the file, but cannot \
+                 be shown or queried."
+            ),
+        );
+        ("cell-too-large", message)
+    })
 }

@@ -184,7 +184,7 @@ pub(super) async fn begin_upload(
 }
 
 /// The fields of a form, in the order they were sent.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 pub(super) struct Fields(Vec<(String, String)>);
 
 impl Fields {

@@ -259,7 +259,7 @@ fn decide(
             @if done == "look-again" { p.errors role="alert" { (sheet.text(correct::LOOK_AGAIN)) } }
             (placement::question(sheet, dataset, file, done == "unanswered"))
             p { (sheet.text(say::WILL_BE_SEEN)) }
-            (review::result(sheet.frame, file, file.table().as_deref()))
+            (review::result(sheet.frame, file, file.table().as_ref()))
             (review::misfit(sheet, target, file))
             form method="post" action=(sheet.path("/share/files/share")) {
                 (review::hidden_fields(sheet, target, file))

@@ -58,7 +58,7 @@ pub(super) fn page(
         div.preview { (seen(sheet.language(), &resource, !files.is_empty())) }
         @if let Some((file, _)) = file {
             div.preview {
-                (review::result(sheet.frame, file, file.table().as_deref()))
+                (review::result(sheet.frame, file, file.table().as_ref()))
                 p { (review::correct_link(sheet, Chosen::Draft(draft), file)) }
             }
             (review::misfit(sheet, Chosen::Draft(draft), file))

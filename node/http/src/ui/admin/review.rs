@@ -9,7 +9,7 @@ use axum::response::Response;
 use dela_catalogue::shared_files;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, in_language};
-use dela_tables::Table;
+use dela_tables::TableFile;
 use maud::{Markup, html};
 
 use super::FormPage;
@@ -41,8 +41,11 @@ const LISTED: usize = 20;
 const CHANGES_SHOWN: usize = 12;
 
 /// Shows a file as the public will see it, followed by its privacy findings. `table` is its main
-/// table.
-pub(super) fn result(frame: &Frame, file: &WaitingFile, table: Option<&Table>) -> Markup {
+/// table. Reads the disk.
+pub(super) fn result(frame: &Frame, file: &WaitingFile, table: Option<&TableFile>) -> Markup {
+    // Only the map needs the rows. A table that is too large to load is shown without one.
+    let loaded = table.and_then(|table| table.load().ok());
+    let table = loaded.as_ref().or(table.map(TableFile::outline));
     let (edition, contents) = (&file.read.edition, &file.read.contents);
     let glance = Glance {
         name: file.name(),
@@ -91,6 +94,7 @@ pub(super) fn result(frame: &Frame, file: &WaitingFile, table: Option<&Table>) -
 
 fn difference(frame: &Frame, file: &WaitingFile) -> Markup {
     html! {
+        @if file.read.is_too_large_to_compare { p.quiet { (frame.text(say::NOT_COMPARED)) } }
         @if let Some(difference) = &file.read.difference {
             div.difference {
                 p {
@@ -213,7 +217,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     signed
         .show(app, move |_, sheet| {
             let (target, table) = (Chosen::from_fields(&dataset, &draft), file.table());
-            let forms = corrections::Forms { sheet, target, file: &file, table: table.as_deref() };
+            let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
             Ok(corrections::page(&forms, &done, from))
         })
         .await

@@ -12,7 +12,7 @@ use dela_files::Received;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
-use dela_tables::{Chart, Table};
+use dela_tables::{Chart, TableFile};
 
 /// Where the bytes of a file under review are.
 #[derive(Debug, Clone)]
@@ -92,14 +92,11 @@ impl WaitingFile {
         corrections: Option<Vec<TableSchema>>,
         read: ReadFile,
     ) -> Self {
-        let table = |index| read.table(index).ok().flatten();
-        let (schemas, chart) = if let Some(signed) = &read.contents.schema {
-            (signed.tables.clone(), signed.chart.clone())
-        } else {
-            let tables = (0..read.contents.lengths.len()).map_while(table);
-            let schemas = tables.map(|table| table.schema()).collect();
-            (schemas, table(0).and_then(|table| table.default_chart()))
+        let chart = match &read.contents.schema {
+            Some(signed) => signed.chart.clone(),
+            None => read.table(0).ok().flatten().and_then(|table| table.default_chart()),
         };
+        let schemas = read.schemas_in_use();
         Self { origin, placement, corrections, read: Arc::new(read), schemas, chart }
     }
 
@@ -125,9 +122,9 @@ impl WaitingFile {
         DataFile { name: self.name().to_owned(), editions: vec![self.read.edition.clone()] }
     }
 
-    /// Loads its main table, unless that is too large. Reads the disk.
-    pub(super) fn table(&self) -> Option<Arc<Table>> {
-        self.read.table(0).ok().flatten()
+    /// Opens its main table. Reads the disk.
+    pub(super) fn table(&self) -> Option<TableFile> {
+        self.read.table_file(0).ok().flatten()
     }
 
     /// Returns whether some table does not fit the schema that it was read by.

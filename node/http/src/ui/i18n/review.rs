@@ -22,6 +22,10 @@ pub(crate) const IS_ACCEPTED: Words = words("Tabellen är godkänd.", "The table
 pub(crate) const CORRECT: Words =
     words("Rätta tabellen eller diagrammet", "Correct the table or the chart");
 pub(crate) const NO_CHART: Words = words("Inget diagram visas.", "No chart is shown.");
+pub(crate) const NOT_COMPARED: Words = words(
+    "Tabellen är för stor för att jämföras med förra utgåvan, så ändrade rader visas inte.",
+    "The table is too large to compare with the previous edition, so changed rows are not shown.",
+);
 pub(crate) const OTHER_TABLES: Words = words("Fler tabeller i filen:", "Other tables in the file:");
 pub(crate) const MISFIT: Words =
     words("Filen passar inte inställningarna", "The file does not fit the settings");

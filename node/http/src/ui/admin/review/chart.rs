@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, TableSchema};
-use dela_tables::{Chart, Column, Kind, Role, Table};
+use dela_tables::{Chart, Field, Kind, Role, TableFile};
 use maud::{Markup, html};
 
 use super::corrections::Forms;
@@ -37,7 +37,7 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
 pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let spec = current(forms.file).unwrap_or_default();
     let role =
-        |place: usize| forms.table.and_then(|table| table.columns().get(place)).map(Column::role);
+        |place: usize| forms.table.and_then(|table| table.fields().get(place)).map(Field::role);
     let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
         let columns = read.columns.iter().enumerate();
         let columns = columns.filter(|(place, column)| is_offered(role(*place), column.kind));
@@ -51,9 +51,9 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
         list(Some(say::ONE_LINE), &|role, _| role.is_none_or(|role| role == Role::Category));
     let Some((first_axis, _)) = axes.first() else { return html! {} };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
-    let mut columns = forms.table.into_iter().flat_map(Table::columns);
+    let mut columns = forms.table.into_iter().flat_map(TableFile::fields);
     let suggested = columns.find(|column| spec.along.is_empty() && column.role() == Role::Measure);
-    let measure = spec.measure.as_deref().or(suggested.map(Column::key)).unwrap_or_default();
+    let measure = spec.measure.as_deref().or(suggested.map(Field::key)).unwrap_or_default();
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
@@ -74,8 +74,8 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
 
 /// The list that chooses the value at which a column is fixed.
 fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
-    let column = forms.table.and_then(|table| table.column(name));
-    let others = column.into_iter().flat_map(|column| column.different().take(OFFERED_MAX));
+    let values = forms.table.and_then(|table| table.values(name, OFFERED_MAX).ok());
+    let others = values.iter().flatten().map(String::as_str);
     let others = others.filter(|value| *value != fixed && !value.trim().is_empty());
     let id = format!("only-{number}");
     html! {

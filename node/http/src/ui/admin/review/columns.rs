@@ -5,7 +5,7 @@
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{ChartChoice, ColumnRole, ColumnSchema, Status, Summing, TableSchema};
-use dela_tables::{Column, Kind, Table};
+use dela_tables::{Kind, TableFile};
 use maud::{Markup, html};
 
 use super::PATH;
@@ -47,19 +47,24 @@ const SUMMINGS: [(&str, Summing, Words, Words); 3] = [
 struct Shown<'a> {
     place: usize,
     schema: &'a ColumnSchema,
-    /// Its values, unless the table is too large to load.
-    values: Option<&'a Column>,
+    table: Option<&'a TableFile>,
+    /// Its first distinct values, unless the table cannot be read.
+    values: Option<Vec<String>>,
+    /// Its values that are stated to be totals, or look like totals.
+    totals: Vec<String>,
     is_ambiguous: bool,
 }
 
 impl<'a> Shown<'a> {
-    /// Returns the columns of the form that begins at `from`.
-    fn page(read: &'a TableSchema, table: Option<&'a Table>, from: usize) -> Vec<Self> {
+    /// Returns the columns of the form that begins at `from`. Reads the disk.
+    fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
         let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
         let shown = columns.map(|(place, schema)| Self {
             place,
             schema,
-            values: table.and_then(|table| table.column(&schema.name)),
+            table,
+            values: table.and_then(|table| table.values(&schema.name, VALUES_EXAMINED).ok()),
+            totals: table.and_then(|it| it.possible_totals(&schema.name).ok()).unwrap_or_default(),
             is_ambiguous: is_ambiguous(read, schema),
         });
         shown.collect()
@@ -69,12 +74,20 @@ impl<'a> Shown<'a> {
         format!("c{}-{part}", self.place)
     }
 
-    fn different(&self) -> impl Iterator<Item = &'a str> + use<'a> {
-        self.values.into_iter().flat_map(Column::different).filter(|value| !value.trim().is_empty())
+    fn different(&self) -> impl Iterator<Item = &str> {
+        self.values.iter().flatten().map(String::as_str).filter(|value| !value.trim().is_empty())
     }
 
     fn any_value(&self, is_it: impl Fn(&str) -> bool) -> bool {
-        self.values.is_none() || self.different().take(VALUES_EXAMINED).any(is_it)
+        self.values.is_none() || self.different().any(is_it)
+    }
+
+    /// Returns whether it has more values than can be ticked.
+    fn has_many_values(&self) -> bool {
+        let field = self.table.and_then(|table| table.field(&self.schema.name));
+        let known = self.values.as_ref().map_or(0, Vec::len);
+        self.different().nth(TOTALS_OFFERED).is_some()
+            || field.is_some_and(|field| field.distinct() > known)
     }
 
     /// Returns whether the decimal mark matters for its values.
@@ -136,10 +149,10 @@ impl<'a> Shown<'a> {
 
     /// Returns the values that can be ticked as totals: the stated ones, the likely ones, and
     /// for a column of categories the others.
-    fn possible_totals(&self) -> Vec<&'a str> {
+    fn possible_totals(&self) -> Vec<&str> {
         let stated = self.schema.meaning.totals.iter().map(String::as_str);
-        let likely = self.values.map(Column::likely_totals).unwrap_or_default();
-        let is_short = self.is_category() && self.different().nth(TOTALS_OFFERED).is_none();
+        let likely = self.totals.iter().map(String::as_str);
+        let is_short = self.is_category() && !self.has_many_values();
         let mut values = Vec::new();
         for value in stated.chain(likely).chain(self.different().take_while(|_| is_short)) {
             if values.len() < TOTALS_OFFERED && !values.contains(&value) {
@@ -227,8 +240,9 @@ fn column(forms: &Forms<'_>, read: &TableSchema, shown: &Shown<'_>) -> Markup {
 
 fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
     let values = shown.possible_totals();
-    let likely = shown.values.map(Column::likely_totals).unwrap_or_default();
-    let has_more = shown.is_category() && shown.different().nth(TOTALS_OFFERED).is_some();
+    let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
+    let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
+    let has_more = shown.is_category() && shown.has_many_values();
     html! {
         @if !values.is_empty() {
             @let name = shown.field("totals");
@@ -239,10 +253,10 @@ fn totals(forms: &Forms<'_>, shown: &Shown<'_>) -> Markup {
                     @let id = format!("{name}-{number}");
                     div.choice {
                         input id=(id) type="checkbox" name=(id) value="yes"
-                            checked[shown.schema.meaning.totals.iter().any(|total| total == value)];
+                            checked[is_stated(value)];
                         label for=(id) {
                             (cut(value))
-                            @if likely.contains(value) { " " span.quiet { "(" (forms.text(say::LIKELY_TOTAL)) ")" } }
+                            @if is_likely(value) { " " span.quiet { "(" (forms.text(say::LIKELY_TOTAL)) ")" } }
                         }
                     }
                 } }
@@ -265,7 +279,7 @@ fn shortened(text: &str) -> String {
 pub(super) fn apply(
     schema: &mut TableSchema,
     read: &TableSchema,
-    table: Option<&Table>,
+    table: Option<&TableFile>,
     fields: &Fields,
 ) -> Option<&'static str> {
     let mut fault = None;
@@ -341,15 +355,14 @@ fn set_totals(
     let is_ticked = |number: usize| fields.one(&shown.field(&format!("totals-{number}"))) == "yes";
     let ticked = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
     totals.splice(..0, ticked.map(|(_, value)| (*value).to_owned()));
-    let typed = fields.one(&shown.field("total")).trim().to_lowercase();
+    let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
         return None;
     }
-    let Some(value) = shown.different().find(|value| value.trim().to_lowercase() == typed) else {
-        return Some(UNKNOWN_TOTAL);
-    };
-    if !totals.iter().any(|total| total == value) {
-        totals.push(value.to_owned());
+    let found = shown.table.and_then(|table| table.find_value(&shown.schema.name, typed).ok()?);
+    let Some(value) = found else { return Some(UNKNOWN_TOTAL) };
+    if !totals.contains(&value) {
+        totals.push(value);
     }
     None
 }

@@ -6,7 +6,7 @@
 use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::publish::{PublishError, blocking};
-use dela_tables::Table;
+use dela_tables::TableFile;
 use dela_tables::schema::{ChartChoice, TableSchema};
 use maud::{Markup, html};
 
@@ -25,8 +25,8 @@ pub(super) struct Forms<'a> {
     pub(super) sheet: &'a FormPage<'a>,
     pub(super) target: Chosen<'a>,
     pub(super) file: &'a WaitingFile,
-    /// The main table, unless it is too large to load.
-    pub(super) table: Option<&'a Table>,
+    /// The main table, which the forms read from the disk.
+    pub(super) table: Option<&'a TableFile>,
 }
 
 impl Forms<'_> {
@@ -117,8 +117,6 @@ pub(super) async fn submit(
     else {
         return Ok(show("look-again"));
     };
-    let loaded = file.clone();
-    let table = blocking(move || Ok(loaded.table())).await?;
     let mut fault = None;
     if is_misfit(read) && file.chart.is_none() {
         // The chart was turned off because of the misfit, not by the publisher.
@@ -127,8 +125,19 @@ pub(super) async fn submit(
     match action {
         "table" => schema = layout::choose_table(&file, fields).unwrap_or(schema),
         "letters" => layout::set_letters(&mut schema, &read.dialect, fields),
-        "rows" => layout::set_rows(&mut schema, &read.dialect, table.as_deref(), fields),
-        "columns" => fault = columns::apply(&mut schema, read, table.as_deref(), fields),
+        "rows" | "columns" => {
+            let (file, read, fields) = (file.clone(), read.clone(), fields.clone());
+            (schema, fault) = blocking(move || {
+                let table = file.table();
+                if fields.one("do") == "rows" {
+                    layout::set_rows(&mut schema, &read.dialect, table.as_ref(), &fields);
+                    return Ok((schema, None));
+                }
+                let fault = columns::apply(&mut schema, &read, table.as_ref(), &fields);
+                Ok((schema, fault))
+            })
+            .await?;
+        }
         "chart" | "suggest-chart" | "no-chart" => chart::apply(&mut schema, &file, fields),
         _ => {}
     }

@@ -4,7 +4,7 @@
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{Dialect, TableSchema};
-use dela_tables::{HeadRow, Table};
+use dela_tables::{HeadRow, TableFile};
 use maud::{Markup, html};
 
 use super::corrections::Forms;
@@ -166,8 +166,10 @@ impl RowChoices {
 
 /// The form for the header, the units, the first row of data and the notes below.
 pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
-    let Some(table) = forms.table.filter(|table| !table.head().is_empty()) else { return html! {} };
-    let (head, chosen) = (table.head(), RowChoices::from_dialect(dialect, table.head()));
+    let table = forms.table.filter(|table| !table.outline().head().is_empty());
+    let Some(table) = table else { return html! {} };
+    let head = table.outline().head();
+    let chosen = RowChoices::from_dialect(dialect, head);
     let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
     let list = |name, label, value, none: Words, prefix: Words| {
         let row = |row: &HeadRow| (row.number.to_string(), row_label(forms.text(prefix), row));
@@ -175,8 +177,8 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
         let choices: Vec<_> = [none].into_iter().chain(head.iter().map(row)).collect();
         select(forms, Line::new(name, label, &text(value)), &choices)
     };
-    let last = table.row(table.rows().saturating_sub(1)).take(LAST_ROW_CELLS);
-    let last: Vec<String> = last.map(cut).collect();
+    let last = table.last_row().unwrap_or_default();
+    let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
     let footer = text(chosen.footer);
     let fields = html! {
         p.hint { (forms.text(say::LAYOUT_HINT)) }
@@ -212,10 +214,10 @@ fn row_label(prefix: &str, row: &HeadRow) -> String {
 pub(super) fn set_rows(
     schema: &mut TableSchema,
     read: &Dialect,
-    table: Option<&Table>,
+    table: Option<&TableFile>,
     fields: &Fields,
 ) {
-    let head = table.map(Table::head).unwrap_or_default();
+    let head = table.map(|table| table.outline().head()).unwrap_or_default();
     let before = RowChoices::from_dialect(read, head);
     let chosen = RowChoices::from_fields(fields, before);
     if chosen != before {
