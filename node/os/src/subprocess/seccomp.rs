@@ -33,7 +33,7 @@ const NOTHING: rustix::process::Rlimit =
 /// more memory and time than `limits` has.
 #[cfg(target_os = "linux")]
 pub fn confine(limits: Limits) -> io::Result<()> {
-    use rustix::process::{Resource, Rlimit};
+    use rustix::process::Resource;
     // On a full machine the system is to end this process, and not the node.
     drop(std::fs::write("/proc/self/oom_score_adj", "1000"));
     // It works when nobody else wants to: searches go before.
@@ -46,7 +46,7 @@ pub fn confine(limits: Limits) -> io::Result<()> {
         // None beyond those that are open: no file, and no socket.
         (Resource::Nofile, 0, 0),
     ] {
-        rustix::process::setrlimit(what, Rlimit { current: Some(soft), maximum: Some(hard) })?;
+        lower_limit(what, soft, hard)?;
     }
     if let Err(error) = filter() {
         use std::io::Write as _;
@@ -58,9 +58,15 @@ pub fn confine(limits: Limits) -> io::Result<()> {
 /// Lets the process write no more than so many bytes into a file.
 #[cfg(target_os = "linux")]
 pub fn limit_output(bytes: u64) -> io::Result<()> {
-    use rustix::process::{Resource, Rlimit};
-    let limit = Rlimit { current: Some(bytes), maximum: Some(bytes) };
-    Ok(rustix::process::setrlimit(Resource::Fsize, limit)?)
+    lower_limit(rustix::process::Resource::Fsize, bytes, bytes)
+}
+
+/// Sets a resource limit. A lower one that the operator has set stays, since it cannot be raised.
+#[cfg(target_os = "linux")]
+fn lower_limit(resource: rustix::process::Resource, soft: u64, hard: u64) -> io::Result<()> {
+    let inherited = rustix::process::getrlimit(resource).maximum.unwrap_or(u64::MAX);
+    let (current, maximum) = (Some(soft.min(inherited)), Some(hard.min(inherited)));
+    Ok(rustix::process::setrlimit(resource, rustix::process::Rlimit { current, maximum })?)
 }
 
 /// Elsewhere a process of its own is all there is.
