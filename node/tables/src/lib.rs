@@ -120,8 +120,9 @@ pub use read::{Hint, Unreadable, read, read_cells, read_with, unpacked_bytes_max
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};
 pub use step::Step;
+pub use stored::sort::SortColumn;
 pub use stored::{Batch, Cursor, QueryError, Storage, TableFile};
-pub use subset::{RowReader, RowSet, SortColumn};
+pub use subset::RowSet;
 pub use summary::{How, Series, Summary, Wish};
 pub use table::{HeadRow, Hidden, Table};
 pub use value::{Value, ValueType};

@@ -10,7 +10,7 @@ mod batch;
 mod cursor;
 mod lookup;
 pub(crate) mod scan;
-mod sort;
+pub(crate) mod sort;
 
 use core::fmt::Debug;
 use core::ops::Range;
@@ -20,6 +20,7 @@ use std::sync::Arc;
 pub use batch::Batch;
 pub(crate) use batch::renumber;
 pub use cursor::Cursor;
+pub(crate) use cursor::Selection;
 use scan::Scan;
 
 use crate::column::{Column, Values};

@@ -189,9 +189,11 @@ fn a_sum_that_includes_totals_has_a_warning() {
 
 #[test]
 fn numbers_that_a_float_cannot_tell_apart_keep_their_order() {
-    let file = stored("Tal\n-12345678901234,567891\n-12345678901234,567892\n0,10000000000000001\n");
+    let file = stored(
+        "Tal;Ort\n-12345678901234,567891;A\n-12345678901234,567892;B\n0,10000000000000001;C\n",
+    );
     assert_eq!(rows(&file, "Tal__min&Tal__count"), ["-12345678901234,567892|3"]);
-    assert_eq!(rows(&file, "Tal=-12345678901234.567891"), ["-12345678901234,567891"]);
-    assert_eq!(rows(&file, "Tal__lt=-12345678901234.567891"), ["-12345678901234,567892"]);
-    assert_eq!(rows(&file, "Tal=0.1"), ["0,10000000000000001"]);
+    assert_eq!(rows(&file, "Tal=-12345678901234.567891"), ["-12345678901234,567891|A"]);
+    assert_eq!(rows(&file, "Tal__lt=-12345678901234.567891"), ["-12345678901234,567892|B"]);
+    assert_eq!(rows(&file, "Tal=0.1"), ["0,10000000000000001|C"]);
 }

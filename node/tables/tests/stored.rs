@@ -94,15 +94,6 @@ fn a_sorted_result_continues_across_windows_and_from_any_offset() {
 }
 
 #[test]
-fn a_second_sort_column_orders_the_spellings_of_one_number() {
-    let file = stored("Tal;Namn\n1,5;C\n1,50;A\n0,5;D\n1,5;B\n;E\n");
-    let mut request = request(&file, "_sort_desc=Tal&_columns=Namn");
-    request.then_by.push(("Namn".to_owned(), false));
-    let names: String = run(&file, &request).unwrap().into_iter().map(|(_, name)| name).collect();
-    assert_eq!(names, "ABCDE");
-}
-
-#[test]
 fn a_batch_is_bounded_also_if_a_long_value_repeats() {
     let long = "x".repeat(100_000);
     let file = stored(&format!("Nr;Text\n{}", format!("1;{long}\n").repeat(200)));

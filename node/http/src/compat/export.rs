@@ -10,7 +10,7 @@ use axum::body::Body;
 use axum::http::Version;
 use axum::response::Response;
 use dela_tables::limits::{EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE};
-use dela_tables::{Batch, RowReader};
+use dela_tables::{Batch, Cursor};
 
 use crate::app::App;
 use crate::error::{ApiError, Kind};
@@ -39,7 +39,7 @@ pub(super) struct Layout {
 /// Rows that are being written.
 #[derive(Clone)]
 pub(super) struct Export {
-    reader: RowReader,
+    reader: Cursor,
     /// `None` once the closing text is written.
     layout: Option<Layout>,
     /// The current batch, and the index of its next row.
@@ -51,7 +51,7 @@ pub(super) struct Export {
 }
 
 impl Export {
-    pub(super) const fn new(reader: RowReader, layout: Layout) -> Self {
+    pub(super) const fn new(reader: Cursor, layout: Layout) -> Self {
         let layout = Some(layout);
         Self { reader, layout, batch: None, last_row: None, bytes: 0, bytes_max: u64::MAX }
     }
@@ -113,10 +113,12 @@ impl Export {
         file_bytes: u64,
         version: Version,
     ) -> Result<Response, ApiError> {
+        // A row's number counts as a cell.
+        let cells = self.reader.remaining().saturating_mul(self.reader.fields().len() + 1) as u64;
         // A small file can repeat a long value in millions of rows.
         self.bytes_max = EXPORT_BYTES_MIN
             .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
-            .max(self.reader.unread_cells().saturating_mul(EXPORT_BYTES_PER_CELL));
+            .max(cells.saturating_mul(EXPORT_BYTES_PER_CELL));
         let attempt = self.clone();
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));

@@ -15,8 +15,6 @@ pub struct Request {
     /// The filters apply before grouping, unless they name an aggregate. The order, the columns
     /// and the page apply to the result.
     pub query: Query,
-    /// Further columns to sort by, each with whether it descends.
-    pub then_by: Vec<(String, bool)>,
     /// The columns whose values form the groups.
     pub groups: Vec<GroupBy>,
     /// What is computed for each group, or for all rows if there are no groups.

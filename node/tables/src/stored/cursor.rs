@@ -2,10 +2,11 @@
 //!
 //! Invariant: everything that can make a request invalid is checked before the first batch.
 
+use core::ops::Range;
 use std::io;
 
 use super::scan::Scan;
-use super::sort::{Order, WINDOW};
+use super::sort::{Order, SortColumn, WINDOW};
 use super::{Batch, QueryError, TableFile};
 use crate::bits::Bits;
 use crate::field::Field;
@@ -17,7 +18,7 @@ use crate::table::Table;
 use crate::warning::Warning;
 
 /// The rows that a request selects.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Cursor {
     source: Source,
     selection: Selection,
@@ -29,15 +30,15 @@ pub struct Cursor {
     left_out: usize,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Source {
     Stored(TableFile),
     Grouped(Box<Table>),
 }
 
 /// The rows of a source that are still to be returned.
-#[derive(Debug)]
-struct Selection {
+#[derive(Debug, Clone)]
+pub(crate) struct Selection {
     rows: Bits,
     columns: Vec<usize>,
     order: Option<Order>,
@@ -85,13 +86,26 @@ impl Cursor {
             let Grouped { table, fields: all, cautions } = group::run(file, scan, request, &rows)?;
             warnings.extend(cautions);
             let groups = Scan::in_memory(&table);
-            selection = Selection::new(&groups, request, groups.matching(&after)?)?;
+            selection = Selection::of_query(&groups, &request.query, groups.matching(&after)?)?;
             (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
         } else {
-            selection = Selection::new(scan, request, rows)?;
+            selection = Selection::of_query(scan, &request.query, rows)?;
             (source, fields) = (Source::Stored(file.clone()), selection.fields(file.fields()));
         }
         Ok(Self { source, selection, fields, warnings, table_warnings, matching_rows, left_out })
+    }
+
+    pub(crate) fn of_rows(file: &TableFile, selection: Selection) -> Self {
+        let warnings = file.outline().warnings.clone();
+        Self {
+            source: Source::Stored(file.clone()),
+            fields: selection.fields(file.fields()),
+            table_warnings: warnings.len(),
+            warnings,
+            matching_rows: selection.total,
+            left_out: 0,
+            selection,
+        }
     }
 
     /// Returns the number of matching rows, or of groups, on all pages.
@@ -175,16 +189,26 @@ fn batch_rows(columns: usize) -> usize {
 }
 
 impl Selection {
-    fn new(scan: &Scan<'_>, request: &Request, rows: Bits) -> Result<Self, Unanswerable> {
-        let query = &request.query;
+    fn of_query(scan: &Scan<'_>, query: &Query, rows: Bits) -> Result<Self, Unanswerable> {
         let columns = scan.table.select_columns(&query.columns)?;
-        let sorts: Vec<_> = query.sort.iter().chain(&request.then_by).collect();
-        let order = (!sorts.is_empty()).then(|| Order::new(scan, &sorts)).transpose()?;
+        let sort =
+            query.sort.as_ref().map(|(name, descends)| SortColumn::new(name, *descends, false));
+        let order = sort.map(|sort| Order::new(scan, &[sort], false)).transpose()?;
+        Ok(Self::new(rows, columns, order, query.after..query.after.saturating_add(query.limit)))
+    }
+
+    /// Selects some columns of the rows at the positions in `page`.
+    pub(crate) fn new(
+        rows: Bits,
+        columns: Vec<usize>,
+        order: Option<Order>,
+        page: Range<usize>,
+    ) -> Self {
         let total = rows.count();
-        let position = query.after.min(total);
-        let end = position.saturating_add(query.limit).min(total);
+        let position = page.start.min(total);
+        let end = page.end.clamp(position, total);
         let (found, least, batch_rows) = (Vec::new(), None, batch_rows(columns.len()));
-        Ok(Self { rows, columns, order, total, position, end, found, least, batch_rows })
+        Self { rows, columns, order, total, position, end, found, least, batch_rows }
     }
 
     fn fields(&self, all: &[Field]) -> Vec<Field> {

@@ -3,31 +3,73 @@
 //! Each row has one number as its key: the codes of its sort columns, then its own number. Keys are
 //! unique, so a window is the smallest keys from a given one, and takes one pass over the columns.
 //!
-//! Invariant: odd and missing cells come last in either direction, and ties keep the file's order.
+//! Invariant: unless the caller asks otherwise, odd and missing cells come last in either
+//! direction, and ties keep the file's order.
 
 use super::scan::{BLOCK, Cells, Scan};
 use crate::bits::Bits;
 use crate::kind::Kind;
+use crate::limits::SPELLINGS_MAX;
 use crate::query::Unanswerable;
 use crate::sentence::{Refusal, say};
 
 /// The most rows of one window, whose keys take 8 MB while they are selected.
-pub(super) const WINDOW: usize = 256 * 1024;
+pub(crate) const WINDOW: usize = 256 * 1024;
 
-/// The order of a result.
-#[derive(Debug)]
-pub(super) struct Order {
-    columns: Vec<SortColumn>,
-    row_bits: u32,
-    key_bits: u32,
+/// A column that rows are sorted by. Odd cells follow the values in either direction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SortColumn<'a> {
+    /// The key of the column.
+    pub column: &'a str,
+    /// Whether the values descend.
+    pub descends: bool,
+    /// Whether missing values come before all others, instead of after them.
+    pub missing_first: bool,
 }
 
-#[derive(Debug)]
-struct SortColumn {
+impl<'a> SortColumn<'a> {
+    /// Sorts by a column.
+    pub const fn new(column: &'a str, descends: bool, missing_first: bool) -> Self {
+        Self { column, descends, missing_first }
+    }
+}
+
+/// The order of a result.
+#[derive(Debug, Clone)]
+pub(crate) struct Order {
+    columns: Vec<Placing>,
+    row_bits: u32,
+    key_bits: u32,
+    /// The bits that are inverted in a row's number.
+    row_mask: u128,
+}
+
+/// How the codes of one column are ordered.
+#[derive(Debug, Clone)]
+struct Placing {
     index: usize,
-    is_descending: bool,
+    descends: bool,
+    missing_first: bool,
     /// For each code, the first one with an equal number. Empty if spellings are kept apart.
     firsts: Vec<u32>,
+}
+
+impl Placing {
+    /// Replaces each code with its place in the order.
+    fn place(&self, cells: Cells<'_>, codes: &mut [u32]) {
+        let (ranked, present, all) =
+            (cells.column.ranked, cells.column.odd_codes().end, cells.len());
+        for code in codes {
+            let first = self.firsts.get(*code as usize).copied().unwrap_or(*code);
+            let place = if self.descends && first < ranked { ranked - 1 - first } else { first };
+            *code = match place.checked_sub(present) {
+                _ if !self.missing_first => place,
+                Some(among_missing) => among_missing,
+                None => place + (all - present),
+            };
+        }
+    }
 }
 
 /// Returns how many bits the numbers below `count` take.
@@ -36,16 +78,23 @@ const fn bits(count: usize) -> u32 {
 }
 
 impl Order {
-    /// Resolves sort columns, each with whether it descends.
-    pub(super) fn new(scan: &Scan<'_>, names: &[&(String, bool)]) -> Result<Self, Unanswerable> {
+    /// Resolves sort columns. With `ties_descend`, ties are in the reverse order of the file.
+    pub(crate) fn new(
+        scan: &Scan<'_>,
+        sort: &[SortColumn<'_>],
+        ties_descend: bool,
+    ) -> Result<Self, Unanswerable> {
         let row_bits = bits(scan.rows);
-        let mut order = Self { columns: Vec::new(), row_bits, key_bits: row_bits };
-        for (position, (name, is_descending)) in names.iter().enumerate() {
-            let (index, cells) = (scan.table.demand_column(name)?, scan.named(name)?);
+        let row_mask = if ties_descend { (1 << row_bits) - 1 } else { 0 };
+        let mut order = Self { columns: Vec::new(), row_bits, key_bits: row_bits, row_mask };
+        for (position, SortColumn { column, descends, missing_first }) in
+            sort.iter().copied().enumerate()
+        {
+            let index = scan.table.demand_column(column)?;
             if order.columns.iter().any(|column| column.index == index) {
                 continue;
             }
-            order.key_bits += bits(cells.len() as usize);
+            order.key_bits += bits(scan.named(column)?.len() as usize);
             if order.key_bits >= u128::BITS {
                 return Err(Unanswerable(Refusal::with_hint(
                     say("För många kolumner att sortera efter.", "there are too many sort columns"),
@@ -55,16 +104,21 @@ impl Order {
                     ),
                 )));
             }
-            // The next column must order the rows that spell one number in different ways.
-            let has_ties = position + 1 < names.len() && cells.column.kind == Kind::Number;
-            let firsts = if has_ties { first_spellings(cells) } else { Vec::new() };
-            order.columns.push(SortColumn { index, is_descending: *is_descending, firsts });
+            order.columns.push(Placing { index, descends, missing_first, firsts: Vec::new() });
         }
         Ok(order)
     }
 
+    /// Makes the spellings of one number tie, which takes a pass over each column's values.
+    pub(crate) fn by_value(mut self, scan: &Scan<'_>) -> Self {
+        for placing in &mut self.columns {
+            placing.firsts = scan.column(placing.index).map(first_spellings).unwrap_or_default();
+        }
+        self
+    }
+
     pub(super) fn row(&self, key: u128) -> u32 {
-        u32::try_from(key & ((1 << self.row_bits) - 1)).unwrap_or_default()
+        u32::try_from((key ^ self.row_mask) & ((1 << self.row_bits) - 1)).unwrap_or_default()
     }
 
     /// Calls `visit` with the keys of the selected rows, a block at a time.
@@ -76,16 +130,15 @@ impl Order {
             for column in &self.columns {
                 let Some(cells) = scan.column(column.index) else { continue };
                 cells.codes_in(block.clone(), positions, &mut codes);
-                let (ranked, bits) = (cells.column.ranked, bits(cells.len() as usize));
-                for (key, code) in keys.iter_mut().zip(&codes) {
-                    let code = column.firsts.get(*code as usize).unwrap_or(code);
-                    let is_turned = column.is_descending && *code < ranked;
-                    let place = if is_turned { ranked - 1 - code } else { *code };
-                    *key = *key << bits | u128::from(place);
+                column.place(cells, &mut codes);
+                let bits = bits(cells.len() as usize);
+                for (key, place) in keys.iter_mut().zip(&codes) {
+                    *key = *key << bits | u128::from(*place);
                 }
             }
             for (key, position) in keys.iter_mut().zip(positions) {
-                *key = *key << self.row_bits | (block.start + *position as usize) as u128;
+                *key = *key << self.row_bits
+                    | ((block.start + *position as usize) as u128 ^ self.row_mask);
             }
             visit(&keys);
         });
@@ -140,17 +193,20 @@ impl Order {
     }
 }
 
-/// Returns for each number the code of its first spelling. A column with over a million
-/// distinct numbers keeps its spellings apart, which bounds the memory.
-fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
-    let (mut firsts, mut run) = (Vec::new(), (None, 0));
-    if cells.column.ranked as usize <= 4 * WINDOW {
-        cells.each(0..cells.column.ranked, |code, text| {
-            let number = cells.column.exact(text, cells.column.writing);
-            if number != run.0 {
-                run = (number, code);
+/// Returns for each number the code of its first spelling. Returns nothing for other kinds, and for
+/// more than [`SPELLINGS_MAX`] numbers.
+pub(crate) fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
+    let (column, mut firsts) = (cells.column, Vec::new());
+    if column.kind == Kind::Number && column.ranked <= SPELLINGS_MAX {
+        let (mut first, mut spelling, mut rank) = (0, String::new(), None);
+        let exact = |text: &str| column.exact(text, column.writing);
+        cells.each(0..column.ranked, |code, text| {
+            let own = column.parse(text, column.writing);
+            if own != rank || exact(text) != exact(&spelling) {
+                (first, rank) = (code, own);
+                text.clone_into(&mut spelling);
             }
-            firsts.push(run.1);
+            firsts.push(first);
         });
     }
     firsts

@@ -161,7 +161,7 @@ pub fn check_export_size(
     let mut request = request.clone();
     if request.query.after == 0 && request.query.limit == usize::MAX {
         // The order does not change the size.
-        (request.query.sort, request.then_by) = (None, Vec::new());
+        request.query.sort = None;
     }
     let mut cursor = table.run(&request)?;
     let (rows, columns) = (cursor.remaining() as u64, cursor.fields().len() as u64);

@@ -5,7 +5,7 @@
 
 use std::collections::HashSet;
 
-use dela_tables::{Comparison, Filter, Query, RowReader, RowSet, SortColumn, Table, TableFile};
+use dela_tables::{Comparison, Cursor, Filter, Query, RowSet, SortColumn, Table, TableFile};
 
 use super::field::{self, Field, ID};
 use super::filters::Condition;
@@ -66,7 +66,7 @@ impl<'t> RowSelection<'t> {
 
     /// Prepares to read at most `limit` rows, starting at `offset`. The batches have the fields
     /// other than `_id`, in order.
-    pub(super) fn page(&self, offset: usize, limit: usize) -> Result<RowReader, Failure> {
+    pub(super) fn page(&self, offset: usize, limit: usize) -> Result<Cursor, Failure> {
         let columns = self.fields.iter().filter(|field| matches!(field, Field::Column(_)));
         let columns: Vec<&str> = columns.map(|field| field.name()).collect();
         // No two rows have the same `_id`, so later keys make no difference.
