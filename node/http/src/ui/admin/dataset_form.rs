@@ -115,7 +115,7 @@ fn with_file(sheet: &FormPage<'_>, id: &str, file: &WaitingFile, is_gone: bool) 
     html! {
         section.preview aria-label=(sheet.text(files::COMES_ALONG)) {
             p { (sheet.text(files::COMES_ALONG)) }
-            (review::result(sheet.frame, file, file.table().as_deref()))
+            (review::result(sheet.frame, file, file.table().as_ref()))
             @if !file.schemas.is_empty() && !is_gone {
                 // Enter activates the form's first button, which must not be the next one.
                 button.hidden type="submit" form="dataset-form" name="do" value="preview" tabindex="-1" aria-hidden="true" {
