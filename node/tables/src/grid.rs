@@ -4,26 +4,25 @@
 //! is stored once, and cells after a column's last value take no space. Values are stored in Unicode
 //! normalisation form C, without NUL padding.
 
-use core::hash::{BuildHasher as _, Hasher as _};
+mod block;
+mod index;
+
 use core::ops::Range;
 use std::borrow::Cow;
 
-use foldhash::fast::RandomState;
-use hashbrown::HashTable;
 use unicode_normalization::{UnicodeNormalization as _, is_nfc};
 
 use crate::column::Values;
 use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX, VALUE_BYTES_MAX};
 use crate::sentence::is_blank;
+pub(crate) use block::Block;
+use index::{Index, Vacancy};
 
 /// A column while rows are added.
 #[derive(Debug, Default)]
 pub(crate) struct Draft {
     pub(crate) values: Values,
-    /// The hash of each value and its number.
-    known: HashTable<(u32, u32)>,
-    /// Has a random seed, so that nobody can write a file of values that collide.
-    hasher: RandomState,
+    known: Index,
     /// For each row up to the last with a value the number of its value.
     pub(crate) codes: Vec<u32>,
     /// In a format with typed cells: whether a cell of type text begins like a number.
@@ -49,22 +48,24 @@ pub(crate) enum Marks {
 const EMPTY: u32 = 0;
 
 /// Removes NUL padding, and composes letters such as `A` followed by a combining ring.
+#[inline]
 pub(crate) fn normalise(text: &str) -> Cow<'_, str> {
     /// The first byte of U+0300 in UTF-8. Text of lower characters is always composed.
     const FIRST_COMBINING: u8 = 0xcc;
-    if text.bytes().all(|byte| (1..FIRST_COMBINING).contains(&byte)) {
+    let is_plain = |byte: u8| (1..FIRST_COMBINING).contains(&byte);
+    // Without an early exit, the loop compiles to vector instructions.
+    if text.bytes().fold(true, |are_plain, byte| are_plain & is_plain(byte)) {
         return Cow::Borrowed(text);
     }
+    normalise_any(text)
+}
+
+fn normalise_any(text: &str) -> Cow<'_, str> {
     let mut text = text.trim_start_matches('\0');
     if text.trim_end_matches(' ').ends_with('\0') {
         text = text.trim_end_matches(['\0', ' ']);
     }
     if is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
-}
-
-/// Widens a hash for a [`HashTable`], which uses the highest bits and the lowest.
-fn spread(hash: u32) -> u64 {
-    u64::from(hash) << 32 | u64::from(hash)
 }
 
 impl Draft {
@@ -75,40 +76,32 @@ impl Draft {
     }
 
     /// Returns the number of a value, and adds it if it is new.
-    #[inline]
     pub(crate) fn number(&mut self, text: &str) -> u32 {
+        self.number_hashed(self.known.hash(text), text)
+    }
+
+    #[inline]
+    fn number_hashed(&mut self, hash: u32, text: &str) -> u32 {
         // A known value is normalised already.
-        let hash = self.hash(text);
-        self.find(hash, text).unwrap_or_else(|| self.add(hash, text))
-    }
-
-    #[inline]
-    fn hash(&self, text: &str) -> u32 {
-        let mut hasher = self.hasher.build_hasher();
-        hasher.write(text.as_bytes());
-        let hash = hasher.finish();
-        u32::try_from((hash ^ hash << 32) >> 32).unwrap_or_default()
-    }
-
-    #[inline]
-    fn find(&self, hash: u32, text: &str) -> Option<u32> {
-        let is_it = |(other, number): &(u32, u32)| {
-            *other == hash && self.values.bytes(*number) == text.as_bytes()
-        };
-        self.known.find(spread(hash), is_it).map(|(_, number)| *number)
-    }
-
-    /// Adds a value that is not known as it is written.
-    fn add(&mut self, mut hash: u32, written: &str) -> u32 {
-        let text = normalise(written);
-        if !matches!(text, Cow::Borrowed(same) if same.len() == written.len()) {
-            hash = self.hash(&text);
-            if let Some(number) = self.find(hash, &text) {
-                return number;
-            }
+        match self.known.find(hash, text, &self.values) {
+            Ok(number) => number,
+            Err(vacancy) => match normalise(text) {
+                Cow::Borrowed(same) if same.len() == text.len() => self.add(vacancy, text),
+                normalised => self.number_normalised(&normalised),
+            },
         }
-        let Some(number) = self.values.add(&text) else { return EMPTY };
-        self.known.insert_unique(spread(hash), (hash, number), |(hash, _)| spread(*hash));
+    }
+
+    #[cold]
+    fn number_normalised(&mut self, text: &str) -> u32 {
+        let found = self.known.find(self.known.hash(text), text, &self.values);
+        found.unwrap_or_else(|vacancy| self.add(vacancy, text))
+    }
+
+    #[inline]
+    fn add(&mut self, vacancy: Vacancy, text: &str) -> u32 {
+        let Some(number) = self.values.add(text) else { return EMPTY };
+        self.known.insert(vacancy, number);
         number
     }
 
@@ -228,11 +221,7 @@ impl Grid {
             // A row of which a part has no room is not shown.
             self.drafts.iter_mut().for_each(|draft| draft.codes.truncate(self.rows));
         } else if has_value {
-            if self.is_below_gap {
-                self.below_gaps.push(self.rows);
-                self.gap_numbers.push(self.rows_seen);
-            }
-            self.is_below_gap = false;
+            self.close_gap(self.rows_seen);
             self.rows += 1;
         } else {
             self.is_below_gap = true;
@@ -243,6 +232,14 @@ impl Grid {
             }
         }
         !self.is_cut
+    }
+
+    /// Records any gap above the next row, which has this number in the file.
+    fn close_gap(&mut self, number: usize) {
+        if core::mem::take(&mut self.is_below_gap) {
+            self.below_gaps.push(self.rows);
+            self.gap_numbers.push(number);
+        }
     }
 
     /// Counts blank rows up to the one with this index, from 0, which is added next.
@@ -362,7 +359,7 @@ impl Grid {
     pub(crate) fn into_drafts(self, count: usize) -> Vec<Draft> {
         let mut drafts = self.with_columns(count).drafts;
         for draft in &mut drafts {
-            draft.known = HashTable::new();
+            draft.known = Index::default();
         }
         drafts
     }

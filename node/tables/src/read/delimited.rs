@@ -326,6 +326,7 @@ impl<'a> Rows<'a> {
             self.at += '\u{feff}'.len_utf8();
         }
         loop {
+            self.take_delimited(cells);
             // A line can have a hundred million cells, and the grid keeps no more than this.
             let is_kept = cells.len() <= COLUMNS_MAX;
             match self.plain() {
@@ -353,6 +354,27 @@ impl<'a> Rows<'a> {
                 }
             }
         }
+    }
+
+    /// Reads cells for as long as a delimiter is the next special byte, and nothing needs counting.
+    #[inline]
+    fn take_delimited(&mut self, cells: &mut Vec<Cow<'a, str>>) {
+        let is_ascii = self.syntax.delimiter.is_some_and(|mark| mark.is_ascii());
+        if !is_ascii || self.syntax.skips_spaces || !self.has_unspaced_cell {
+            return;
+        }
+        let (text, lead, mut start) = (self.text, self.lead, self.at);
+        while cells.len() <= COLUMNS_MAX {
+            let end = self.specials.next_from(start);
+            let Some(cell) =
+                text.get(start..end).filter(|_| text.as_bytes().get(end) == Some(&lead))
+            else {
+                break;
+            };
+            cells.push(cell.into());
+            start = end + 1;
+        }
+        self.at = start;
     }
 
     /// Reads a cell of one line that has no backslash, and no quotation marks except around it.

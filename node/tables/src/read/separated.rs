@@ -7,7 +7,7 @@ mod preamble;
 use super::as_other;
 use super::delimited::{self, Rows, Syntax};
 use super::layout::{self, Surroundings};
-use crate::grid::{Grid, Left, Marks};
+use crate::grid::{Block, Grid, Left, Marks};
 use crate::schema::Dialect;
 use crate::sentence::{Refusal, is_blank, say};
 use crate::table::Table;
@@ -84,19 +84,7 @@ fn fill(
         around.above.resize_with(grid.rows, || preamble::comment(line));
         around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
     }
-    let (mut rows, mut open_quote) = (Rows::new(parts.body, syntax), None);
-    let mut is_reserved = false;
-    while rows.read(&mut cells) && grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-        if !is_reserved && rows.position() >= parts.body.len() / SAMPLE_PARTS {
-            grid.reserve(parts.body.len(), rows.position());
-            is_reserved = true;
-        }
-        around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
-        if rows.has_open_quote && open_quote.is_none() {
-            open_quote = Some(grid.row_number(grid.rows.saturating_sub(1)));
-        }
-    }
-    if let Some(row) = open_quote {
+    if let Some(row) = add_rows(parts.body, syntax, &mut grid, &mut around.lengths) {
         let message = say(
             format!(
                 "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken."
@@ -109,6 +97,40 @@ fn fill(
         warnings.push(Warning::new("quote-unclosed", message));
     }
     grid
+}
+
+/// Adds the rows of a text to a grid, and the length of each to `lengths`. Returns the number of the
+/// first row with a quotation mark that is never closed.
+fn add_rows(body: &str, syntax: Syntax, grid: &mut Grid, lengths: &mut Vec<u16>) -> Option<usize> {
+    let (mut rows, mut cells, mut block) = (Rows::new(body, syntax), Vec::new(), Block::default());
+    let (mut open_quote, mut is_reserved) = (None, false);
+    while rows.read(&mut cells) {
+        let length = cells.len().try_into().unwrap_or(u16::MAX);
+        let opens_quote = rows.has_open_quote && open_quote.is_none();
+        if !opens_quote && block.take(&mut cells) {
+            lengths.push(length);
+            continue;
+        }
+        if !grid.add_block(&mut block) {
+            break;
+        }
+        if !is_reserved && rows.position() >= body.len() / SAMPLE_PARTS {
+            grid.reserve(body.len(), rows.position());
+            is_reserved = true;
+        }
+        if !opens_quote && block.take(&mut cells) {
+            lengths.push(length);
+        } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
+            lengths.resize(grid.rows, length);
+            open_quote =
+                open_quote.or(opens_quote.then(|| grid.row_number(grid.rows.saturating_sub(1))));
+        } else {
+            break;
+        }
+    }
+    grid.add_block(&mut block);
+    lengths.truncate(grid.rows);
+    open_quote
 }
 
 /// Returns the delimiter that the schema states, unless the file clearly has another.

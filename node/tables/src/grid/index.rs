@@ -1,0 +1,148 @@
+//! A hash table that finds the number of a value in a column.
+//!
+//! A large column's table does not fit the processor's cache, so most of the time of a lookup is
+//! spent waiting for memory. Unlike a library's table, this one can load the slots of many values
+//! at once, which halves the time to read a file with such columns.
+//!
+//! Invariant: at least a quarter of the slots are vacant, so every search ends.
+
+use core::hash::{BuildHasher as _, Hasher as _};
+use core::hint::black_box;
+
+use foldhash::fast::RandomState;
+
+use crate::column::Values;
+
+/// A table of up to this many slots is quick to reach, and is kept sparse to shorten its searches.
+const SMALL_SLOTS_MAX: usize = 1_024;
+
+/// A hash table with linear probing, whose keys are in a [`Values`].
+#[derive(Debug, Default)]
+pub(super) struct Index {
+    slots: Vec<Slot>,
+    /// How many more values fit before it grows.
+    room: usize,
+    /// Has a random seed, so that nobody can write a file of values that collide.
+    hasher: RandomState,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Slot {
+    hash: u32,
+    number: u32,
+}
+
+const VACANT: Slot = Slot { hash: u32::MAX, number: u32::MAX };
+
+/// The place for a value that was not found. It is valid until the table changes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Vacancy {
+    hash: u32,
+    at: usize,
+}
+
+impl Index {
+    #[inline]
+    pub(super) fn hash(&self, text: &str) -> u32 {
+        let mut hasher = self.hasher.build_hasher();
+        hasher.write(text.as_bytes());
+        // Similar texts must differ in the highest bits, which choose the slot.
+        let mixed = hasher.finish().wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        u32::try_from(mixed >> 32).unwrap_or_default()
+    }
+
+    /// Returns the first slot to try. The slots are in the order of their hashes, so a table that
+    /// grows is copied from start to end.
+    #[inline]
+    fn home(&self, hash: u32) -> usize {
+        let at = u64::from(hash).wrapping_mul(self.slots.len() as u64) >> 32;
+        usize::try_from(at).unwrap_or_default()
+    }
+
+    /// Returns the number in the first slot with this hash that `is_it` accepts.
+    #[inline]
+    fn search(&self, hash: u32, is_it: impl Fn(u32) -> bool) -> Result<u32, Vacancy> {
+        let mut at = self.home(hash);
+        while let Some(slot) = self.slots.get(at).filter(|slot| slot.number != VACANT.number) {
+            if slot.hash == hash && is_it(slot.number) {
+                return Ok(slot.number);
+            }
+            at = if at + 1 == self.slots.len() { 0 } else { at + 1 };
+        }
+        Err(Vacancy { hash, at })
+    }
+
+    #[inline]
+    pub(super) fn find(&self, hash: u32, text: &str, values: &Values) -> Result<u32, Vacancy> {
+        self.search(hash, |number| values.bytes(number) == text.as_bytes())
+    }
+
+    #[inline]
+    pub(super) fn insert(&mut self, Vacancy { hash, at }: Vacancy, number: u32) {
+        match self.slots.get_mut(at) {
+            Some(slot) if self.room > 0 => {
+                (*slot, self.room) = (Slot { hash, number }, self.room - 1)
+            }
+            _ => self.grow(Slot { hash, number }),
+        }
+    }
+
+    #[cold]
+    fn grow(&mut self, new: Slot) {
+        let length = (2 * self.slots.len()).max(8);
+        let old = core::mem::replace(&mut self.slots, vec![VACANT; length]);
+        self.room = length / 4 * if length <= SMALL_SLOTS_MAX { 1 } else { 3 };
+        for slot in old.into_iter().chain([new]).filter(|slot| slot.number != VACANT.number) {
+            if let Err(Vacancy { at, .. }) = self.search(slot.hash, |_| false)
+                && let Some(vacant) = self.slots.get_mut(at)
+            {
+                (*vacant, self.room) = (slot, self.room - 1);
+            }
+        }
+    }
+
+    /// Loads the slots and texts for these hashes into the cache. No load waits for another.
+    pub(super) fn prefetch(&self, hashes: &[u32], values: &Values) {
+        if self.slots.len() <= SMALL_SLOTS_MAX {
+            return;
+        }
+        let slots =
+            || hashes.iter().filter_map(|hash| Some((*hash, self.slots.get(self.home(*hash))?)));
+        black_box(slots().fold(0, |sum, (_, slot)| sum ^ slot.hash));
+        let numbers = slots().map(|(hash, slot)| {
+            core::hint::select_unpredictable(slot.hash == hash, slot.number, 0)
+        });
+        let ends = numbers.filter_map(|number| values.ends.get(number as usize));
+        let texts =
+            ends.filter_map(|end| values.text.as_bytes().get(end.saturating_sub(1) as usize));
+        black_box(texts.fold(0, |sum, byte| sum ^ byte));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashMap;
+
+    use super::*;
+
+    #[test]
+    fn it_numbers_values_as_a_hash_map_does() {
+        let texts =
+            crate::scan::random_texts(&["a", "b", "å", "1", "2", "a longer part"], 6, 20_000);
+        // Few hashes, at the end of the table, make searches long and wrap them around.
+        for (count, ones) in [(texts.len(), 0), (500, u32::MAX - 3)] {
+            let (mut index, mut values) = (Index::default(), Values::default());
+            let mut expected = HashMap::new();
+            for text in &texts[..count] {
+                let (hash, next) = (index.hash(text) | ones, values.len());
+                index.prefetch(&[hash], &values);
+                let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
+                    index.insert(vacancy, values.add(text).unwrap());
+                    next
+                });
+                assert_eq!(number, *expected.entry(text).or_insert(next), "{text}");
+            }
+            assert_eq!(values.ends.len(), expected.len());
+        }
+    }
+}
