@@ -5,20 +5,18 @@
 //! differently.
 
 mod guess;
+mod long;
 
 use std::borrow::Cow;
 
-use encoding_rs::{CoderResult, Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use memchr::{memchr, memchr_iter};
 use simdutf8::compat::from_utf8;
 
-use crate::scan::non_ascii;
 use crate::sentence::{Sentence, excerpt, say};
 use crate::table::Table;
 use crate::warning::Warning;
-
-/// How much text is decoded at a time.
-const PIECE_BYTES: usize = 64 * 1024;
+use long::PIECE_BYTES;
 
 /// A character encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,11 +54,16 @@ impl Charset {
             Self::Web(encoding) if encoding.is_ascii_compatible() && bytes.is_ascii() => {
                 encoding.decode_without_bom_handling(bytes).0
             }
-            Self::Web(encoding) => Cow::Owned(decode_in_pieces(encoding, bytes)),
-            Self::Dos => {
-                let signs: Vec<char> = (0..=u8::MAX).map(dos).collect();
-                bytes.iter().filter_map(|byte| signs.get(usize::from(*byte)).copied()).collect()
+            Self::Web(encoding) if encoding.is_single_byte() => {
+                let all: Vec<u8> = (0..=u8::MAX).collect();
+                Cow::Owned(long::by_table(
+                    encoding.decode_without_bom_handling(&all).0.chars(),
+                    bytes,
+                ))
             }
+            Self::Web(encoding) => Cow::Owned(long::in_pieces(encoding, bytes)),
+            Self::Dos if bytes.len() <= PIECE_BYTES => bytes.iter().copied().map(dos).collect(),
+            Self::Dos => Cow::Owned(long::by_table((0..=u8::MAX).map(dos), bytes)),
         }
     }
 
@@ -76,24 +79,6 @@ impl Charset {
             format!("The file was read in the legacy character encoding {legacy}."),
         ));
         text
-    }
-}
-
-/// Decodes a long text. In one call, `encoding_rs` would take memory for the worst case, which is
-/// three times the file.
-fn decode_in_pieces(encoding: &'static Encoding, mut bytes: &[u8]) -> String {
-    let units = if encoding.is_ascii_compatible() { bytes.len() } else { bytes.len() / 2 };
-    let mut text = String::with_capacity(units + 2 * non_ascii(bytes).count());
-    let mut decoder = encoding.new_decoder_without_bom_handling();
-    let mut piece = String::with_capacity(PIECE_BYTES);
-    loop {
-        piece.clear();
-        let (result, read, _) = decoder.decode_to_string(bytes, &mut piece, true);
-        text.push_str(&piece);
-        if result == CoderResult::InputEmpty {
-            return text;
-        }
-        bytes = bytes.get(read..).unwrap_or_default();
     }
 }
 
@@ -326,10 +311,13 @@ mod tests {
         let mut random = oorandom::Rand32::new(34);
         let bytes = (0..3 * PIECE_BYTES + 1).map(|_| random.rand_u32().to_le_bytes()[0]);
         let bytes: Vec<u8> = bytes.collect();
-        for encoding in [WINDOWS_1252, UTF_16LE, UTF_16BE, encoding_rs::SHIFT_JIS] {
+        for encoding in
+            [WINDOWS_1252, encoding_rs::WINDOWS_1257, UTF_16LE, UTF_16BE, encoding_rs::SHIFT_JIS]
+        {
             let whole = encoding.decode_without_bom_handling(&bytes).0;
             assert!(Charset::Web(encoding).decode(&bytes) == whole, "{}", encoding.name());
         }
+        assert!(Charset::Dos.decode(&bytes).chars().eq(bytes.iter().copied().map(dos)));
     }
 
     #[test]
