@@ -19,12 +19,6 @@ const MINUS: [char; 3] = ['-', '\u{2212}', '–'];
 /// as written, a point for decimals, nothing between thousands.
 pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     let text = trim(text);
-    // Most texts that are no numbers show it in their first bytes.
-    if text.bytes().take(12).any(|byte| {
-        matches!(byte, b'/' | b':') || (byte.is_ascii_alphabetic() && !matches!(byte, b'e' | b'E'))
-    }) {
-        return None;
-    }
     let text = text.strip_suffix('%').map_or(text, str::trim_end);
     let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
     // Some ledgers have the sign behind. Behind a whole number it may be "since".
@@ -103,8 +97,17 @@ fn push_groups(text: &str, other: char, number: &mut String) -> Option<()> {
 pub(crate) fn value(text: &str, decimal_comma: bool) -> Option<f64> {
     match Usual::parse(text) {
         Some(usual) => usual.value(text, decimal_comma),
+        None if is_ruled_out(text) => None,
         None => any_value(text, decimal_comma),
     }
+}
+
+/// Returns whether the first bytes of a text show that it is no number, as those of most words and
+/// dates do.
+fn is_ruled_out(text: &str) -> bool {
+    let is_foreign = |byte: u8| matches!(byte | 0x20, b'a'..=b'd' | b'f'..=b'z');
+    matches!(text.as_bytes(), [_, _, _, b'0'..=b'9', b'-', b'0'..=b'9', ..])
+        || text.bytes().take(12).any(|byte| is_foreign(byte) || byte == b'/' || byte == b':')
 }
 
 /// Returns the value of a number in any form.
@@ -123,7 +126,11 @@ pub(crate) struct Readings {
 
 /// Reads a text with both decimal marks. Returns `None` if it is a number with neither.
 pub(crate) fn readings(text: &str) -> Option<Readings> {
-    Usual::parse(text).map(|usual| usual.readings(text)).or_else(|| any_readings(text))
+    match Usual::parse(text) {
+        Some(usual) => Some(usual.readings(text)),
+        None if is_ruled_out(text) => None,
+        None => any_readings(text),
+    }
 }
 
 fn any_readings(text: &str) -> Option<Readings> {

@@ -6,6 +6,7 @@
 //! Invariant: the time is linear in the length of the text.
 
 use crate::date;
+use crate::scan::digit_bits;
 
 /// From this year on, a date is more often a timestamp or part of a reference than a birthday.
 const RECENT_FROM: u64 = 2015;
@@ -67,27 +68,21 @@ impl Candidate {
     }
 }
 
-/// Returns whether a text has digits in groups that a candidate can have. This is much quicker than
-/// [`candidates`], and rules out most timestamps, amounts and coordinates.
-pub(crate) fn may_have_candidates(text: &str) -> bool {
-    // The lengths of the latest groups, four bits each.
-    let (mut lengths, mut length) = (0_u32, 0);
-    // These end `80-01-01-1234` and `8 001 011 234`. All other forms have six digits in a row.
-    let is_end = |lengths: u32| lengths > 0xfff && matches!(lengths & 0xfff, 0x224 | 0x333);
-    for byte in text.bytes() {
-        if byte.is_ascii_digit() {
-            length += 1;
-            if length == 6 {
-                return true;
-            }
-        } else if length > 0 {
-            (lengths, length) = (lengths << 4 | length, 0);
-            if is_end(lengths) {
-                return true;
-            }
-        }
-    }
-    is_end(lengths << 4 | length)
+/// Returns whether a text has at least `digits_min` digits, in groups that a candidate can have.
+/// This is much quicker than [`candidates`], and rules out most timestamps and amounts.
+#[inline]
+pub(crate) fn may_have_candidates(text: &str, digits_min: usize) -> bool {
+    let Some(digits) = digit_bits(text.as_bytes()) else {
+        return text.bytes().filter(u8::is_ascii_digit).count() >= digits_min;
+    };
+    // Each has a bit wherever so many digits follow each other.
+    let three = digits & digits >> 1 & digits >> 2;
+    let (four, six) = (three & three >> 1, three & three >> 3);
+    // The forms without six digits in a row are `80-01-01-1234` and `8 001 011 234`.
+    let after_first = |bits: u64| bits & bits.wrapping_add(bits & bits.wrapping_neg());
+    let ends_with_four = || four & after_first(after_first(after_first(digits))) != 0;
+    let has_thousands = || after_first(after_first(three)) != 0;
+    (six != 0 || ends_with_four() || has_thousands()) && digits.count_ones() as usize >= digits_min
 }
 
 /// Returns all candidates in a text, in order.
@@ -378,9 +373,9 @@ mod tests {
         let (mut found, mut ruled_out) = (0, 0);
         for text in crate::scan::random_texts(&parts, 9, 100_000) {
             let has_candidate = candidates(&text).next().is_some();
-            assert!(may_have_candidates(&text) || !has_candidate, "{text:?}");
+            assert!(may_have_candidates(&text, 7) || !has_candidate, "{text:?}");
             found += usize::from(has_candidate);
-            ruled_out += usize::from(!may_have_candidates(&text));
+            ruled_out += usize::from(!may_have_candidates(&text, 7));
         }
         assert!(found > 10_000 && ruled_out > 10_000, "{found} and {ruled_out}");
     }

@@ -69,8 +69,6 @@ fn compare<const N: usize>(bytes: &[u8], wanted: [u8; N]) -> u64 {
 /// Returns a bit for each of the first 64 bytes that is wanted.
 #[inline]
 fn bits(bytes: &[u8], is_wanted: impl Fn(u8) -> bool) -> u64 {
-    /// Multiplying by this moves the lowest bit of each byte into the highest byte.
-    const GATHER: u64 = 0x0102_0408_1020_4080;
     let Some(block) = bytes.first_chunk::<BLOCK>() else {
         return bytes.iter().rfold(0, |bits, byte| bits << 1 | u64::from(is_wanted(*byte)));
     };
@@ -80,28 +78,33 @@ fn bits(bytes: &[u8], is_wanted: impl Fn(u8) -> bool) -> u64 {
         *flag = u8::from(is_wanted(*byte));
     }
     let words = flags.chunks_exact(8).filter_map(|word| word.first_chunk().copied());
-    words.rfold(0, |bits, word| bits << 8 | u64::from_le_bytes(word).wrapping_mul(GATHER) >> 56)
+    words.rfold(0, |bits, word| bits << 8 | gather(u64::from_le_bytes(word)))
 }
 
-/// Counts the ASCII digits in a text, eight bytes at a time.
+/// Returns a bit for each ASCII digit of a text, or `None` if it has more than 64 bytes.
 #[inline]
-pub(crate) fn count_digits(bytes: &[u8]) -> usize {
+pub(crate) fn digit_bits(bytes: &[u8]) -> Option<u64> {
     const EACH: u64 = u64::from_le_bytes([1; 8]);
-    // Each byte becomes 1 if it is a digit. Adding 0x76 carries into the top bit from 10 on.
-    let flags = |word: &[u8; 8]| {
+    // Digits become 0 to 9, and adding 0x76 carries into the top bit of a byte from 10 on.
+    let of_word = |word: &[u8; 8]| {
         let values = u64::from_le_bytes(*word) ^ (EACH * 0x30);
-        (!(((values & (EACH * 0x7f)) + EACH * 0x76) | values) >> 7) & EACH
+        gather((!(((values & (EACH * 0x7f)) + EACH * 0x76) | values) >> 7) & EACH)
     };
-    let sum = |flags: u64| (flags.wrapping_mul(EACH) >> 56) as usize;
-    let Some(last) = bytes.last_chunk() else {
-        return bytes.iter().filter(|byte| byte.is_ascii_digit()).count();
-    };
-    let (mut rest, mut count) = (bytes, 0);
-    while let Some((word, after @ [_, ..])) = rest.split_first_chunk() {
-        (rest, count) = (after, count + sum(flags(word)));
+    if bytes.len() > BLOCK {
+        return None;
     }
-    // The last word overlaps the one before it.
-    count + sum(flags(last) >> (64 - 8 * rest.len()))
+    let Some(last) = bytes.last_chunk() else { return Some(bits(bytes, |it| it.is_ascii_digit())) };
+    let words = bytes.chunks_exact(8).filter_map(<[u8]>::first_chunk);
+    // The last eight bytes may overlap the whole words.
+    Some(
+        words.rfold(0, |bits, word| bits << 8 | of_word(word)) | of_word(last) << (bytes.len() - 8),
+    )
+}
+
+/// Packs eight bytes that are 0 or 1 into eight bits.
+#[inline]
+const fn gather(flags: u64) -> u64 {
+    flags.wrapping_mul(0x0102_0408_1020_4080) >> 56
 }
 
 /// Returns texts of up to `most` random parts, for tests that compare a fast path with a plain one.
@@ -134,12 +137,13 @@ mod tests {
     }
 
     #[test]
-    fn digits_are_counted_among_all_other_bytes() {
+    fn digits_are_found_among_all_other_bytes() {
         let bytes: Vec<u8> = (0..=u8::MAX).chain(*b"12a456789 012345678").collect();
-        for length in 0..30 {
+        for length in 0..70 {
             for part in (0..bytes.len() - length).map(|start| &bytes[start..start + length]) {
-                let digits = part.iter().filter(|byte| byte.is_ascii_digit());
-                assert_eq!(count_digits(part), digits.count(), "{part:?}");
+                let digits = (0..length.min(BLOCK)).filter(|at| part[*at].is_ascii_digit());
+                let expected = Some(digits.map(|at| 1 << at).sum()).filter(|_| length <= BLOCK);
+                assert_eq!(digit_bits(part), expected, "{part:?}");
             }
         }
     }

@@ -106,7 +106,7 @@ fn group_space(text: &[u8]) -> Option<&'static [u8]> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::any_readings;
+    use super::super::{any_readings, is_ruled_out};
     use super::*;
 
     #[test]
@@ -115,6 +115,7 @@ mod tests {
         parts.extend(["48151623", " 500", "\u{a0}500", ",", ".", ",", ".", "-", " ", "%", "e"]);
         let mut compared = 0;
         for text in crate::scan::random_texts(&parts, 6, 150_000) {
+            assert!(!is_ruled_out(&text) || any_readings(&text).is_none(), "{text:?}");
             let Some(usual) = Usual::parse(&text) else { continue };
             // The text tells 0.0 from -0.0.
             let fast = format!("{:?}", Some(usual.readings(&text)));

@@ -14,7 +14,6 @@ use foldhash::fast::RandomState;
 use super::label::Label;
 use crate::limits::{PRIVACY_GROUPS_MAX, PRIVACY_SAMPLE_MAX};
 use crate::person::{Candidate, Spelling, candidates, may_have_candidates};
-use crate::scan::count_digits;
 
 /// The probability of a correct check digit in a number that has none.
 const CHECK_DIGIT_CHANCE: f64 = 0.1;
@@ -75,9 +74,7 @@ impl Sieve {
     #[inline]
     pub(crate) fn passes(self, text: &str) -> bool {
         let digits_min = if text.len() < self.short_from { 9 } else { 7 };
-        text.len() >= digits_min
-            && count_digits(text.as_bytes()) >= digits_min
-            && may_have_candidates(text)
+        text.len() >= digits_min && may_have_candidates(text, digits_min)
     }
 }
 
