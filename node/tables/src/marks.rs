@@ -3,12 +3,11 @@
 //! Invariants: a missing value is a gap, never a zero. A sum with a missing part is a gap too,
 //! except for a few blank cells in a ledger. Rows that are left out are counted.
 
-use core::cmp::Reverse;
-use std::collections::BTreeMap;
+use core::cmp::Ordering;
 
 use crate::column::Column;
 use crate::limits::{CHART_BARS_MAX, CHART_LINES_MAX, CHART_POINTS_MAX, CHART_STEPS_MAX};
-use crate::plan::{Amounts, Counts, Plan, Planner};
+use crate::plan::{Amounts, Counts, Plan, Planner, Point};
 use crate::sentence::is_blank;
 use crate::step::is_irregular;
 use crate::summary::{How, Wish};
@@ -18,40 +17,52 @@ use crate::table::Table;
 const ROWS_PER_BLANK_MIN: usize = 10;
 
 /// The rows of one mark.
-#[derive(Default)]
 struct Cell {
+    point: Point,
     /// The number of rows that have a number.
-    rows: usize,
+    rows: u32,
     /// The number of rows that lack one.
-    missing: usize,
-    /// Whether some row has a text such as `..` or `<5` in place of its number.
-    is_withheld: bool,
-    /// Whether a part that earlier and later periods have has no row.
-    lacks_row: bool,
-    sum: f64,
-    /// All numbers, if the median is wanted.
-    numbers: Vec<f64>,
+    missing: u32,
     first_row: u32,
     value: Option<f64>,
 }
 
 impl Cell {
-    fn compute(&mut self, how: How, skips_blanks: bool) -> Option<f64> {
-        let lacks_few = skips_blanks
-            && !self.is_withheld
-            && self.missing * ROWS_PER_BLANK_MIN <= self.rows + self.missing;
-        match how {
-            _ if self.rows == 0 => None,
-            How::Sum if self.lacks_row || (self.missing > 0 && !lacks_few) => None,
-            How::Each | How::Count | How::Sum => Some(self.sum),
-            How::Mean => Some(self.sum / f64::from(u32::try_from(self.rows).ok()?)),
-            How::Median => {
-                self.numbers.sort_unstable_by(f64::total_cmp);
-                let lower = self.numbers.get((self.rows - 1) / 2)?;
-                Some(lower.midpoint(*self.numbers.get(self.rows / 2)?))
+    /// Computes a mark from its rows, of which there is at least one.
+    fn new(rows: &[(u32, Point)], how: How, planner: &Planner<'_, '_>) -> Self {
+        let amounts = &planner.amounts;
+        let (first_row, point) = rows.first().copied().unwrap_or_default();
+        let mut cell = Self { point, rows: 0, missing: 0, first_row, value: None };
+        // A withheld number has a text such as `..` or `<5` in its place.
+        let (mut sum, mut is_withheld) = (0.0, false);
+        for (row, _) in rows {
+            if let Some(amount) = amounts.of(*row) {
+                cell.rows += 1;
+                sum += amount;
+            } else {
+                cell.missing += 1;
+                is_withheld |=
+                    amounts.measure.is_some_and(|measure| !is_blank(measure.value(*row as usize)));
             }
         }
+        let lacks_few = planner.skips_blanks()
+            && !is_withheld
+            && cell.missing as usize * ROWS_PER_BLANK_MIN <= rows.len();
+        cell.value = match how {
+            _ if cell.rows == 0 => None,
+            How::Sum if cell.missing > 0 && !lacks_few => None,
+            How::Each | How::Count | How::Sum => Some(sum),
+            How::Mean => Some(sum / f64::from(cell.rows)),
+            How::Median => median(rows.iter().filter_map(|(row, _)| amounts.of(*row)).collect()),
+        };
+        cell
     }
+}
+
+fn median(mut numbers: Vec<f64>) -> Option<f64> {
+    numbers.sort_unstable_by(f64::total_cmp);
+    let lower = numbers.get(numbers.len().checked_sub(1)? / 2)?;
+    Some(lower.midpoint(*numbers.get(numbers.len() / 2)?))
 }
 
 /// A computed chart.
@@ -63,8 +74,8 @@ pub(crate) struct Marks<'t> {
     pub(crate) places: Vec<u32>,
     /// The name of each line; `None` for the only line, or for the line of all others.
     pub(crate) names: Vec<Option<&'t str>>,
-    /// The rows of each place and line.
-    cells: BTreeMap<(u32, usize), Cell>,
+    /// The marks, in the order of their points.
+    cells: Vec<Cell>,
     /// The number of bars or lines that could be shown.
     pub(crate) found: usize,
     /// The number of early positions that are left out of a long line.
@@ -87,29 +98,38 @@ impl<'t> Marks<'t> {
             how: planner.how,
             places: Vec::new(),
             names: lines.names,
-            cells: BTreeMap::new(),
+            cells: Vec::new(),
             found: lines.found,
             earlier_steps: 0,
             rows_without_label: 0,
         };
-        let placed = marks.collect(&planner.amounts, &lines.of);
-        for point in planner.incomplete_points(&marks.plan, &placed) {
-            marks.cells.entry(point).and_modify(|cell| cell.lacks_row = true);
-        }
-        let has_single_rows = marks.cells.values().all(|cell| cell.rows + cell.missing == 1);
+        let mut placed = marks.place_rows(&lines.of);
+        let mut incomplete = planner.incomplete_points(&marks.plan, &placed);
+        incomplete.sort_unstable();
+        // The sort is stable, so the numbers of a mark are added in the order of their rows.
+        placed.sort_by_key(|(_, point)| *point);
+        let each_mark = || placed.chunk_by(|(_, one), (_, next)| one == next);
+        let has_single_rows = each_mark().count() == placed.len();
         match marks.how {
             How::Each if !has_single_rows => return None,
             How::Count if has_single_rows && planner.chooses_axis() => return None,
             How::Sum | How::Mean | How::Median if has_single_rows => marks.how = How::Each,
             _ => {}
         }
-        for cell in marks.cells.values_mut() {
-            cell.value = cell.compute(marks.how, planner.skips_blanks());
+        let first_place = if marks.plan.axis.is_some() { marks.choose_steps(&placed) } else { 0 };
+        for rows in
+            each_mark().filter(|rows| rows.first().is_some_and(|(_, at)| at.0 >= first_place))
+        {
+            let mut cell = Cell::new(rows, marks.how, planner);
+            // A part that earlier and later periods have has no row here.
+            let lacks_row = marks.how == How::Sum && incomplete.binary_search(&cell.point).is_ok();
+            cell.value = cell.value.filter(|_| !lacks_row);
+            marks.cells.push(cell);
         }
-        if marks.plan.axis.is_some() {
-            marks.choose_steps();
-        } else {
+        if marks.plan.axis.is_none() {
             marks.choose_bars();
+        } else if !marks.is_irregular() {
+            marks.fill_steps();
         }
         let points = |line: usize| marks.values(line).into_iter().flatten().count();
         let points: Vec<usize> = (0..marks.names.len()).map(points).collect();
@@ -121,13 +141,9 @@ impl<'t> Marks<'t> {
         (points.iter().any(|points| *points > 1) && !is_scattered).then_some(marks)
     }
 
-    /// Adds each row to its mark, and returns the rows with their places and lines.
-    fn collect(
-        &mut self,
-        amounts: &Amounts<'_>,
-        line_of: &[Option<usize>],
-    ) -> Vec<(u32, (u32, usize))> {
-        let mut placed = Vec::new();
+    /// Returns the rows that belong to a mark, each with its point.
+    fn place_rows(&mut self, line_of: &[Option<u8>]) -> Vec<(u32, Point)> {
+        let mut placed = Vec::with_capacity(self.plan.rows.len());
         let Plan { along, axis, by, rows, .. } = &self.plan;
         for row in rows {
             let code = along.code(*row as usize);
@@ -144,34 +160,24 @@ impl<'t> Marks<'t> {
             };
             let Some(line) = line_of.get(series as usize).copied().flatten() else { continue };
             placed.push((*row, (place, line)));
-            let new = || Cell { first_row: *row, ..Cell::default() };
-            let cell = self.cells.entry((place, line)).or_insert_with(new);
-            if let Some(amount) = amounts.of(*row) {
-                cell.rows += 1;
-                cell.sum += amount;
-                cell.numbers.extend((self.how == How::Median).then_some(amount));
-            } else {
-                cell.missing += 1;
-                cell.is_withheld |=
-                    amounts.measure.is_some_and(|measure| !is_blank(measure.value(*row as usize)));
-            }
         }
         placed
     }
 
-    /// Keeps the latest positions that fit, and adds the empty ones of a regular series.
-    fn choose_steps(&mut self) {
-        self.places = self.cells.keys().map(|(place, _)| *place).collect();
+    /// Keeps the latest positions that fit, of rows that are in order. Returns the first of them.
+    fn choose_steps(&mut self, placed: &[(u32, Point)]) -> u32 {
+        self.places = placed.iter().map(|(_, (place, _))| *place).collect();
         self.places.dedup();
         let lines = self.names.len().max(1);
         let steps_max = CHART_STEPS_MAX.min(CHART_POINTS_MAX / lines);
         self.earlier_steps = self.places.len().saturating_sub(steps_max);
         self.places.drain(..self.earlier_steps);
-        let first = self.places.first().copied().unwrap_or_default();
-        self.cells.retain(|(place, _), _| *place >= first);
-        if !self.is_irregular() {
-            self.fill_steps();
-        }
+        self.places.first().copied().unwrap_or_default()
+    }
+
+    fn cell(&self, place: u32, line: usize) -> Option<&Cell> {
+        let point = (place, u8::try_from(line).ok()?);
+        self.cells.get(self.cells.binary_search_by_key(&point, |cell| cell.point).ok()?)
     }
 
     /// Returns the number of positions from the first label to the last.
@@ -200,7 +206,7 @@ impl<'t> Marks<'t> {
     fn choose_bars(&mut self) {
         let along = self.plan.along;
         let mut bars: Vec<(u32, &Cell)> =
-            self.cells.iter().map(|((code, _), cell)| (*code, cell)).collect();
+            self.cells.iter().map(|cell| (cell.point.0, cell)).collect();
         self.found = bars.len();
         if self.plan.is_time {
             // Names of months do not sort, so they keep the order of the file.
@@ -216,8 +222,9 @@ impl<'t> Marks<'t> {
             || !bars.iter().all(|(code, _)| begins_with_amount(along.values.text(*code)))
         {
             let size = |cell: &Cell| cell.value.unwrap_or(f64::NEG_INFINITY);
-            bars.sort_by(|(_, one), (_, other)| size(other).total_cmp(&size(one)));
-            bars.truncate(CHART_BARS_MAX);
+            keep_first(&mut bars, CHART_BARS_MAX, |(_, one), (_, other)| {
+                size(other).total_cmp(&size(one)).then(one.point.cmp(&other.point))
+            });
         }
         self.places = bars.into_iter().map(|(code, _)| code).collect();
     }
@@ -233,14 +240,13 @@ impl<'t> Marks<'t> {
     /// Returns the value of a line at each label.
     pub(crate) fn values(&self, line: usize) -> Vec<Option<f64>> {
         let empty = (self.how == How::Count).then_some(0.0);
-        let cells = self.places.iter().map(|place| self.cells.get(&(*place, line)));
+        let cells = self.places.iter().map(|place| self.cell(*place, line));
         cells.map(|cell| cell.map_or(empty, |cell| cell.value)).collect()
     }
 
     /// Returns the indices of the labels at which a line has rows, but no value.
     pub(crate) fn gaps(&self, line: usize) -> Vec<usize> {
-        let is_gap =
-            |place| self.cells.get(&(place, line)).is_some_and(|cell| cell.value.is_none());
+        let is_gap = |place| self.cell(place, line).is_some_and(|cell| cell.value.is_none());
         let places = self.places.iter().enumerate();
         places.filter(|(_, place)| is_gap(**place)).map(|(index, _)| index).collect()
     }
@@ -249,24 +255,24 @@ impl<'t> Marks<'t> {
     pub(crate) fn rows(&self) -> usize {
         let lines = 0..self.names.len();
         let keys = lines.flat_map(|line| self.places.iter().map(move |place| (*place, line)));
-        let cells = keys.filter_map(|key| self.cells.get(&key));
-        cells.filter(|cell| cell.value.is_some()).map(|cell| cell.rows).sum()
+        let cells = keys.filter_map(|(place, line)| self.cell(place, line));
+        cells.filter(|cell| cell.value.is_some()).map(|cell| cell.rows as usize).sum()
     }
 
     pub(crate) fn rows_without_number(&self) -> usize {
-        self.cells.values().map(|cell| cell.missing).sum()
+        self.cells.iter().map(|cell| cell.missing as usize).sum()
     }
 
     /// Returns the number of sums that have no value because some of their parts are missing.
     pub(crate) fn incomplete_sums(&self) -> usize {
-        self.cells.values().filter(|cell| cell.rows > 0 && cell.value.is_none()).count()
+        self.cells.iter().filter(|cell| cell.rows > 0 && cell.value.is_none()).count()
     }
 }
 
 /// The lines of a chart.
 struct Lines<'t> {
     /// The line of each value of the column that they are drawn by.
-    of: Vec<Option<usize>>,
+    of: Vec<Option<u8>>,
     names: Vec<Option<&'t str>>,
     found: usize,
 }
@@ -284,17 +290,20 @@ impl<'t> Lines<'t> {
             let sum = sums.get(code as usize).map_or(0.0, |sum| sum.abs());
             if adds_up { sum } else { sum / f64::from(rows) }
         };
-        let mut order: Vec<u32> = counts.codes().collect();
-        order.sort_by(|one, other| size(*other).total_cmp(&size(*one)));
-        let found = order.len();
-        if found > CHART_LINES_MAX && !adds_up {
-            // A single high value does not make a line worth showing.
-            order.sort_by_key(|code| Reverse(counts.of(*code) * 2 >= counts.most));
-        }
+        let found = counts.used;
+        // A single high value does not make a line worth showing.
+        let is_short =
+            |code: u32| found > CHART_LINES_MAX && !adds_up && counts.of(code) * 2 < counts.most;
         let has_others = found > CHART_LINES_MAX && plan.joins_others;
-        order.truncate(CHART_LINES_MAX - usize::from(has_others));
-        let mut of = vec![has_others.then_some(CHART_LINES_MAX - 1); column.values.len() as usize];
-        for (line, code) in order.iter().enumerate() {
+        let mut order: Vec<_> =
+            counts.codes().map(|code| (is_short(code), size(code), code)).collect();
+        keep_first(&mut order, CHART_LINES_MAX - usize::from(has_others), |one, other| {
+            one.0.cmp(&other.0).then(other.1.total_cmp(&one.1)).then(one.2.cmp(&other.2))
+        });
+        let order: Vec<u32> = order.into_iter().map(|(.., code)| code).collect();
+        let others = u8::try_from(order.len()).ok().filter(|_| has_others);
+        let mut of = vec![others; column.values.len() as usize];
+        for (code, line) in order.iter().zip(0..) {
             if let Some(slot) = of.get_mut(*code as usize) {
                 *slot = Some(line);
             }
@@ -302,6 +311,15 @@ impl<'t> Lines<'t> {
         let names = order.iter().map(|code| Some(column.values.text(*code)));
         Self { of, names: names.chain(has_others.then_some(None)).collect(), found }
     }
+}
+
+/// Keeps the first `count` items of a total order, sorted.
+fn keep_first<T>(items: &mut Vec<T>, count: usize, order: impl Fn(&T, &T) -> Ordering) {
+    if items.len() > count {
+        items.select_nth_unstable_by(count, &order);
+        items.truncate(count);
+    }
+    items.sort_unstable_by(order);
 }
 
 /// Returns whether a text begins with an amount, such as `0–5 år`, and not with a code. Such

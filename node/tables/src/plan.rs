@@ -14,6 +14,7 @@ use core::cmp::Reverse;
 
 pub(crate) use dimension::{Amounts, Counts};
 use dimension::{Dimension, restricts_sums};
+pub(crate) use parts::Point;
 use selection::Selection;
 
 use crate::column::Column;

@@ -111,8 +111,8 @@ impl<'t> Axis<'t> {
             };
             start.map(|start| Span { start, length: 1, offset: 0 })
         };
-        let dated: Vec<(u32, Span)> =
-            used.codes().filter_map(|code| Some((code, span(code)?))).collect();
+        let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
+        dated.extend(used.codes().filter_map(|code| Some((code, span(code)?))));
         let is_week = |span: &Span| span.length == 7 * DAY;
         let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
         let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
@@ -125,6 +125,7 @@ impl<'t> Axis<'t> {
             Some(steps_max) => Steps::through(&moments, steps_max)?,
             None => Steps::exact(&moments)?,
         };
+        drop(moments);
         // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
         let (zone, is_hourly) = (dated.first()?.1.offset, steps.step == Step::Hour);
         let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };

@@ -10,7 +10,7 @@ use crate::schema::Summing;
 use crate::summary::How;
 
 /// The position and the line of a point.
-type Point = (u32, usize);
+pub(crate) type Point = (u32, u8);
 
 impl Planner<'_, '_> {
     /// Returns the points that lack a part which their line has both earlier and later. `rows` has
@@ -23,7 +23,7 @@ impl Planner<'_, '_> {
         }
         let Some(parts) = self.number_parts(plan, rows) else { return Vec::new() };
         let points: BTreeSet<_> = rows.iter().map(|(_, (place, line))| (*line, *place)).collect();
-        let points: Vec<(usize, u32)> = points.into_iter().collect();
+        let points: Vec<(u8, u32)> = points.into_iter().collect();
         let index = |(place, line): Point| points.partition_point(|one| *one < (line, place));
         let mut present: Vec<_> =
             rows.iter().zip(parts).map(|((_, at), part)| ((at.1, part), index(*at))).collect();

@@ -25,6 +25,8 @@ pub(super) struct Selection<'t, 'p> {
     planner: &'p Planner<'t, 'p>,
     along: &'p Dimension<'t>,
     is_line: bool,
+    /// The latest axis with a position for each value, and the number of those values.
+    exact_axis: Option<(Axis<'t>, usize)>,
     by: Option<&'p Dimension<'t>>,
     rows: Vec<u32>,
     only: Vec<(&'t Column, u32)>,
@@ -37,13 +39,15 @@ pub(super) struct Selection<'t, 'p> {
 impl<'t, 'p> Selection<'t, 'p> {
     pub(super) fn new(planner: &'p Planner<'t, 'p>, along: &'p Dimension<'t>) -> Option<Self> {
         let counts = Counts::new(along.column, planner.rows);
-        let is_line = matches!(along.column.role(), Role::Time | Role::Scale)
-            && Axis::new(along.column, &counts, None).is_some();
+        let is_ordered = matches!(along.column.role(), Role::Time | Role::Scale);
+        let axis = is_ordered.then(|| Axis::new(along.column, &counts, None)).flatten();
+        let is_line = axis.is_some();
         let by = planner.named(planner.wish.by).filter(|by| is_line && by.index != along.index);
         let mut selection = Self {
             planner,
             along,
             is_line,
+            exact_axis: axis.map(|axis| (axis, counts.used)),
             by,
             rows: planner.rows.to_vec(),
             only: Vec::new(),
@@ -79,10 +83,10 @@ impl<'t, 'p> Selection<'t, 'p> {
         }
         self.name_constants();
         let counts = Counts::new(along.column, &self.rows);
-        let axis = if self.is_line {
-            Some(Axis::new(along.column, &counts, self.steps_max(&counts))?)
-        } else {
-            None
+        let axis = match self.steps_max(&counts) {
+            _ if !self.is_line => None,
+            None => Some(self.take_exact_axis(&counts)?),
+            steps_max => Some(Axis::new(along.column, &counts, steps_max)?),
         };
         let is_addable = |by: &Dimension<'t>| {
             by.is_addable
@@ -103,6 +107,13 @@ impl<'t, 'p> Selection<'t, 'p> {
             only: self.only,
             totals: self.totals,
         })
+    }
+
+    /// Returns the axis with a position for each value that is in use.
+    fn take_exact_axis(&mut self, counts: &Counts) -> Option<Axis<'t>> {
+        // Rows are only ever removed, so equally many values are the same values.
+        let known = self.exact_axis.take().filter(|(_, used)| *used == counts.used);
+        known.map(|(axis, _)| axis).or_else(|| Axis::new(self.along.column, counts, None))
     }
 
     /// Returns the dimensions that are neither the axis nor the lines.
@@ -205,11 +216,12 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Gives each subject its own line if the dates are irregular. Samples from different beaches
     /// on different days are not one series, although each day has one row.
     fn separate_subjects(&mut self) {
+        if !self.chooses_lines() {
+            return;
+        }
         let counts = Counts::new(self.along.column, &self.rows);
-        let is_irregular = |axis: Axis<'_>| axis.is_irregular(counts.used);
-        if self.chooses_lines()
-            && Axis::new(self.along.column, &counts, None).is_some_and(is_irregular)
-        {
+        self.exact_axis = self.take_exact_axis(&counts).map(|axis| (axis, counts.used));
+        if self.exact_axis.as_ref().is_some_and(|(axis, used)| axis.is_irregular(*used)) {
             self.by = self.others().into_iter().find(|one| {
                 let is_key = one.index < self.planner.measure_index;
                 is_key
