@@ -5,6 +5,7 @@
 //! stored exactly as written.
 
 use core::cmp::Reverse;
+use core::hint::black_box;
 use core::ops::Range;
 use std::collections::BTreeSet;
 
@@ -44,6 +45,26 @@ impl Values {
     fn range(&self, number: u32) -> Range<usize> {
         let end_of = |number: u32| self.ends.get(number as usize).copied().unwrap_or(0) as usize;
         number.checked_sub(1).map_or(0, end_of)..end_of(number)
+    }
+
+    /// Returns the texts with these numbers, of which none is repeated.
+    fn select(&self, numbers: &[u32]) -> Self {
+        /// The texts are far apart in memory. Loading this many at once saves most of the waiting.
+        const AT_ONCE: usize = 256;
+        let text = String::with_capacity(self.text.len());
+        let mut selected = Self { text, ends: Vec::with_capacity(numbers.len()) };
+        let mut ranges = Vec::new();
+        for numbers in numbers.chunks(AT_ONCE) {
+            ranges.extend(numbers.iter().map(|number| self.range(*number)));
+            let byte = |at: usize| self.text.as_bytes().get(at).copied().unwrap_or_default();
+            black_box(
+                ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)),
+            );
+            for range in ranges.drain(..) {
+                selected.add(self.text.get(range).unwrap_or_default());
+            }
+        }
+        selected
     }
 
     /// Adds a text, unless there is no more room for its end.
@@ -275,19 +296,16 @@ impl Column {
         self.set_notation(typing);
         let order;
         (order, self.ranked, self.odd) = self.sort_order();
-        let text = String::with_capacity(self.values.text.len());
-        let mut sorted = Values { text, ends: Vec::with_capacity(order.len()) };
         let mut new_codes = vec![NONE; self.values.ends.len()];
-        for code in order {
-            let new = sorted.add(self.values.text(code)).unwrap_or_default();
-            if let Some(code) = new_codes.get_mut(code as usize) {
+        for (code, new) in order.iter().zip(0..) {
+            if let Some(code) = new_codes.get_mut(*code as usize) {
                 *code = new;
             }
         }
         for code in self.codes.iter_mut().chain([&mut self.rest]) {
             *code = new_codes.get(*code as usize).copied().unwrap_or(NONE);
         }
-        self.values = sorted;
+        self.values = self.values.select(&order);
     }
 
     /// Sets a type that leaves the order of the dictionary as it is.

@@ -61,6 +61,10 @@ pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
     if text.len() < 6 || text.len() > 48 {
         return None;
     }
+    if let Some(whole) = number(text, 8..=8) {
+        return compact(whole)
+            .and_then(|(year, month, day)| Some(Span::of_days(days(year, month, day)?, 1)));
+    }
     iso(text).or_else(|| numeric(text, month_first)).or_else(|| names::span(text))
 }
 
@@ -128,12 +132,16 @@ fn day(text: &str, month_first: bool) -> Option<i64> {
     days(year, month, day)
 }
 
+/// Splits `20240331` into its year, month and day.
+fn compact(whole: i64) -> Option<(i64, i64, i64)> {
+    let year = whole / 10_000;
+    (1800..=2200).contains(&year).then_some((year, whole / 100 % 100, whole % 100))
+}
+
 /// Returns the year, the month and the day that a text names, in the calendar or not.
 fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
     let Some(mark) = text.bytes().find(|mark| matches!(mark, b'-' | b'/' | b'.')) else {
-        let whole = number(text, 8..=8)?;
-        let year = whole / 10_000;
-        return (1800..=2200).contains(&year).then_some((year, whole / 100 % 100, whole % 100));
+        return compact(number(text, 8..=8)?);
     };
     let mut parts = text.split([char::from(mark)]);
     let (Some(first), Some(second), Some(third), None) =
@@ -187,6 +195,7 @@ fn period(text: &str) -> Option<Span> {
 }
 
 /// Returns the days from 1970 to a day of the Gregorian calendar, if it has that day.
+#[inline]
 pub(crate) fn days(year: i64, month: i64, day: i64) -> Option<i64> {
     let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
     let in_cycle = year.rem_euclid(CYCLE_YEARS).try_into().ok()?;

@@ -16,6 +16,7 @@ use crate::column::Values;
 use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX, VALUE_BYTES_MAX};
 use crate::sentence::is_blank;
 pub(crate) use block::Block;
+use block::Run;
 use index::{Index, Vacancy};
 
 /// A column while rows are added.
@@ -23,6 +24,8 @@ use index::{Index, Vacancy};
 pub(crate) struct Draft {
     pub(crate) values: Values,
     known: Index,
+    /// The latest values, if they are not in `known` yet.
+    run: Option<Run>,
     /// For each row up to the last with a value the number of its value.
     pub(crate) codes: Vec<u32>,
     /// In a format with typed cells: whether a cell of type text begins like a number.
@@ -77,6 +80,7 @@ impl Draft {
 
     /// Returns the number of a value, and adds it if it is new.
     pub(crate) fn number(&mut self, text: &str) -> u32 {
+        self.end_run();
         self.number_hashed(self.known.hash(text), text)
     }
 
@@ -316,6 +320,16 @@ impl Grid {
         let more = more.min(self.left.cells / self.drafts.len().max(1));
         for draft in self.drafts.iter_mut().filter(|draft| draft.codes.len() == self.rows) {
             draft.codes.reserve_exact(more);
+            // A column whose first thousands of values are nearly all different will go on so.
+            let distinct = draft.values.ends.len();
+            if distinct >= (self.rows - self.rows / 32).max(4_096) {
+                let bytes = draft.values.text.len().saturating_mul(more) / distinct;
+                draft.values.text.reserve_exact(bytes.min(self.left.bytes));
+                draft.values.ends.reserve_exact(more);
+                if draft.run.is_none() {
+                    draft.known.reserve(distinct + more);
+                }
+            }
         }
     }
 

@@ -61,11 +61,22 @@ fn split_digits(text: &str) -> (&str, &str) {
 /// letters of other alphabets.
 #[inline]
 fn weight(character: char) -> u32 {
-    let letter = |letter: char| 1_000 + 10 * (u32::from(letter) - u32::from('a'));
     match character {
         'a'..='z' => letter(character),
         'A'..='Z' => letter(character.to_ascii_lowercase()),
         '\0'..='\u{7f}' => u32::from(character),
+        _ => weight_beyond_ascii(character),
+    }
+}
+
+/// Returns the weight of a letter from a to z.
+#[inline]
+fn letter(letter: char) -> u32 {
+    1_000 + 10 * (u32::from(letter) - u32::from('a'))
+}
+
+fn weight_beyond_ascii(character: char) -> u32 {
+    match character {
         'å' | 'Å' => 1_300,
         'ä' | 'Ä' | 'æ' | 'Æ' => 1_301,
         'ö' | 'Ö' | 'ø' | 'Ø' => 1_302,

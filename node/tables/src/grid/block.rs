@@ -3,6 +3,7 @@
 //!
 //! Invariant: the grid is the same as if the rows had been added one by one.
 
+use core::cmp::Ordering;
 use std::borrow::Cow;
 
 use super::{Draft, EMPTY, Grid, normalise};
@@ -59,6 +60,85 @@ impl<'a> Block<'a> {
     }
 }
 
+/// The last values of a column, which are strictly in order, as row numbers and timestamps often
+/// are. A value that continues the order is none of them, so they need no slots in the index.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Run {
+    /// The number of the first.
+    start: u32,
+    /// How each compares with the next.
+    order: Ordering,
+}
+
+/// Compares by length first, which is the order of whole numbers.
+fn compare(one: &str, next: &str) -> Ordering {
+    one.len().cmp(&next.len()).then_with(|| one.cmp(next))
+}
+
+impl Draft {
+    /// Puts the number of each text into `numbers`, as [`Draft::number`] returns it.
+    fn number_all<'t, I>(&mut self, texts: impl Fn() -> I, numbers: &mut Vec<u32>)
+    where
+        I: Iterator<Item = &'t str>,
+    {
+        match self.run_with(texts()) {
+            None => self.end_run(),
+            run => self.run = run,
+        }
+        numbers.clear();
+        numbers.extend(texts().map(|text| self.known.hash(text)));
+        self.known.prefetch(numbers, &self.values);
+        for (text, hash) in texts().zip(numbers) {
+            *hash = if self.run.is_some() {
+                let known = self.known.find(*hash, text, &self.values);
+                known.ok().or_else(|| self.values.add(text)).unwrap_or(EMPTY)
+            } else {
+                self.number_hashed(*hash, text)
+            };
+        }
+    }
+
+    /// Returns the run that all these texts continue or begin, if they are normalised.
+    fn run_with<'t>(&self, mut texts: impl Iterator<Item = &'t str>) -> Option<Run> {
+        let is_normalised =
+            |text: &str| matches!(normalise(text), Cow::Borrowed(it) if it.len() == text.len());
+        let run = self.run.filter(|run| run.start < self.values.len());
+        let mut last = match run {
+            Some(_) => self.values.text(self.values.len() - 1),
+            None => texts.next().filter(|first| is_normalised(first))?,
+        };
+        let mut order = run.map(|run| run.order);
+        for text in texts {
+            let step = compare(last, text);
+            if step.is_eq() || *order.get_or_insert(step) != step || !is_normalised(text) {
+                return None;
+            }
+            last = text;
+        }
+        run.or(Some(Run { start: self.values.len(), order: order? }))
+    }
+
+    /// Adds the values of the run to the index.
+    #[inline]
+    pub(super) fn end_run(&mut self) {
+        if let Some(run) = self.run.take() {
+            self.index_from(run.start);
+        }
+    }
+
+    fn index_from(&mut self, start: u32) {
+        for first in (start..self.values.len()).step_by(ROWS_MAX) {
+            let numbers = (first..self.values.len()).take(ROWS_MAX);
+            let hashes: Vec<u32> =
+                numbers.map(|it| self.known.hash(self.values.text(it))).collect();
+            self.known.prefetch(&hashes, &self.values);
+            for (hash, number) in hashes.into_iter().zip(first..) {
+                self.known.insert_new(hash, number);
+            }
+        }
+    }
+}
+
 impl Grid {
     /// Moves the rows of a block into the grid. Returns whether there is room for more.
     pub(crate) fn add_block(&mut self, block: &mut Block<'_>) -> bool {
@@ -93,12 +173,7 @@ impl Grid {
             }
             let Some(draft) = self.drafts.get_mut(column) else { continue };
             let before = (draft.codes.len(), draft.values.text.len());
-            numbers.clear();
-            numbers.extend(block.column(column).map(|text| draft.known.hash(text)));
-            draft.known.prefetch(&numbers, &draft.values);
-            for (text, hash) in block.column(column).zip(&mut numbers) {
-                *hash = draft.number_hashed(*hash, text);
-            }
+            draft.number_all(|| block.column(column), &mut numbers);
             let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
             draft.codes.resize(self.rows, EMPTY);
             draft.codes.extend_from_slice(numbers.get(..=last).unwrap_or_default());
@@ -124,6 +199,25 @@ mod tests {
             "{drafts:?} {numbers:?} {:?}",
             (&grid.below_gaps, grid.width, grid.left, grid.is_cut)
         )
+    }
+
+    #[test]
+    fn values_in_order_are_found_again_when_the_order_ends() {
+        let (up, down) = (0..ROWS_MAX * 3, (ROWS_MAX..ROWS_MAX * 5).rev());
+        let numbers = up.clone().chain(down).chain(up.clone().map(|it| it * 2)).chain(up);
+        let mut texts: Vec<String> = numbers.map(|number| number.to_string()).collect();
+        texts.extend((0..ROWS_MAX).map(|number| format!("Å{number}")));
+        texts.extend((0..ROWS_MAX).map(|number| format!("A\u{30a}{number}")));
+        texts.extend((0..ROWS_MAX).map(|number| format!("new {number}")));
+        let (mut single, mut draft, mut numbers) = (Draft::new(), Draft::new(), Vec::new());
+        let mut runs = 0;
+        for block in texts.chunks(ROWS_MAX) {
+            draft.number_all(|| block.iter().map(String::as_str), &mut numbers);
+            assert!(block.iter().map(|text| single.number(text)).eq(numbers.iter().copied()));
+            runs += usize::from(draft.run.is_some());
+        }
+        assert!(runs > 8 && draft.run.is_some(), "{runs} blocks in runs");
+        assert_eq!(draft.number("new 7"), single.number("new 7"));
     }
 
     #[test]

@@ -7,7 +7,7 @@
 //! Invariant: at least a quarter of the slots are vacant, so every search ends.
 
 use core::hash::{BuildHasher as _, Hasher as _};
-use core::hint::black_box;
+use core::hint::{black_box, select_unpredictable};
 
 use foldhash::fast::RandomState;
 
@@ -74,30 +74,51 @@ impl Index {
 
     #[inline]
     pub(super) fn find(&self, hash: u32, text: &str, values: &Values) -> Result<u32, Vacancy> {
-        self.search(hash, |number| values.bytes(number) == text.as_bytes())
+        self.search(hash, |number| are_equal(values.bytes(number), text.as_bytes()))
     }
 
     #[inline]
     pub(super) fn insert(&mut self, Vacancy { hash, at }: Vacancy, number: u32) {
-        match self.slots.get_mut(at) {
-            Some(slot) if self.room > 0 => {
-                (*slot, self.room) = (Slot { hash, number }, self.room - 1)
-            }
-            _ => self.grow(Slot { hash, number }),
+        if let Some(slot) = self.slots.get_mut(at).filter(|_| self.room > 0) {
+            *slot = Slot { hash, number };
+            self.room -= 1;
+        } else {
+            self.insert_new(hash, number);
+        }
+    }
+
+    /// Inserts a value that is known to be missing.
+    pub(super) fn insert_new(&mut self, hash: u32, number: u32) {
+        if self.room == 0 {
+            self.resize((2 * self.slots.len()).max(8));
+        }
+        self.place(Slot { hash, number });
+    }
+
+    /// Makes room for about so many values in all.
+    pub(super) fn reserve(&mut self, values: usize) {
+        let length = values.saturating_add(values / 2);
+        if length > 2 * self.slots.len().max(SMALL_SLOTS_MAX) {
+            self.resize(length);
         }
     }
 
     #[cold]
-    fn grow(&mut self, new: Slot) {
-        let length = (2 * self.slots.len()).max(8);
+    fn resize(&mut self, length: usize) {
         let old = core::mem::replace(&mut self.slots, vec![VACANT; length]);
         self.room = length / 4 * if length <= SMALL_SLOTS_MAX { 1 } else { 3 };
-        for slot in old.into_iter().chain([new]).filter(|slot| slot.number != VACANT.number) {
-            if let Err(Vacancy { at, .. }) = self.search(slot.hash, |_| false)
-                && let Some(vacant) = self.slots.get_mut(at)
-            {
-                (*vacant, self.room) = (slot, self.room - 1);
-            }
+        for slot in old.into_iter().filter(|slot| slot.number != VACANT.number) {
+            self.place(slot);
+        }
+    }
+
+    #[inline]
+    fn place(&mut self, slot: Slot) {
+        if let Err(Vacancy { at, .. }) = self.search(slot.hash, |_| false)
+            && let Some(vacant) = self.slots.get_mut(at)
+        {
+            *vacant = slot;
+            self.room -= 1;
         }
     }
 
@@ -106,17 +127,38 @@ impl Index {
         if self.slots.len() <= SMALL_SLOTS_MAX {
             return;
         }
-        let slots =
-            || hashes.iter().filter_map(|hash| Some((*hash, self.slots.get(self.home(*hash))?)));
-        black_box(slots().fold(0, |sum, (_, slot)| sum ^ slot.hash));
-        let numbers = slots().map(|(hash, slot)| {
-            core::hint::select_unpredictable(slot.hash == hash, slot.number, 0)
-        });
-        let ends = numbers.filter_map(|number| values.ends.get(number as usize));
-        let texts =
-            ends.filter_map(|end| values.text.as_bytes().get(end.saturating_sub(1) as usize));
-        black_box(texts.fold(0, |sum, byte| sum ^ byte));
+        let slot =
+            |hash: u32, step: usize| self.slots.get(self.home(hash) + step).unwrap_or(&VACANT);
+        // A search often goes on for a few slots, which may be in the next line of the cache.
+        black_box(
+            hashes.iter().fold(0, |sum, hash| sum ^ slot(*hash, 0).hash ^ slot(*hash, 4).hash),
+        );
+        let last_byte = |hash: &u32| {
+            let slot = slot(*hash, 0);
+            let end = values
+                .ends
+                .get(select_unpredictable(slot.hash == *hash, slot.number, 0) as usize)?;
+            values.text.as_bytes().get(end.saturating_sub(1) as usize)
+        };
+        black_box(hashes.iter().filter_map(last_byte).fold(0, |sum, byte| sum ^ byte));
     }
+}
+
+/// Compares two texts. Most are so short that a call to `memcmp` takes longer than this.
+#[inline]
+fn are_equal(one: &[u8], other: &[u8]) -> bool {
+    fn have_same_ends<const N: usize>(one: &[u8], other: &[u8]) -> bool {
+        one.first_chunk::<N>() == other.first_chunk() && one.last_chunk::<N>() == other.last_chunk()
+    }
+    one.len() == other.len()
+        && match one.len() {
+            1 => have_same_ends::<1>(one, other),
+            2..4 => have_same_ends::<2>(one, other),
+            4..8 => have_same_ends::<4>(one, other),
+            8..16 => have_same_ends::<8>(one, other),
+            16..=32 => have_same_ends::<16>(one, other),
+            _ => one == other,
+        }
 }
 
 #[cfg(test)]
@@ -124,6 +166,19 @@ mod tests {
     use std::collections::HashMap;
 
     use super::*;
+
+    #[test]
+    fn texts_that_differ_in_any_byte_are_not_equal() {
+        for length in 0..40 {
+            let text = vec![b'a'; length];
+            assert!(are_equal(&text, &text) && !are_equal(&text, &vec![b'a'; length + 1]));
+            for at in 0..length {
+                let mut other = text.clone();
+                other[at] = b'b';
+                assert!(!are_equal(&text, &other), "byte {at} of {length}");
+            }
+        }
+    }
 
     #[test]
     fn it_numbers_values_as_a_hash_map_does() {
@@ -136,6 +191,7 @@ mod tests {
             for text in &texts[..count] {
                 let (hash, next) = (index.hash(text) | ones, values.len());
                 index.prefetch(&[hash], &values);
+                index.reserve(if next == 300 { 3_001 } else { 0 });
                 let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
                     index.insert(vacancy, values.add(text).unwrap());
                     next

@@ -188,11 +188,14 @@ pub(super) fn restricts_sums(column: &Column) -> bool {
 pub(crate) struct Amounts<'t> {
     pub(crate) measure: Option<&'t Column>,
     numbers: Vec<f64>,
+    /// Whether all ranked values are numbers.
+    is_complete: bool,
 }
 
 impl<'t> Amounts<'t> {
     pub(super) fn new(measure: Option<&'t Column>) -> Self {
-        Self { measure, numbers: measure.map(Column::numbers).unwrap_or_default() }
+        let numbers = measure.map(Column::numbers).unwrap_or_default();
+        Self { measure, is_complete: !numbers.iter().any(|number| number.is_nan()), numbers }
     }
 
     /// Returns the number in a row, or `None` for a missing or odd cell.
@@ -202,7 +205,10 @@ impl<'t> Amounts<'t> {
     }
 
     fn has_number(&self, row: u32) -> bool {
-        self.of(row).is_some()
+        match self.measure.filter(|_| self.is_complete) {
+            Some(measure) => measure.code(row as usize) < measure.ranked,
+            None => self.of(row).is_some(),
+        }
     }
 
     /// Returns the sum for each value of a column. These sums guide choices and are never shown.

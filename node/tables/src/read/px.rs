@@ -22,10 +22,9 @@ use crate::warning::Warning;
 /// Returns whether a text is PC-Axis: it begins with a keyword and its values, and has one that
 /// every table needs.
 pub(crate) fn is_px(text: &str) -> bool {
-    let Some((_, value)) = text.split_once('=') else { return false };
     let is_value = |first: char| first == '"' || first.is_alphanumeric();
     syntax::begins_statement(text)
-        && value.trim_start().starts_with(is_value)
+        && text.split_once('=').is_some_and(|(_, value)| value.trim_start().starts_with(is_value))
         && (text.contains("VALUES(") || text.contains("DATA"))
 }
 
