@@ -230,6 +230,9 @@ async fn the_overview_and_the_search_say_what_can_be_queried() {
         (&nonsense["total"], &nonsense["untrusted_data"]["datasets"]),
         (&json!(0), &json!([]))
     );
+    refusal(&node, "search_datasets", json!({ "query": "???" })).await;
+    let partial = call(&node, "search_datasets", json!({ "query": "xqzvw fakturor" })).await;
+    assert!(has_note(&partial, "No dataset has all the words"), "{partial}");
     let misspelt = call(&node, "search_datasets", json!({ "query": "luftkvalitte" })).await;
     assert!(has_note(&misspelt, "corrected_query"), "{misspelt}");
 

@@ -92,6 +92,12 @@ impl Arguments {
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
+    // The API would list every dataset, as if all of them matched.
+    let words = arguments.query.trim();
+    if !["", "*"].contains(&words) && !words.contains(char::is_alphanumeric) {
+        let hint = "use keywords, or omit query to list all datasets";
+        return Err(ToolError::invalid("query has no words", hint));
+    }
     let limit = arguments.limit.unwrap_or(LIMIT).to_string();
     let paging = [("limit", limit.as_str()), ("after", arguments.after.as_str())];
     let paging = paging.into_iter().filter(|(_, value)| !value.is_empty());
@@ -127,7 +133,12 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
              mean something else.",
         )
         .note_if(
-            page.with_all_words.is_some(),
+            page.with_all_words == Some(0),
+            "No dataset has all the words. These hits have only some of them, or synonyms, and may \
+             be about something else. Use one only if its description fits the question.",
+        )
+        .note_if(
+            page.with_all_words.is_some_and(|count| count > 0),
             "Only hits_with_all_words of the hits have all the words, and by relevance they come \
              first. The others lack a word or have a synonym, and may be about something else.",
         )
