@@ -7,6 +7,7 @@
 //! - A total is never added to its parts, and no sum crosses a category that must not be added.
 
 mod dimension;
+mod groups;
 mod parts;
 mod selection;
 

@@ -4,7 +4,8 @@
 
 use core::cmp::Reverse;
 
-use super::dimension::{Counts, Dimension, Groups};
+use super::dimension::{Counts, Dimension};
+use super::groups::Groups;
 use super::{Chooser, Plan, Planner};
 use crate::column::Column;
 use crate::kind::Kind;
