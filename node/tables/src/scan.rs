@@ -37,6 +37,7 @@ impl<'a, const N: usize> Finder<'a, N> {
         }
     }
 
+    #[inline(never)]
     fn search_from(&mut self, mut at: usize) -> usize {
         while let Some(rest) = self.bytes.get(at..) {
             (self.start, self.found) = (at, compare(rest, self.wanted));

@@ -6,6 +6,7 @@
 use core::cmp::Ordering;
 use std::borrow::Cow;
 
+use super::index::are_equal;
 use super::{Draft, EMPTY, Grid, normalise};
 use crate::limits::COLUMNS_MAX;
 use crate::sentence::is_blank;
@@ -56,7 +57,8 @@ impl<'a> Block<'a> {
     }
 
     fn column(&self, column: usize) -> impl Iterator<Item = &str> {
-        self.each_row().map(move |row| row.get(column).map_or("", |cell| &**cell))
+        (0..self.rows)
+            .map(move |row| self.cells.get(row * self.width + column).map_or("", |cell| &**cell))
     }
 }
 
@@ -81,19 +83,30 @@ impl Draft {
     where
         I: Iterator<Item = &'t str>,
     {
+        // Columns that are constant or sorted often have one value in a whole block.
+        if let Some(first) = texts().next()
+            && texts().all(|text| are_equal(text.as_bytes(), first.as_bytes()))
+        {
+            let number = self.number(first);
+            numbers.clear();
+            return numbers.extend(texts().map(|_| number));
+        }
         match self.run_with(texts()) {
             None => self.end_run(),
             run => self.run = run,
         }
-        numbers.clear();
-        numbers.extend(texts().map(|text| self.known.hash(text)));
-        self.known.prefetch(numbers, &self.values);
-        for (text, hash) in texts().zip(numbers) {
-            *hash = if self.run.is_some() {
-                let known = self.known.find(*hash, text, &self.values);
+        let hashes: Vec<u32> = texts().map(|text| self.known.hash(text)).collect();
+        self.known.guess(&hashes, &self.values, numbers);
+        for ((text, hash), number) in texts().zip(hashes).zip(numbers) {
+            if *number < self.values.len() && are_equal(self.values.bytes(*number), text.as_bytes())
+            {
+                continue;
+            }
+            *number = if self.run.is_some() {
+                let known = self.known.find(hash, text, &self.values);
                 known.ok().or_else(|| self.values.add(text)).unwrap_or(EMPTY)
             } else {
-                self.number_hashed(*hash, text)
+                self.number_hashed(hash, text)
             };
         }
     }
@@ -131,7 +144,7 @@ impl Draft {
             let numbers = (first..self.values.len()).take(ROWS_MAX);
             let hashes: Vec<u32> =
                 numbers.map(|it| self.known.hash(self.values.text(it))).collect();
-            self.known.prefetch(&hashes, &self.values);
+            self.known.prefetch(&hashes);
             for (hash, number) in hashes.into_iter().zip(first..) {
                 self.known.insert_new(hash, number);
             }
@@ -208,6 +221,7 @@ mod tests {
         let mut texts: Vec<String> = numbers.map(|number| number.to_string()).collect();
         texts.extend((0..ROWS_MAX).map(|number| format!("Å{number}")));
         texts.extend((0..ROWS_MAX).map(|number| format!("A\u{30a}{number}")));
+        texts.extend(["Å7", "same"].map(|text| vec![text.to_owned(); ROWS_MAX]).concat());
         texts.extend((0..ROWS_MAX).map(|number| format!("new {number}")));
         let (mut single, mut draft, mut numbers) = (Draft::new(), Draft::new(), Vec::new());
         let mut runs = 0;

@@ -7,7 +7,7 @@
 //! Invariant: at least a quarter of the slots are vacant, so every search ends.
 
 use core::hash::{BuildHasher as _, Hasher as _};
-use core::hint::{black_box, select_unpredictable};
+use core::hint::black_box;
 
 use foldhash::fast::RandomState;
 
@@ -122,31 +122,38 @@ impl Index {
         }
     }
 
-    /// Loads the slots and texts for these hashes into the cache. No load waits for another.
-    pub(super) fn prefetch(&self, hashes: &[u32], values: &Values) {
-        if self.slots.len() <= SMALL_SLOTS_MAX {
-            return;
+    /// Loads the slots for these hashes into the cache. No load waits for another.
+    pub(super) fn prefetch(&self, hashes: &[u32]) {
+        if self.slots.len() > SMALL_SLOTS_MAX {
+            let slot = |hash: u32, step: usize| {
+                self.slots.get(self.home(hash) + step).map_or(0, |it| it.hash)
+            };
+            // A search often goes on for a few slots, which may be in the next line of the cache.
+            black_box(hashes.iter().fold(0, |sum, hash| sum ^ slot(*hash, 0) ^ slot(*hash, 4)));
         }
-        let slot =
-            |hash: u32, step: usize| self.slots.get(self.home(hash) + step).unwrap_or(&VACANT);
-        // A search often goes on for a few slots, which may be in the next line of the cache.
-        black_box(
-            hashes.iter().fold(0, |sum, hash| sum ^ slot(*hash, 0).hash ^ slot(*hash, 4).hash),
+    }
+
+    /// Replaces `numbers` with the number of the first value that has each hash, or with a number
+    /// that no value has. Loads the texts of those values into the cache.
+    pub(super) fn guess(&self, hashes: &[u32], values: &Values, numbers: &mut Vec<u32>) {
+        self.prefetch(hashes);
+        numbers.clear();
+        numbers.extend(
+            hashes.iter().map(|hash| self.search(*hash, |_| true).unwrap_or(VACANT.number)),
         );
-        let last_byte = |hash: &u32| {
-            let slot = slot(*hash, 0);
-            let end = values
-                .ends
-                .get(select_unpredictable(slot.hash == *hash, slot.number, 0) as usize)?;
-            values.text.as_bytes().get(end.saturating_sub(1) as usize)
-        };
-        black_box(hashes.iter().filter_map(last_byte).fold(0, |sum, byte| sum ^ byte));
+        if self.slots.len() > SMALL_SLOTS_MAX {
+            let ends =
+                || numbers.iter().map(|it| values.ends.get(*it as usize).map_or(0, |end| *end));
+            black_box(ends().fold(0, |sum, end| sum ^ end));
+            let last_byte = |end: u32| values.text.as_bytes().get(end.saturating_sub(1) as usize);
+            black_box(ends().filter_map(last_byte).fold(0, |sum, byte| sum ^ byte));
+        }
     }
 }
 
 /// Compares two texts. Most are so short that a call to `memcmp` takes longer than this.
 #[inline]
-fn are_equal(one: &[u8], other: &[u8]) -> bool {
+pub(super) fn are_equal(one: &[u8], other: &[u8]) -> bool {
     fn have_same_ends<const N: usize>(one: &[u8], other: &[u8]) -> bool {
         one.first_chunk::<N>() == other.first_chunk() && one.last_chunk::<N>() == other.last_chunk()
     }
@@ -190,7 +197,6 @@ mod tests {
             let mut expected = HashMap::new();
             for text in &texts[..count] {
                 let (hash, next) = (index.hash(text) | ones, values.len());
-                index.prefetch(&[hash], &values);
                 index.reserve(if next == 300 { 3_001 } else { 0 });
                 let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
                     index.insert(vacancy, values.add(text).unwrap());

@@ -90,8 +90,9 @@ impl Keys {
             if length == u8::MAX {
                 break;
             }
-            let pair = |two: &[u8]| two.iter().fold(0, |pair, digit| pair << 4 | digit & 0xf);
-            self.bytes.extend(digits.as_bytes().chunks(2).map(pair));
+            let (pairs, last) = digits.as_bytes().as_chunks();
+            self.bytes.extend(pairs.iter().map(|[one, next]| one << 4 | next & 0xf));
+            self.bytes.extend(last.first());
             rest = after.chars();
         }
         self.ends.push(self.bytes.len());
