@@ -71,21 +71,21 @@ pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
 /// Parses `2024-03-31`, `2024-03-31 11:22:33` and `2024-03-31T11:22:33Z` quickly. The result is
 /// that of [`numeric`], which also reads all other forms.
 fn iso(text: &str) -> Option<Span> {
-    let (&[a, b, c, d, b'-', e, f, b'-', g, h], time) = text.as_bytes().split_first_chunk()? else {
+    let (date @ [_, _, _, _, b'-', _, _, b'-', _, _], time) =
+        text.as_bytes().split_first_chunk()?
+    else {
         return None;
     };
-    let day = Span::of_days(days(digits(&[a, b, c, d])?, digits(&[e, f])?, digits(&[g, h])?)?, 1);
-    match *time {
+    let day = days(digits(&date[..4])?, digits(&date[5..7])?, digits(&date[8..])?)?;
+    let day = Span::of_days(day, 1);
+    match time {
         [] => Some(day),
-        [b'T' | b' ', a, b, b':', c, d, b':', e, f]
-        | [b'T' | b' ', a, b, b':', c, d, b':', e, f, b'Z'] => {
-            let (hours, minutes, seconds) = (digits(&[a, b])?, digits(&[c, d])?, digits(&[e, f])?);
+        [b'T' | b' ', _, _, b':', _, _, b':', _, _, zone @ ..] if matches!(zone, [] | [b'Z']) => {
+            let two = |at: usize| digits(time.get(at..at + 2)?);
+            let (hours, minutes, seconds) = (two(1)?, two(4)?, two(7)?);
             let start = day.start + hours * 3_600 + minutes * 60 + seconds;
-            (hours <= 24 && minutes < 60 && seconds <= 60).then_some(Span {
-                start,
-                length: 1,
-                offset: 0,
-            })
+            let is_valid = hours <= 24 && minutes < 60 && seconds <= 60;
+            is_valid.then_some(Span { start, length: 1, offset: 0 })
         }
         [b'T' | b' ', ..] => day.at(text.get(11..)?),
         _ => None,

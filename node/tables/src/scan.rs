@@ -63,6 +63,7 @@ pub(crate) fn non_ascii(bytes: &[u8]) -> impl Iterator<Item = usize> {
 }
 
 #[inline]
+#[expect(clippy::needless_bitwise_bool, reason = "a branch would prevent vector instructions")]
 fn compare<const N: usize>(bytes: &[u8], wanted: [u8; N]) -> u64 {
     bits(bytes, |byte| wanted.iter().fold(false, |is_wanted, one| is_wanted | (*one == byte)))
 }

@@ -309,7 +309,7 @@ mod tests {
     #[test]
     fn a_long_text_is_decoded_as_in_one_call() {
         let mut random = oorandom::Rand32::new(34);
-        let bytes = (0..3 * PIECE_BYTES + 1).map(|_| random.rand_u32().to_le_bytes()[0]);
+        let bytes = (0..=3 * PIECE_BYTES).map(|_| random.rand_u32().to_le_bytes()[0]);
         let bytes: Vec<u8> = bytes.collect();
         for encoding in
             [WINDOWS_1252, encoding_rs::WINDOWS_1257, UTF_16LE, UTF_16BE, encoding_rs::SHIFT_JIS]
