@@ -233,7 +233,7 @@ async fn the_overview_and_the_search_say_what_can_be_queried() {
     refusal(&node, "search_datasets", json!({ "query": "???" })).await;
     let partial = call(&node, "search_datasets", json!({ "query": "xqzvw fakturor" })).await;
     assert!(has_note(&partial, "No dataset has all the words"), "{partial}");
-    let misspelt = call(&node, "search_datasets", json!({ "query": "luftkvalitte" })).await;
+    let misspelt = call(&node, "search_datasets", json!({ "query": "lyftkvalitet" })).await;
     assert!(has_note(&misspelt, "corrected_query"), "{misspelt}");
 
     let first = call(&node, "search_datasets", json!({ "limit": 4 })).await;
@@ -342,6 +342,7 @@ async fn every_filter_selects_its_rows() {
         (json!({ "column": "Leverantör", "op": "starts_with", "value": "skol" }), 2),
         (json!({ "column": "Leverantör", "op": "ends_with", "value": "ab" }), 6),
         (json!({ "column": "Leverantör", "op": "matches", "value": "^(Taxi|Skol)" }), 4),
+        (json!({ "column": "Belopp", "op": "in", "value": [0.1, 5] }), 2),
         (json!({ "column": "Belopp", "op": "is_null" }), 1),
         (json!({ "column": "Belopp", "op": "is_not_null" }), 5),
     ] {
@@ -349,10 +350,10 @@ async fn every_filter_selects_its_rows() {
         assert_eq!(result["total"], total, "{filter}");
     }
     let by_month = json!({
-        "dataset": id,
+        "dataset": format!("https://nod.example/dataset/{id}?lang=sv"),
         "search": "ab",
         "group_by": [{ "column": "Datum", "period": "month" }],
-        "aggregates": [{ "function": "count" }],
+        "aggregates": [{ "function": "count", "column": "*" }],
         "filters": [{ "column": "__count", "op": "gt", "value": 1 }],
     });
     let result = call(&node, "query_rows", by_month).await;

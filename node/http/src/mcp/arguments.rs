@@ -5,7 +5,7 @@
 //!
 //! Models often write a value in a slightly different shape. If it has only one reading, it is
 //! converted: `5` for `"5"` and a list for its only item, both also in reverse, a name for
-//! `{"column": name}`, and `null` for an omitted argument.
+//! `{"column": name}`, a list in `value` for `values`, and `null` for an omitted argument.
 
 use rmcp::model::{JsonObject, Tool};
 use serde::de::DeserializeOwned;
@@ -82,12 +82,18 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
     }
 }
 
-fn conform_object(given: JsonObject, schema: &Value, path: &str) -> Result<Value, ToolError> {
+fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<Value, ToolError> {
     let path_of = |name: &str| match path {
         "" => shown(name),
         _ => format!("{path}.{}", shown(name)),
     };
     let properties = &schema["properties"];
+    if properties.get("values").is_some()
+        && given.get("values").is_none_or(Value::is_null)
+        && let Some(list) = given.get_mut("value").filter(|it| it.is_array()).map(Value::take)
+    {
+        given.insert("values".to_owned(), list);
+    }
     let mut valid = JsonObject::new();
     for (name, value) in given {
         let Some(property) = properties.get(&name) else {

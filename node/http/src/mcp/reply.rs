@@ -112,7 +112,8 @@ impl From<ApiError> for ToolError {
                  table's columns"
             }
             StatusCode::NOT_FOUND | StatusCode::CONFLICT => {
-                "use an id from search_datasets, and a file and table that get_dataset lists"
+                "read detail; search_datasets returns ids, get_dataset lists files, tables and \
+                 links, and get_overview lists agencies"
             }
             StatusCode::GONE => {
                 "omit edition if you gave one; otherwise look for another dataset with \

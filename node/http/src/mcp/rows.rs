@@ -248,6 +248,8 @@ impl TableQuery {
             all.push((format!("{column}__groupby"), period.clone()));
         }
         for Aggregation { function, column } in &self.aggregates {
+            // Models know `COUNT(*)` from SQL.
+            let column = if column == "*" { "" } else { column.as_str() };
             if column.is_empty() && function != "count" {
                 let hint = "add the column; only count can be used without one";
                 return Err(ToolError::invalid(format!("{function} has no column"), hint));
@@ -300,6 +302,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
             page.matching_rows == 0,
             "No row matches. Check how the values are written, with group_by or contains.",
         )
+        .note_if(page.total > 0 && page.rows == 0, "offset is past the last row.")
         .note_if(
             page.left_out > 0,
             "A comparison skipped rows whose cell is not of the column's type; rows_left_out \

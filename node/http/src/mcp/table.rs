@@ -1,9 +1,9 @@
 //! Finds the table that a tool call names, and describes its columns, rows and warnings.
 
 use axum::http::StatusCode;
-use dela_core::query::DatasetName;
+use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::DatasetView;
-use dela_protocol::id::FileId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::{ColumnSchema, Status, Summing};
 use dela_tables::{Batch, Field, Kind, Query, Request, Role, TableFile, Warning, plain_cell};
 use serde::Deserialize;
@@ -52,7 +52,7 @@ impl Location {
         json!({
             "dataset": {
                 "type": "string",
-                "description": "The dataset's id from search_datasets, or its IRI.",
+                "description": "The dataset's id from search_datasets, its IRI or its page's URL.",
             },
             "file": {
                 "type": "string",
@@ -85,8 +85,12 @@ impl Location {
         let name = datasets::name(self.dataset.trim()).map_err(|_| {
             ToolError::invalid("dataset is not an id or an IRI", "use an id from search_datasets")
         })?;
-        let index = app.index.clone();
-        Ok(blocking(move || index.dataset(&name)).await?)
+        let (index, page_id) = (app.index.clone(), id_in_page_url(&self.dataset));
+        let find = move || match (index.dataset(&name), page_id) {
+            (Err(IndexError::NotFound(_)), Some(id)) => index.dataset(&DatasetName::Id(id)),
+            (found, _) => found,
+        };
+        Ok(blocking(find).await?)
     }
 
     /// Finds the edition of the file.
@@ -101,6 +105,12 @@ impl Location {
         let find = move || files::edition(&app, &dataset, file.as_deref(), edition.as_ref());
         Ok(blocking(find).await?)
     }
+}
+
+/// Returns the id in the URL of a dataset's page on any node, which a user may have pasted.
+fn id_in_page_url(url: &str) -> Option<EntityId> {
+    let (_, rest) = url.trim().split_once("/dataset/")?;
+    rest.split(['/', '?', '#']).next()?.parse().ok()
 }
 
 /// The schema of a table, or one page of its columns.
