@@ -162,6 +162,20 @@ async fn the_filter_form_keeps_the_grouping_and_the_filters_that_it_has_no_field
     assert_eq!(cells(&page(&node, &link(list, "Sum of Belopp ≥ 5")).await).len(), 2);
 }
 
+#[tokio::test]
+async fn a_warning_about_a_total_comes_with_a_field_that_excludes_it() {
+    let node = empty_node();
+    let id = publish_bare(&node, "orter").await;
+    upload(&node, &id, "orter.csv", "text/csv", "Ort;Antal\nÅby;10\nBerga;25\nTotalt;35\n").await;
+    let table = format!("/dataset/{id}/table?lang=en&Antal__sum");
+    let doubled = page(&node, &table).await;
+    let form = between(&doubled, "class=\"change exclude\"", "</form>");
+    assert_has(form, &["name=\"Antal__sum\"", "type=\"text\" name=\"Ort__differs\""]);
+    let parts = page(&node, &format!("{table}&Ort__differs=Totalt")).await;
+    assert_eq!(cells(&parts), ["35"]);
+    assert!(!parts.contains("Exclude rows where"), "{parts}");
+}
+
 /// The number of rows in a table whose texts take more than fits in memory.
 const LARGE_ROWS: usize = 4_000;
 

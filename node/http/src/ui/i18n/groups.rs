@@ -7,12 +7,12 @@ use dela_catalogue::language::{Words, words};
 pub(crate) const GROUP: Words = words("Gruppera och summera", "Group and summarise");
 pub(crate) const GROUP_BY: Words = words("Gruppera efter", "Group by");
 pub(crate) const THEN_BY: Words = words("Och efter", "And by");
-pub(crate) const ALL_ROWS: Words = words("Inget (alla rader ihop)", "Nothing (all rows together)");
+pub(crate) const ALL_ROWS: Words = words("Inget", "Nothing");
 pub(crate) const NOTHING_MORE: Words = words("Inget mer", "Nothing else");
 pub(crate) const CALCULATE: Words = words("Beräkna", "Calculate");
 pub(crate) const OF_COLUMN: Words = words("Av kolumnen", "Of the column");
 pub(crate) const SUBMIT: Words = words("Gruppera", "Group");
-pub(crate) const ROWS_ONLY: Words = words("Bara antal rader", "Number of rows only");
+pub(crate) const ROWS_ONLY: Words = words("Antal rader", "Number of rows");
 pub(crate) const COUNT: Words = words("Antal värden", "Number of values");
 pub(crate) const SUM: Words = words("Summa", "Sum");
 pub(crate) const AVERAGE: Words = words("Medelvärde", "Average");
@@ -36,9 +36,12 @@ pub(crate) const SHOW_ROWS: Words = words("Visa raderna:", "Show the rows:");
 pub(crate) const CHOOSE_GROUP: Words =
     words("Välj en grupp för att se dess rader.", "Select a group to see its rows.");
 pub(crate) const ROUNDED: Words = words(
-    "Medelvärden är avrundade här, men inte i filerna nedan.",
-    "Averages are rounded here, but not in the downloads.",
+    "Medelvärden är avrundade. Filerna nedan har fler decimaler.",
+    "Averages are rounded. The downloads have more decimals.",
 );
+pub(crate) const EXCLUDE_WHERE: Words = words("Uteslut rader där", "Exclude rows where");
+pub(crate) const IS: Words = words("är", "is");
+pub(crate) const EXCLUDE: Words = words("Uteslut", "Exclude");
 pub(crate) const TAKE: Words = words("Ta med resultatet", "Download this result");
 
 // Charts

@@ -126,6 +126,7 @@ fn result(frame: &Frame, sheet: &Sheet, listing: &Listing, picture: Option<&Pict
         (grouping::back_to_rows(frame, sheet))
         @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
         (reading::warnings(frame, &listing.warnings))
+        (filters::exclude_totals(frame, sheet, &listing.warnings))
         @if listing.left_out > 0 {
             p.warning role="note" {
                 (number(frame, listing.left_out)) " "

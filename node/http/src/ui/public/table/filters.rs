@@ -4,7 +4,7 @@
 //! above the result.
 
 use dela_catalogue::language::Words;
-use dela_tables::{Field, Kind, Query, QueryError, TableFile};
+use dela_tables::{Field, Kind, Query, QueryError, TableFile, Warning};
 use maud::{Markup, html};
 
 use super::sheet::Sheet;
@@ -12,7 +12,7 @@ use super::{CELL_CHARS_MAX, cut, kind_name, title};
 use crate::ui::components::aggregate;
 use crate::ui::components::layout::Frame;
 use crate::ui::components::visualisation::caption::condition;
-use crate::ui::i18n::files as say;
+use crate::ui::i18n::{files as say, groups};
 use crate::ui::public::dataset::files::kind;
 
 /// The most columns that the form can filter. The URL can filter all of them.
@@ -20,6 +20,9 @@ const FILTERED_MAX: usize = 24;
 
 /// The most values that a filter offers in a list.
 const CHOICES_MAX: usize = 40;
+
+/// The code of the warning that a column's total is aggregated together with its parts.
+const INCLUDES_TOTALS: &str = "includes-totals";
 
 fn is_range(field: &Field) -> bool {
     matches!(field.column().kind(), Kind::Number | Kind::Date)
@@ -80,6 +83,30 @@ pub(super) fn active(frame: &Frame, sheet: &Sheet) -> Markup {
                 }
                 @if conditions.len() > 1 {
                     li { a.plain href=(sheet.link(frame, is_no_condition, None)) { (frame.text(say::CLEAR)) } }
+                }
+            }
+        }
+    }
+}
+
+/// Shows a form that excludes a value from each column whose totals the `warnings` are about.
+pub(super) fn exclude_totals(frame: &Frame, sheet: &Sheet, warnings: &[Warning]) -> Markup {
+    let warned = warnings.iter().filter(|warning| warning.code == INCLUDES_TOTALS);
+    let fields = warned.filter_map(|warning| sheet.table.field(warning.column.as_deref()?));
+    let fields: Vec<&Field> = fields.collect();
+    html! {
+        @if !fields.is_empty() {
+            div.change.exclude {
+                form method="get" action=(format!("{}#result", sheet.path())) {
+                    (sheet.hidden_fields(frame, sheet.asked()))
+                    @for (number, field) in fields.iter().enumerate() {
+                        @let id = format!("exclude{number}");
+                        div {
+                            label for=(id) { (frame.text(groups::EXCLUDE_WHERE)) " " (title(field)) " " (frame.text(groups::IS)) }
+                            input id=(id) type="text" name=(format!("{}__differs", field.key())) autocomplete="off";
+                        }
+                    }
+                    button.button.second type="submit" { (frame.text(groups::EXCLUDE)) }
                 }
             }
         }
