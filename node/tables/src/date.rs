@@ -80,7 +80,8 @@ fn iso(text: &str) -> Option<Span> {
     let day = Span::of_days(day, 1);
     match time {
         [] => Some(day),
-        [b'T' | b' ', _, _, b':', _, _, b':', _, _, zone @ ..] if matches!(zone, [] | [b'Z']) => {
+        [b'T' | b' ', _, _, b':', _, _, b':', _, _]
+        | [b'T' | b' ', _, _, b':', _, _, b':', _, _, b'Z'] => {
             let two = |at: usize| digits(time.get(at..at + 2)?);
             let (hours, minutes, seconds) = (two(1)?, two(4)?, two(7)?);
             let start = day.start + hours * 3_600 + minutes * 60 + seconds;
