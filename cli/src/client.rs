@@ -66,7 +66,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
 /// The timeout for a workbook or a Parquet file that the node writes before it responds. A full
-/// sheet of a ledger takes half a minute, and one with ten times the columns five minutes.
+/// sheet with many columns can take minutes.
 const PREPARE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 /// The timeout between two reads of a response.

@@ -146,7 +146,7 @@ pub(crate) struct Limits {
     /// changes per change.
     pub(crate) followers: ConcurrencyLimit,
     /// Large table downloads, from their start to their last byte. Each holds a cursor and a batch
-    /// or a row group, which is up to about 40 MB.
+    /// or a row group: about 50 MB for a ledger, and 90 MB if it is sorted and written as Parquet.
     pub(crate) downloads: ConcurrencyLimit,
 }
 

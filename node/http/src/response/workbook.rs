@@ -184,7 +184,7 @@ impl<'w> WorkbookWriter<'w> {
         sheet.autofilter(0, 0, self.rows, last)?;
         // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
         sheet.ignore_error_range(0, 0, self.rows, last, IgnoreError::NumberStoredAsText)?;
-        // The default level takes twice as long, for a file that is a tenth smaller.
+        // The client waits for the whole file, so speed matters more than size.
         self.workbook.set_zip_compression_level(2);
         self.workbook.use_zip_large_file(self.bytes >= ZIP64_FROM_BYTES).save_to_writer(out)
     }

@@ -30,7 +30,7 @@ use crate::response::conditional::untold;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
 use crate::response::workbook::{self, WorkbookWriter};
 
-/// The most cells of a result that is written at once. A workbook of so many takes 10 MB of memory.
+/// The most cells of a result that is written at once. They are all in memory.
 const SMALL_CELLS_MAX: usize = 100_000;
 
 /// The most bytes of a result that is written at once.
