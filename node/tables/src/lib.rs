@@ -86,7 +86,6 @@ mod plan;
 mod privacy;
 pub mod pxweb;
 mod query;
-mod rank;
 mod read;
 mod role;
 mod scan;
@@ -115,7 +114,6 @@ pub use query::{
     Aggregate, BETWEEN, Comparison, Filter, Function, GroupBy, Page, Period, Query, Request,
     Unanswerable, is_grouping_parameter,
 };
-pub use rank::Rank;
 pub use read::{Hint, Unreadable, read, read_cells, read_with, unpacked_bytes_max};
 pub use role::Role;
 pub use sentence::{Refusal, Sentence};

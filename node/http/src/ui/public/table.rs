@@ -179,7 +179,7 @@ fn downloads(frame: &Frame, sheet: &Sheet, listing: &Listing) -> Markup {
         section.downloads {
             h2 { (frame.text(if listing.request.is_grouped() { groups::TAKE } else { say::TAKE })) }
             p.buttons {
-                a.button.second href=(format!("{csv}&{ESCAPE_FORMULAS}=true")) { (frame.text(say::CSV)) }
+                a.button.second href=(sheet.api_with("csv", &[(ESCAPE_FORMULAS, "true")])) { (frame.text(say::CSV)) }
                 @if fits_sheet { a.button.second href=(sheet.api("xlsx")) { "Excel (xlsx)" } }
                 a.button.second href=(sheet.api("csv-semicolon")) { (frame.text(say::FOR_EXCEL)) }
                 a.button.second href=(sheet.api("parquet")) { "Parquet" }

@@ -108,12 +108,18 @@ impl Sheet {
 
     /// Returns the URL at which the API returns the whole result in a format.
     pub(super) fn api(&self, format: &str) -> String {
+        self.api_with(format, &[])
+    }
+
+    /// The same with further options of the format.
+    pub(super) fn api_with(&self, format: &str, options: &[(&str, &str)]) -> String {
         let number = self.question.table.to_string();
-        let mut pairs = vec![("_file", self.shared.name.as_str()), ("_format", format)];
+        let mut pairs = vec![("_file", self.shared.name.as_str())];
         if self.question.table > 0 {
             pairs.push(("_table", &number));
         }
         pairs.extend(self.asked().filter(|(name, _)| !PAGING.contains(name)));
+        pairs.extend(options.iter().copied().chain([("_format", format)]));
         url::with_query(&format!("/api/v1/datasets/{}/rows", self.view.summary.id), pairs)
     }
 }
