@@ -9,6 +9,7 @@ Exits with 0 if all checks pass, and otherwise with 1 and each differing query.
 
 import argparse
 import csv
+import gc
 import importlib
 import io
 import json
@@ -47,8 +48,7 @@ CASES_MIN = 400
 PAGE_ROWS_MAX = 1_000
 DOWNLOAD_ROWS_MAX = 3_000
 
-# The most decimals of an exact number in Parquet, and the most digits of a number in a sheet.
-PARQUET_DECIMALS_MAX = 9
+# The most digits of a number in a spreadsheet.
 SHEET_DIGITS_MAX = 15
 
 SQL_TYPES = {
@@ -180,22 +180,23 @@ class Oracle:
 
     def query(self, case: Case, form: str, total: int) -> Result:
         convert = typed_cell if form == "parquet" else written_cell
+        names = [column.name for column in case.columns]
         rows = [
-            list(map(convert, row[0::3], row[1::3], row[2::3]))
+            list(map(convert, names, row[0::3], row[1::3], row[2::3]))
             for row in self.connection.execute(case.rows_sql()).fetchall()
         ]
         left_out = self.count(case.left_out) if form == "json" else None
-        return Result(total, [column.name for column in case.columns], rows, left_out)
+        return Result(total, names, rows, left_out)
 
 
-def written_cell(text: str, value: object, _is_odd: bool) -> object:
+def written_cell(_name: str, text: str, value: object, _is_odd: bool) -> object:
     """Text formats have numbers by value, and all other cells as written."""
     return value if isinstance(value, Decimal) else text or None
 
 
-def typed_cell(text: str, value: object, is_odd: bool) -> object:
-    """Parquet has the values. Numbers with very many decimals are floats there."""
-    if isinstance(value, Decimal) and -int(value.as_tuple().exponent) > PARQUET_DECIMALS_MAX:
+def typed_cell(name: str, text: str, value: object, is_odd: bool) -> object:
+    """Parquet has the values, and for an average the nearest float."""
+    if isinstance(value, Decimal) and name.endswith("__avg"):
         return float(value)
     return text if is_odd else value
 
@@ -374,6 +375,8 @@ def main() -> None:
     arguments = parser.parse_args()
     if arguments.cases < CASES_MIN:
         parser.error(f"--cases must be at least {CASES_MIN}, so that every operator is used")
+    # The tables are millions of small objects without cycles, which each collection would visit.
+    gc.disable()
     trial.main(partial(checks, arguments.seed, arguments.cases), arguments.binaries)
 
 

@@ -30,7 +30,10 @@ PERIODS: dict[str, tuple[Kind, str]] = {
     "month": ("text", "strftime({0}, '%Y-%m')"),
     "day": ("day", "{0}::DATE"),
 }
-PATTERNS = [r"^[ÅÄÖ]", r"\d{2}$", r"(?i)åby", r"^(0|1)", r",\d$", r"-0[1-6]-", r"^\s*$", r"a|e"]
+
+# `\d` is left out: it stands for all of Unicode's digits, and exceeds the size limit of an
+# expression in a large column.
+PATTERNS = ["^[ÅÄÖ]", "[0-9]{2}$", "(?i)åby", "^(0|1)", ",[0-9]$", "-0[1-6]-", r"^\s*$", "a|e"]
 
 # An average has this many more decimals than its column.
 AVERAGE_DECIMALS = 6
@@ -194,10 +197,11 @@ def add_filters(random: Random, case: Case, first_operator: str) -> None:
             lenient.append(strict[-1])
     matches = " AND ".join(strict)
     case.source = f"(FROM {table.name} WHERE {matches})"
-    case.left_out = (
-        f"SELECT count(*) FROM {table.name} "
-        f"WHERE {' AND '.join(lenient)} AND ({matches}) IS NOT TRUE"
-    )
+    if lenient != strict:
+        case.left_out = (
+            f"SELECT count(*) FROM {table.name} "
+            f"WHERE {' AND '.join(lenient)} AND ({matches}) IS NOT TRUE"
+        )
 
 
 def group(random: Random, case: Case, column: Column) -> tuple[Column, str, str]:
@@ -236,8 +240,9 @@ def aggregate(column: Column | None, function: str) -> tuple[Column, str]:
         sql = f"count(*) FILTER ({is_counted})"
         return result, layout(result, f"{sql}::DECIMAL(38, 0)", f"{sql}::TEXT")
     result = replace(column, name=f"{name}__{function}")
-    sql = f"{function}({value})"
-    if function in ("min", "max") and column.kind != "number":
+    sql = f"sum({value})"
+    if function in ("min", "max"):
+        # The result is a cell with its spelling, which orders equal values.
         cell = f'{{rank: source.{rank(column)}, text: source."{name}.text", value: {value}}}'
         sql = f"({function}({cell}) FILTER ({value} IS NOT NULL))"
         return result, layout(result, f"{sql}.value", f"coalesce({sql}.text, '')")
