@@ -73,7 +73,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
         let headers = response.headers_mut();
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
         let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link, \
-                       accept-ranges, content-range, content-disposition";
+                       accept-ranges, content-range, content-disposition, x-file-pending";
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }
     response
