@@ -8,6 +8,7 @@
 
 mod columns;
 mod compare;
+mod expression;
 mod filter;
 mod request;
 

@@ -47,7 +47,7 @@ async fn numbers_are_found_as_the_page_shows_them() {
     ] {
         let page = get(&node, &format!("{dataset}/table?lang=sv&{query}")).await.text();
         assert!(page.contains(&format!("aria-live=\"polite\">{count}")), "{query}: {page}");
-        assert!(page.contains(&format!("_format=json&amp;{download}\"")), "{query}: {page}");
+        assert!(page.contains(&format!("&amp;{download}&amp;_format=json\"")), "{query}: {page}");
     }
 }
 

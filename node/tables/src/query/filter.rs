@@ -4,13 +4,11 @@
 //! their codes alone.
 
 use memchr::memmem::Finder;
-use regex::{Regex, RegexBuilder};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::{BETWEEN, Comparison, Filter, Query, Unanswerable, compare, too_many};
+use super::{BETWEEN, Comparison, Filter, Query, Unanswerable, compare, expression, too_many};
 use crate::bits::Bits;
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
-use crate::sentence::{Refusal, excerpt, say};
 use crate::stored::scan::{Cells, Scan};
 
 /// The most bits of the row sets of the words that are searched for in one pass: 8 MB.
@@ -93,8 +91,8 @@ impl Scan<'_> {
         Ok(())
     }
 
-    /// Returns how large each regular expression may be: the more text they are tried on, all
-    /// together, the smaller.
+    /// Returns how large a regular expression may be without an automaton: the more text all of
+    /// them are tried on, the smaller.
     fn expression_bytes_max(&self, query: &Query) -> usize {
         let tried = query.filters.iter().filter(|one| one.comparison == Comparison::Matches);
         let columns = tried.filter_map(|filter| self.named(&filter.column).ok());
@@ -118,7 +116,7 @@ fn each_lowercase(cells: Cells<'_>, mut visit: impl FnMut(u32, &str)) {
 }
 
 impl Filter {
-    /// Returns the codes that satisfy the filter. A regular expression has at most so many bytes.
+    /// Returns the codes that satisfy the filter. See [`expression::mark`] for the limit.
     fn wanted(&self, cells: Cells<'_>, expression_bytes: usize) -> Result<Bits, Unanswerable> {
         let mut wanted = Bits::none(cells.len() as usize);
         let by_text = |wanted: &mut Bits, holds: &dyn Fn(&str) -> bool| {
@@ -146,12 +144,7 @@ impl Filter {
             Comparison::StartsWith => by_text(&mut wanted, &|value| value.starts_with(&lowercase)),
             Comparison::EndsWith => by_text(&mut wanted, &|value| value.ends_with(&lowercase)),
             Comparison::Matches => {
-                let expression = Self::expression(&operand, expression_bytes)?;
-                cells.each(0..cells.len(), |code, value| {
-                    if expression.is_match(value) {
-                        wanted.insert(code);
-                    }
-                });
+                expression::mark(cells, &operand, expression_bytes, &mut wanted)?
             }
             Comparison::IsNull | Comparison::IsNotNull => {
                 wanted.insert_range(cells.column.odd_codes().end..cells.len());
@@ -174,33 +167,5 @@ impl Filter {
             wanted.invert();
         }
         Ok(wanted)
-    }
-
-    fn expression(pattern: &str, bytes_max: usize) -> Result<Regex, Unanswerable> {
-        RegexBuilder::new(pattern).size_limit(bytes_max).build().map_err(|error| {
-            let value = excerpt(pattern);
-            let message = match error {
-                regex::Error::CompiledTooBig(_) => say(
-                    format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
-                    format!(
-                        "the regular expression “{value}” is too large for a column with this \
-                         many values"
-                    ),
-                ),
-                _ => say(
-                    format!("”{value}” är inte ett giltigt reguljärt uttryck."),
-                    format!("“{value}” is not a valid regular expression"),
-                ),
-            };
-            Unanswerable(Refusal::with_hint(
-                message,
-                say(
-                    "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före specialtecken som ska \
-                     tolkas bokstavligt.",
-                    "for example, use ^Å or ^(2024|2025)$; put \\ before a special character to \
-                     match it literally",
-                ),
-            ))
-        })
     }
 }

@@ -134,7 +134,7 @@ impl<'t> Scan<'t> {
     }
 
     fn utf8<'b>(&self, bytes: &'b [u8]) -> &'b str {
-        simdutf8::basic::from_utf8(bytes).unwrap_or_else(|_| {
+        core::str::from_utf8(bytes).unwrap_or_else(|_| {
             self.fail(Damaged::Content);
             ""
         })

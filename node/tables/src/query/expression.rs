@@ -1,0 +1,114 @@
+//! Finds the values of a column that match a regular expression.
+//!
+//! In the worst case, every state of an expression is tried at every byte. Where that would take
+//! too long, the expression must run as a deterministic automaton, which takes one step per byte.
+
+use regex::RegexBuilder;
+use regex_automata::Input;
+use regex_automata::hybrid::dfa::DFA;
+
+use super::Unanswerable;
+use crate::bits::Bits;
+use crate::limits::EXPRESSION_BYTES_MAX;
+use crate::sentence::{Refusal, Sentence, excerpt, say};
+use crate::stored::scan::Cells;
+
+/// How often the automaton may outgrow its 2 MiB of states before the expression is refused.
+const RESTARTS_MAX: usize = 2;
+
+/// Marks the values that match. An expression of more than `bytes_max` runs only as an automaton.
+pub(super) fn mark(
+    cells: Cells<'_>,
+    pattern: &str,
+    bytes_max: usize,
+    wanted: &mut Bits,
+) -> Result<(), Unanswerable> {
+    let build = |bytes_max| RegexBuilder::new(pattern).size_limit(bytes_max).build();
+    let mut is_complete = true;
+    let mut mark_by = |matches: &mut dyn FnMut(&str) -> Option<bool>| {
+        cells.each(0..cells.len(), |code, value| match is_complete.then(|| matches(value)) {
+            Some(Some(true)) => wanted.insert(code),
+            Some(Some(false)) => {}
+            Some(None) | None => is_complete = false,
+        });
+    };
+    match build(bytes_max) {
+        Ok(expression) => mark_by(&mut |value| Some(expression.is_match(value))),
+        Err(regex::Error::CompiledTooBig(_)) => {
+            let config = DFA::config()
+                .minimum_cache_clear_count(Some(RESTARTS_MAX))
+                .unicode_word_boundary(true);
+            let automaton = build(EXPRESSION_BYTES_MAX)
+                .ok()
+                .and_then(|_| DFA::builder().configure(config).build(pattern).ok())
+                .ok_or_else(|| too_complex(pattern))?;
+            let mut states = automaton.create_cache();
+            mark_by(&mut |value| {
+                let found =
+                    automaton.try_search_fwd(&mut states, &Input::new(value).earliest(true));
+                found.ok().map(|end| end.is_some())
+            });
+        }
+        Err(_) => return Err(invalid(pattern)),
+    }
+    if is_complete { Ok(()) } else { Err(too_complex(pattern)) }
+}
+
+fn too_complex(pattern: &str) -> Unanswerable {
+    let value = excerpt(pattern);
+    refusal(say(
+        format!("”{value}” är ett för stort reguljärt uttryck för så många värden."),
+        format!("the regular expression “{value}” is too large for a column with this many values"),
+    ))
+}
+
+fn invalid(pattern: &str) -> Unanswerable {
+    let value = excerpt(pattern);
+    refusal(say(
+        format!("”{value}” är inte ett giltigt reguljärt uttryck."),
+        format!("“{value}” is not a valid regular expression"),
+    ))
+}
+
+fn refusal(message: Sentence) -> Unanswerable {
+    let hint = say(
+        "Skriv till exempel ^Å eller ^(2024|2025)$, och \\ före specialtecken som ska tolkas \
+         bokstavligt.",
+        "for example, use ^Å or ^(2024|2025)$; put \\ before a special character to match it \
+         literally",
+    );
+    Unanswerable(Refusal::with_hint(message, hint))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::scan::Scan;
+    use crate::{Hint, read};
+
+    fn matching(file: &str, pattern: &str, bytes_max: usize) -> Option<Vec<u32>> {
+        let tables = read(file.as_bytes(), Hint::default()).unwrap();
+        let scan = Scan::in_memory(&tables[0]);
+        let cells = scan.column(0).unwrap();
+        let mut wanted = Bits::none(cells.len() as usize);
+        mark(cells, pattern, bytes_max, &mut wanted).ok().map(|()| wanted.iter_from(0).collect())
+    }
+
+    #[test]
+    fn the_automaton_finds_the_same_values() {
+        let file = "Text;Antal\nF12x;1\nÅby 2024;2\n2025;3\nfax;4\n";
+        for pattern in [r"\d{2}$", "(?i)F.*x", "^(2024|2025)$", "^Å"] {
+            let expected = matching(file, pattern, EXPRESSION_BYTES_MAX);
+            assert!(expected.as_ref().is_some_and(|codes| (1..4).contains(&codes.len())));
+            assert_eq!(matching(file, pattern, 0), expected, "{pattern}");
+        }
+    }
+
+    #[test]
+    fn an_expression_with_too_many_states_is_refused() {
+        let row = |row: u64| format!("x{:b};1\n", row.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let file = format!("Text;Antal\n{}", (0..5_000).map(row).collect::<String>());
+        assert_eq!(matching(&file, "1[01]{30}y", 0), None);
+        assert_eq!(matching(&file, "1[01]{3}y", 0), Some(Vec::new()));
+    }
+}
