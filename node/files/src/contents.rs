@@ -1,6 +1,7 @@
 //! The summary of a parsed data file, which is stored as a header before its encoded tables.
 
 use std::io::{self, Read, Write};
+use std::time::Duration;
 
 use dela_protocol::edition::TableOutline;
 use dela_tables::{About, Finding, Refusal, Sentence};
@@ -26,6 +27,10 @@ pub struct Contents {
     pub about: About,
     /// Why it has no tables, where it has none.
     pub refusal: Option<Refusal>,
+    /// Whether the refusal is due to the state of the machine rather than the file. The file is
+    /// then read again after [`Self::RETRY_AFTER`].
+    #[serde(default)]
+    pub is_interrupted: bool,
     /// How its tables were read. `None` for an edition that was signed without a schema.
     #[serde(default)]
     pub schema: Option<EditionSchema>,
@@ -37,6 +42,9 @@ pub struct Contents {
 }
 
 impl Contents {
+    /// How long an interrupted result is used, so that visitors cannot keep the memory full.
+    pub const RETRY_AFTER: Duration = Duration::from_secs(10 * 60);
+
     /// Reads what is said before the tables.
     pub fn read(from: &mut impl Read) -> io::Result<Self> {
         let mut length = [0; 4];

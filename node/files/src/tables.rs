@@ -31,7 +31,8 @@ pub enum StoredTable {
     Found(TableFile),
     /// The file has no table with this index. Gives the reason if it has none at all.
     Absent(Option<Refusal>),
-    /// The stored tables were read by other instructions or are damaged, so the file must be read again.
+    /// The file must be read again: its stored tables are damaged or were read by other
+    /// instructions, or the last attempt was interrupted.
     Outdated,
 }
 
@@ -148,7 +149,7 @@ fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
     use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
     let found = File::open(path).and_then(|mut file| {
         let contents = Contents::read(&mut file)?;
-        if contents.key != key {
+        if contents.key != key || (contents.is_interrupted && is_due_for_retry(&file)?) {
             return Ok(StoredTable::Outdated);
         }
         let Some(length) = contents.lengths.get(index) else {
@@ -168,5 +169,31 @@ fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
             Ok(StoredTable::Outdated)
         }
         found => found,
+    }
+}
+
+/// Returns whether an interrupted result is old enough. The clock may have been set back.
+fn is_due_for_retry(tables: &File) -> io::Result<bool> {
+    let age = tables.metadata()?.modified()?.elapsed().unwrap_or_else(|ahead| ahead.duration());
+    Ok(age >= Contents::RETRY_AFTER)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::SystemTime;
+
+    use super::*;
+
+    #[test]
+    fn only_an_interrupted_result_expires() {
+        let is_outdated = |is_interrupted, age| {
+            let mut file = tempfile::NamedTempFile::new().unwrap();
+            Contents { is_interrupted, ..Contents::default() }.write(&[], &mut file).unwrap();
+            file.as_file().set_modified(SystemTime::now() - age).unwrap();
+            matches!(open(file.path(), "", 0).unwrap(), StoredTable::Outdated)
+        };
+        assert!(is_outdated(true, Contents::RETRY_AFTER * 2));
+        assert!(!is_outdated(true, Duration::ZERO));
+        assert!(!is_outdated(false, Contents::RETRY_AFTER * 2));
     }
 }

@@ -54,6 +54,7 @@ fn read(
         warnings: privacy.warnings,
         about: about(name, &tables),
         refusal: None,
+        is_interrupted: false,
         schema,
         key,
         lengths: lengths.collect(),
@@ -183,7 +184,7 @@ impl Sandbox {
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
             return Err(not_started(io::ErrorKind::StorageFull.into()));
         }
-        let contents = refused(too_much(death, allowance), name, PrivacyReport::aborted(), how);
+        let contents = after_death(death, allowance, name, how);
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
         Ok(contents)
@@ -192,6 +193,27 @@ impl Sandbox {
 
 fn written(path: &Path) -> io::Result<Contents> {
     Contents::read(&mut File::open(path)?)
+}
+
+/// Returns the contents of a file whose worker died.
+fn after_death(
+    death: WorkerExit,
+    allowance: Allowance,
+    name: &str,
+    how: &Instructions,
+) -> Contents {
+    // The result for an upload is what its publisher reviews and signs, so that one must stay.
+    let is_signed = matches!(how, Instructions::Signed(_) | Instructions::Outlined(_));
+    let is_interrupted = is_signed && death == WorkerExit::Killed;
+    let mut refusal = too_much(death, allowance);
+    if is_interrupted {
+        let minutes = Contents::RETRY_AFTER.as_secs() / 60;
+        refusal.hint = Some(Sentence {
+            swedish: format!("Försök igen om {minutes} minuter, eller hämta filen som den är."),
+            english: format!("retry in {minutes} minutes, use another node, or download the file"),
+        });
+    }
+    Contents { is_interrupted, ..refused(refusal, name, PrivacyReport::aborted(), how) }
 }
 
 /// Returns the reason that a file has no tables after its worker died.
@@ -257,6 +279,18 @@ mod tests {
     fn a_file_without_a_table_says_why() {
         let contents = contents(b"%PDF-1.7 \x00\x01", "rapport.pdf");
         assert!(contents.tables.is_empty() && contents.refusal.is_some(), "{contents:?}");
+    }
+
+    #[test]
+    fn a_signed_edition_is_read_again_only_if_the_system_killed_its_worker() {
+        let is_retried = |death, how: &Instructions| {
+            after_death(death, Allowance::SMALL, "a.csv", how).is_interrupted
+        };
+        for how in [Instructions::Signed(Vec::new()), Instructions::Outlined(Vec::new())] {
+            assert!(is_retried(WorkerExit::Killed, &how));
+            assert!(!is_retried(WorkerExit::Memory, &how));
+        }
+        assert!(!is_retried(WorkerExit::Killed, &Instructions::INFER));
     }
 
     #[test]
