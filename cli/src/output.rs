@@ -285,8 +285,14 @@ impl Output {
     }
 }
 
-/// Writes a file whole or not at all: beside its place first, then into it.
+/// Writes a file atomically, through a temporary file beside it.
 pub(crate) fn write_file(path: &Path, mut body: impl Read) -> io::Result<u64> {
+    // A device or a pipe, such as /dev/null, must be written to and not replaced.
+    if path.metadata().is_ok_and(|found| !found.is_file()) {
+        return io::copy(&mut body, &mut fs::File::create(path)?);
+    }
+    // A symbolic link stays, and its target is replaced.
+    let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(".part");
     let part = path.with_file_name(name);

@@ -77,3 +77,22 @@ fn a_file_is_chosen_by_name_and_never_saved_outside_the_folder_or_over_another()
     let node = sharing(&["a.csv", "b.csv"], |_| Canned::new(200, "text/csv", FILE));
     assert_eq!(node.dela(&["get", ID, "b.csv", "-o", "-"]).bytes, FILE);
 }
+
+#[cfg(unix)]
+#[test]
+fn a_link_or_a_pipe_is_written_to_and_not_replaced() {
+    let node = sharing(&["prover.csv"], |_| Canned::new(200, "text/csv", FILE));
+    let folder = tempfile::tempdir().unwrap();
+    let [file, link, pipe] = ["file", "link", "pipe"].map(|name| folder.path().join(name));
+    fs::write(&file, "old").unwrap();
+    std::os::unix::fs::symlink(&file, &link).unwrap();
+    assert_eq!(node.dela(&["get", ID, "-o", link.to_str().unwrap()]).code, 0);
+    assert!(link.is_symlink() && fs::read(file).unwrap() == FILE);
+
+    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let source = pipe.clone();
+    let reader = std::thread::spawn(move || fs::read(source).unwrap());
+    assert_eq!(node.dela(&["get", ID, "-o", pipe.to_str().unwrap()]).code, 0);
+    assert!(!pipe.is_file());
+    assert_eq!(reader.join().unwrap(), FILE);
+}
