@@ -35,6 +35,10 @@ const CONNECTIONS_PER_CLIENT_MAX: usize = 512;
 /// the next piece of an answer to be taken.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
+/// The lowest average rate at which a client must read a [`Paced`] response: 260 kbit/s. It may
+/// fall behind by [`WAIT_MAX`].
+const PACE_BYTES_PER_SECOND: u32 = 32 * 1024;
+
 /// How long requests under way may go on when the node stops.
 const STOP_WITHIN: Duration = Duration::from_secs(10);
 
@@ -66,6 +70,32 @@ pub(crate) struct Peer {
     pub(crate) doing: Arc<Activity>,
 }
 
+/// Marks a response that holds a scarce permit until its last byte, and so has a minimum rate.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Paced;
+
+/// How far a client is behind the minimum rate. Only the time spent waiting for it counts.
+#[derive(Debug, Default)]
+struct Lag {
+    behind: Duration,
+    blocked_since: Option<Instant>,
+}
+
+impl Lag {
+    /// Notes that a write must wait, and returns whether the client is too far behind.
+    fn block(&mut self, now: Instant) -> bool {
+        self.blocked_since.get_or_insert(now);
+        self.behind > WAIT_MAX
+    }
+
+    /// Notes a write. A client that is ahead saves no time for later.
+    fn advance(&mut self, bytes: usize, now: Instant) {
+        let waited = self.blocked_since.take().map(|since| now - since).unwrap_or_default();
+        let earned = Duration::from_secs(bytes as u64) / PACE_BYTES_PER_SECOND;
+        self.behind = (self.behind + waited).saturating_sub(earned);
+    }
+}
+
 /// What happens on a connection.
 #[derive(Debug)]
 pub(crate) struct Activity {
@@ -75,6 +105,8 @@ pub(crate) struct Activity {
     working: AtomicUsize,
     /// Of those, how many wait for more from the client.
     waiting: AtomicUsize,
+    /// How many [`Paced`] responses are being sent.
+    paced: AtomicUsize,
     /// When the client was last served something, in milliseconds after the beginning.
     served_at: AtomicU64,
     /// Ends the connection.
@@ -101,6 +133,7 @@ impl Activity {
             begun: Instant::now(),
             working: AtomicUsize::new(0),
             waiting: AtomicUsize::new(0),
+            paced: AtomicUsize::new(0),
             served_at: AtomicU64::new(0),
             end: CancellationToken::new(),
         }
@@ -114,6 +147,11 @@ impl Activity {
     /// Notes that the work waits for the client.
     pub(crate) fn wait(self: &Arc<Self>) -> ActivityGuard {
         self.go_on(|doing| &doing.waiting)
+    }
+
+    /// Notes that a [`Paced`] response is being sent.
+    pub(crate) fn pace(self: &Arc<Self>) -> ActivityGuard {
+        self.go_on(|doing| &doing.paced)
     }
 
     fn go_on(self: &Arc<Self>, what: fn(&Self) -> &AtomicUsize) -> ActivityGuard {
@@ -200,8 +238,8 @@ impl Listener for Bounded {
             }
             let ended = Box::pin(doing.end.clone().cancelled_owned());
             let look = Box::pin(tokio::time::sleep(WAIT_MAX));
-            let open = Arc::clone(&self.open);
-            return (Connection { stream, doing, ended, look, number, open }, address);
+            let (open, lag) = (Arc::clone(&self.open), Lag::default());
+            return (Connection { stream, doing, ended, look, lag, number, open }, address);
         }
     }
 
@@ -222,6 +260,7 @@ struct Connection {
     doing: Arc<Activity>,
     ended: Pin<Box<WaitForCancellationFutureOwned>>,
     look: Pin<Box<Sleep>>,
+    lag: Lag,
     number: u64,
     open: Shared,
 }
@@ -252,11 +291,18 @@ impl Connection {
     }
 
     /// Returns how writing went, and notes it.
-    fn written<T>(
+    fn written(
         &mut self,
         context: &mut Context<'_>,
-        written: Poll<io::Result<T>>,
-    ) -> Poll<io::Result<T>> {
+        written: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        if self.doing.paced.load(Ordering::Relaxed) == 0 {
+            self.lag = Lag::default();
+        } else if let Poll::Ready(Ok(bytes)) = &written {
+            self.lag.advance(*bytes, Instant::now());
+        } else if written.is_pending() && self.lag.block(Instant::now()) {
+            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+        }
         if written.is_ready() {
             self.doing.serve();
             return written;
@@ -348,6 +394,24 @@ mod tests {
         assert_eq!(open.connections.len(), CONNECTIONS_MAX);
         assert!(!busy.end.is_cancelled());
         drop(work);
+    }
+
+    #[test]
+    fn a_client_below_the_minimum_rate_falls_behind_even_after_a_fast_start() {
+        // The client takes `bytes` every 30 seconds, and the node needs 50 to make more.
+        let rounds_until_closed = |bytes: usize| {
+            let (mut lag, mut now) = (Lag::default(), Instant::now());
+            lag.advance(1 << 30, now);
+            (0..100).position(|_| {
+                let is_closed = lag.block(now);
+                lag.advance(bytes, now + Duration::from_secs(30));
+                now += Duration::from_secs(80);
+                is_closed
+            })
+        };
+        assert_eq!(rounds_until_closed(1), Some(3));
+        assert_eq!(rounds_until_closed(30 * 16 * 1024), Some(5));
+        assert_eq!(rounds_until_closed(30 * 32 * 1024), None);
     }
 
     #[tokio::test(start_paused = true)]

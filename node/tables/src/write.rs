@@ -26,7 +26,7 @@ use crate::column::Column;
 use crate::formula::spreadsheet_field;
 use crate::query::Page;
 
-pub use export::{Export, ExportFormat, check_export_size};
+pub use export::{Export, ExportFormat, check_export_size, check_text_size};
 pub use typed::{decimal_to_float, export_type};
 
 /// Which way CSV is written.

@@ -222,3 +222,29 @@ async fn a_restricted_dataset_has_no_dump() {
     let export = get(&store.node, &format!("/rowstore/dataset/{dataset}/export")).await;
     assert_eq!(export.status, 404);
 }
+
+#[tokio::test]
+async fn an_export_out_of_proportion_to_its_file_is_refused_before_it_starts() {
+    // 400 labels of 1,000 letters fill 40,000 rows with 80 MB.
+    let labels = |mark: &str| {
+        let labels = (0..200).map(|number| format!("\"{number}{}\"", mark.repeat(1_000)));
+        labels.collect::<Vec<_>>().join(",")
+    };
+    let (first, second, data) = (labels("a"), labels("b"), "1 ".repeat(40_000));
+    let file = format!(
+        "MATRIX=\"X\";\nTITLE=\"X\";\nCONTENTS=\"Antal\";\nSTUB=\"A\",\"B\";\n\
+         VALUES(\"A\")={first};\nVALUES(\"B\")={second};\nDATA=\n{data};\n"
+    );
+    let node = node();
+    let dataset = publish_bare(&node, "antal").await;
+    upload(&node, &dataset, "antal.px", "text/plain", &file).await;
+    let package = result(&node, &format!("package_show?id={dataset}")).await;
+    let dump = format!("/datastore/dump/{}", package["resources"][0]["id"].as_str().unwrap());
+    for path in [&dump, &format!("/rowstore/dataset/{dataset}/export")] {
+        let answer = get(&node, path).await;
+        assert_eq!(answer.status, 400, "{path}");
+        assert!(answer.text().contains("repeats such long values"), "{}", answer.text());
+    }
+    let part = get(&node, &format!("{dump}?limit=2500")).await;
+    assert_eq!(part.text().lines().count(), 2_501);
+}

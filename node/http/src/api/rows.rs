@@ -22,6 +22,7 @@ use dela_tables::{
 };
 use serde_json::json;
 
+pub(crate) use self::download::wait_for_permit;
 use self::download::{Download, Format};
 use self::source::Source;
 use super::check::language_of;

@@ -1,6 +1,7 @@
 //! Writes the rows of the CKAN and RowStore APIs in chunks, and serves whole tables as downloads.
 //!
-//! Invariant: an export is complete, or it fails visibly. Its memory does not depend on its size.
+//! Invariant: an export is complete, or it fails visibly. One that is too large is refused before
+//! the response starts. Its memory does not depend on its size.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -9,12 +10,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Version;
 use axum::response::Response;
-use dela_tables::limits::{EXPORT_BYTES_MIN, EXPORT_BYTES_PER_CELL, EXPORT_BYTES_PER_FILE_BYTE};
-use dela_tables::{Batch, Cursor};
+use dela_tables::{Batch, Cursor, TableFile, check_text_size};
 
+use crate::api::rows::wait_for_permit;
 use crate::app::App;
-use crate::error::{ApiError, Kind};
-use crate::limits::turn;
+use crate::error::ApiError;
 use crate::request::blocking_query;
 use crate::response::download::{Watchdog, chunked, spooled, stopping};
 
@@ -33,6 +33,8 @@ pub(super) struct Layout {
     pub(super) opening: Vec<u8>,
     pub(super) between: &'static str,
     pub(super) closing: &'static str,
+    /// The length of the column names that each row repeats.
+    pub(super) name_bytes: usize,
     pub(super) row: Arc<RowWriter>,
 }
 
@@ -46,14 +48,11 @@ pub(super) struct Export {
     batch: Option<(Batch, usize)>,
     /// The index in the table of the last row that was written.
     pub(super) last_row: Option<u32>,
-    bytes: u64,
-    bytes_max: u64,
 }
 
 impl Export {
     pub(super) const fn new(reader: Cursor, layout: Layout) -> Self {
-        let layout = Some(layout);
-        Self { reader, layout, batch: None, last_row: None, bytes: 0, bytes_max: u64::MAX }
+        Self { reader, layout: Some(layout), batch: None, last_row: None }
     }
 
     fn next_chunk(&mut self) -> Result<Option<Vec<u8>>, ApiError> {
@@ -76,11 +75,6 @@ impl Export {
             (layout.row)(batch, *row, &mut chunk).map_err(|error| ApiError::internal(&error))?;
             self.last_row = batch.places().get(*row).copied();
             *row += 1;
-        }
-        self.bytes += chunk.len() as u64;
-        if self.bytes > self.bytes_max {
-            let detail = "the export is out of all proportion to its file";
-            return Err(ApiError::new(Kind::BadRequest, detail, "download the file instead"));
         }
         Ok(Some(chunk))
     }
@@ -106,24 +100,24 @@ impl Export {
         Ok(Some(body))
     }
 
-    /// Responds with all rows, which come from a file of `file_bytes` bytes.
+    /// Responds with all rows, which come from `table` in a file of `file_bytes` bytes.
     pub(super) async fn respond(
         mut self,
         app: &App,
+        table: TableFile,
         file_bytes: u64,
         version: Version,
     ) -> Result<Response, ApiError> {
-        // A row's number counts as a cell.
-        let cells = self.reader.remaining().saturating_mul(self.reader.fields().len() + 1) as u64;
-        // A small file can repeat a long value in millions of rows.
-        self.bytes_max = EXPORT_BYTES_MIN
-            .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
-            .max(cells.saturating_mul(EXPORT_BYTES_PER_CELL));
         let attempt = self.clone();
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));
         }
-        let permit = turn(|all| &all.downloads).await?;
+        let (permit, rows) = (wait_for_permit().await?, self.reader.clone());
+        let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);
+        let check =
+            move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);
+        let checked = tokio::task::spawn_blocking(check).await;
+        let permit = checked.map_err(|error| ApiError::internal(&error))??;
         // In HTTP/1.0, a stream that breaks off would look complete.
         if version < Version::HTTP_11 {
             let write = move |watchdog: &Watchdog, file: &File| {
@@ -131,9 +125,8 @@ impl Export {
             };
             return spooled(app.publisher.files().clone(), &app.stop, permit, write).await;
         }
-        let body = chunked((self, app.stop.clone(), permit), |(export, stop, _permit)| {
+        Ok(chunked((self, app.stop.clone(), permit), |(export, stop, _permit)| {
             if stop.is_cancelled() { Err(stopping()) } else { export.next_chunk() }
-        });
-        Ok(Response::new(body))
+        }))
     }
 }

@@ -25,7 +25,7 @@ use super::auth::is_same_origin;
 use super::signed_in::who_is_signed_in;
 use crate::access::ClientAddress;
 use crate::app::App;
-use crate::connection::{Activity, Peer};
+use crate::connection::{Activity, Paced, Peer};
 use crate::error::{ApiError, Kind};
 use crate::limits::{Client, Permit, RequestContext, busy, kibibytes};
 use crate::paths;
@@ -96,7 +96,11 @@ pub(crate) async fn limit_per_client(
     let working = doing.as_ref().map(Activity::work);
     let response = context.clone().serve(next.run(request)).await;
     drop((working, held));
-    within_room(response, &context)
+    let response = within_room(response, &context);
+    match doing.filter(|_| response.extensions().get::<Paced>().is_some()) {
+        Some(doing) => response.map(|body| Body::new(Holding { body, _taken: doing.pace() })),
+        None => response,
+    }
 }
 
 /// Returns whether a request may change something, or have a file read. The web UI's forms and
@@ -179,12 +183,12 @@ fn within_room(response: Response, context: &RequestContext) -> Response {
 }
 
 /// A body that holds what it takes until it has been read or given up.
-struct Holding {
+struct Holding<T> {
     body: Body,
-    _taken: Permit,
+    _taken: T,
 }
 
-impl HttpBody for Holding {
+impl<T: Unpin> HttpBody for Holding<T> {
     type Data = Bytes;
     type Error = axum::Error;
 

@@ -11,6 +11,7 @@ use std::io::{self, Seek as _, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use axum::Extension;
 use axum::body::Body;
 use axum::http::header::{
     CACHE_CONTROL, CONTENT_LENGTH, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
@@ -29,6 +30,7 @@ use tower_http::services::ServeFile;
 
 use super::Accounted;
 use super::conditional::lists_tag;
+use crate::connection::Paced;
 use crate::error::{ApiError, Kind};
 use crate::limits::Permit;
 
@@ -41,17 +43,18 @@ const ROOM_BYTES: u64 = 16 * 1024 * 1024;
 /// The size of the reads from a temporary file.
 const READ_BYTES: usize = 256 * 1024;
 
-/// Returns a body whose chunks are made by `next`, on a blocking thread. `state` is dropped when the
+/// Responds with chunks that are made by `next`, on a blocking thread. `state` is dropped when the
 /// body ends or the client leaves.
 pub(crate) fn chunked<S: Send + 'static>(
     state: S,
     next: fn(&mut S) -> Result<Option<Vec<u8>>, ApiError>,
-) -> Body {
-    Body::from_stream(futures::stream::try_unfold(state, move |mut state| async move {
+) -> Response {
+    let chunks = futures::stream::try_unfold(state, move |mut state| async move {
         let step = move || next(&mut state).map(|chunk| chunk.map(|chunk| (chunk, state)));
         let stepped = tokio::task::spawn_blocking(step).await.map_err(io::Error::other)?;
         stepped.map_err(|error| io::Error::other(error.problem.detail))
-    }))
+    });
+    (Extension(Paced), Body::from_stream(chunks)).into_response()
 }
 
 /// Stops work that writes to the disk when it is no longer wanted or the disk is nearly full.
@@ -144,7 +147,8 @@ pub(crate) async fn spooled(
         let _held = &permit;
         chunk
     });
-    Ok(([(CONTENT_LENGTH, HeaderValue::from(bytes))], Body::from_stream(chunks)).into_response())
+    let length = [(CONTENT_LENGTH, HeaderValue::from(bytes))];
+    Ok((length, Extension(Paced), Body::from_stream(chunks)).into_response())
 }
 
 /// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
@@ -215,12 +219,13 @@ mod tests {
     #[tokio::test]
     async fn a_failed_chunk_fails_the_body_and_chunks_are_made_on_demand() {
         let made = Arc::new(Mutex::new(0));
-        let body = chunked(Arc::clone(&made), |made| {
+        let response = chunked(Arc::clone(&made), |made| {
             let mut made = made.lock().unwrap();
             *made += 1;
             if *made < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
         });
-        let mut chunks = body.into_data_stream();
+        assert!(response.extensions().get::<Paced>().is_some());
+        let mut chunks = response.into_body().into_data_stream();
         for count in 1..3 {
             assert_eq!(chunks.next().await.unwrap().unwrap(), "a");
             assert_eq!(*made.lock().unwrap(), count);

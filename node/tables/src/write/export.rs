@@ -163,7 +163,7 @@ pub fn check_export_size(
         // The order does not change the size.
         request.query.sort = None;
     }
-    let mut cursor = table.run(&request)?;
+    let cursor = table.run(&request)?;
     let (rows, columns) = (cursor.remaining() as u64, cursor.fields().len() as u64);
     let cells = rows.saturating_mul(columns);
     let row_groups = cells.saturating_mul(4).div_ceil(EXPORT_ROW_GROUP_BYTES as u64);
@@ -172,15 +172,27 @@ pub fn check_export_size(
     {
         return Err(QueryError::Refused(too_wide(columns)));
     }
+    let keys = cursor.fields().iter().map(|field| field.key().len());
+    let name_bytes = if format == Some(ExportFormat::JsonLines) { keys.sum() } else { 0 };
+    check_text_size(cursor, Some(table).filter(|_| !request.is_grouped()), name_bytes, file_bytes)
+}
+
+/// Refuses the remaining rows of `cursor` if their text is out of all proportion to their file and
+/// to their number of cells. `table` is their source, unless they are groups. `name_bytes` is the
+/// length of the column names that the format repeats in each row.
+pub fn check_text_size(
+    mut cursor: Cursor,
+    table: Option<&TableFile>,
+    name_bytes: usize,
+    file_bytes: u64,
+) -> Result<(), QueryError> {
+    let rows = cursor.remaining() as u64;
+    let cells = rows.saturating_mul(cursor.fields().len() as u64);
     let bytes_max = EXPORT_BYTES_MIN
         .max(file_bytes.saturating_mul(EXPORT_BYTES_PER_FILE_BYTE))
         .max(cells.saturating_mul(EXPORT_BYTES_PER_CELL));
-    let mut bytes = 0;
-    if format == Some(ExportFormat::JsonLines) {
-        let keys: usize = cursor.fields().iter().map(|field| field.key().len()).sum();
-        bytes = rows.saturating_mul(keys as u64);
-    }
-    if !request.is_grouped() {
+    let mut bytes = rows.saturating_mul(name_bytes as u64);
+    if let Some(table) = table {
         // For nearly every table this settles it, without reading the rows.
         let bound = rows.saturating_mul(longest_row(table, cursor.fields())?);
         if bytes.saturating_add(bound) <= bytes_max {
@@ -225,7 +237,7 @@ fn too_repetitive(bytes_max: u64) -> Refusal {
         ),
         say(
             "Välj färre rader eller kolumner, eller hämta originalfilen.",
-            "request fewer rows (_limit) or columns (_columns), or download the file instead",
+            "request fewer rows or columns, or download the file instead",
         ),
     )
 }

@@ -136,10 +136,9 @@ impl Download {
         };
         let started = tokio::task::spawn_blocking(start).await;
         let state = started.map_err(|error| ApiError::internal(&error))??;
-        let body = chunked(state, |(export, stop, _permit)| {
+        Ok(chunked(state, |(export, stop, _permit)| {
             if stop.is_cancelled() { Err(stopping()) } else { Ok(export.next_chunk()?) }
-        });
-        Ok(Response::new(body))
+        }))
     }
 
     /// Runs the query, unless its result is too large.
@@ -180,7 +179,7 @@ impl Download {
 }
 
 /// Waits until this client may start a large download.
-pub(super) async fn wait_for_permit() -> Result<Option<Permit>, ApiError> {
+pub(crate) async fn wait_for_permit() -> Result<Option<Permit>, ApiError> {
     turn(|all| &all.downloads).await.map_err(|_| {
         let hint = "retry when one has finished, and run at most three at a time";
         ApiError::new(Kind::Unavailable, "too many large downloads are in progress", hint)

@@ -40,8 +40,9 @@ pub(super) async fn export(
     }
     let accept = headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let is_csv = preference(accept, "text", "csv") > preference(accept, "application", "json");
-    let export = blocking_query(move || open(&table, is_csv)).await?;
-    let body = export.respond(app, shared.edition.bytes, version).await?;
+    let source = table.clone();
+    let export = blocking_query(move || open(&source, is_csv)).await?;
+    let body = export.respond(app, table, shared.edition.bytes, version).await?;
     let (media_type, extension) =
         if is_csv { (csv::MEDIA_TYPE, "csv") } else { ("application/json", "json") };
     let headers = [
@@ -76,13 +77,20 @@ fn open(table: &TableFile, is_csv: bool) -> Result<Export, ApiError> {
         let row = |batch: &Batch, row: usize, out: &mut Vec<u8>| {
             write_line(batch.table().row(row), ',', quoted, out)
         };
-        Layout { opening, between: "", closing: "", row: Arc::new(row) }
+        Layout { opening, between: "", closing: "", name_bytes: 0, row: Arc::new(row) }
     } else {
         let keys = keys(&names);
+        let name_bytes = keys.iter().map(String::len).sum();
         let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
             write_object(batch, row, &keys, out)
         };
-        Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", row: Arc::new(row) }
+        Layout {
+            opening: b"[".to_vec(),
+            between: ",\n",
+            closing: "]",
+            name_bytes,
+            row: Arc::new(row),
+        }
     };
     let columns: Vec<&str> = table.fields().iter().map(Field::key).collect();
     let rows = table.numbered_rows(Some(0..u32::MAX));

@@ -85,7 +85,8 @@ async fn find_and_write(
         Failure::Validation("format", format!("{} is not one of csv, tsv, json, xml", shown(&name)))
     })?;
     let is_distinct = arguments.flag("distinct", false)?;
-    let open = move || Ok::<_, Infallible>(select(&table, &arguments, format));
+    let source = table.clone();
+    let open = move || Ok::<_, Infallible>(select(&source, &arguments, format));
     let opened = if is_distinct { blocking_large(open).await } else { blocking_query(open).await };
     let (export, total) = opened??;
     let headers = [
@@ -93,7 +94,7 @@ async fn find_and_write(
         (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
         (TOTAL, total.to_string()),
     ];
-    Ok((headers, export.respond(app, shared.edition.bytes, version).await?).into_response())
+    Ok((headers, export.respond(app, table, shared.edition.bytes, version).await?).into_response())
 }
 
 /// Runs the query. Returns the rows to write, and the number of all matching rows.

@@ -68,7 +68,7 @@ fn json_array(
     (open, close): (&'static str, &'static str),
     keys: Vec<String>,
 ) -> Layout {
-    let are_ids = are_ids(fields);
+    let (are_ids, name_bytes) = (are_ids(fields), keys.iter().map(String::len).sum());
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         out.write_all(open.as_bytes())?;
         for (index, (cell, key)) in cells(&are_ids, batch, row).zip(&keys).enumerate() {
@@ -80,7 +80,7 @@ fn json_array(
         }
         out.write_all(close.as_bytes())
     };
-    Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", row: Arc::new(row) }
+    Layout { opening: b"[".to_vec(), between: ",\n", closing: "]", name_bytes, row: Arc::new(row) }
 }
 
 /// Returns the layout of delimited lines without a header, whose cells pass through `quote`.
@@ -93,7 +93,7 @@ pub(super) fn lines(
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| {
         write_line(cells(&are_ids, batch, row).map(Cell::text), delimiter, quote, out)
     };
-    Layout { opening: Vec::new(), between: "", closing: "", row: Arc::new(row) }
+    Layout { opening: Vec::new(), between: "", closing: "", name_bytes: 0, row: Arc::new(row) }
 }
 
 /// Returns the layout of delimited lines below a header.
@@ -117,6 +117,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
         all => (false, all),
     };
     let (are_ids, names) = (are_ids(fields), element_names(fields));
+    let name_bytes = names.iter().map(|name| 2 * name.len()).sum();
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         if has_id {
             write!(out, "<row _id=\"{}\">", id(batch, row))?;
@@ -133,7 +134,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
         out.write_all(b"</row>\n")
     };
     let opening = b"<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n".to_vec();
-    Layout { opening, between: "", closing: "</data>\n", row: Arc::new(row) }
+    Layout { opening, between: "", closing: "</data>\n", name_bytes, row: Arc::new(row) }
 }
 
 /// Escapes text, and replaces the characters that XML 1.0 cannot hold.
