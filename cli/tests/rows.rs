@@ -41,6 +41,25 @@ fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
 }
 
 #[test]
+fn a_sum_of_no_rows_fails_as_other_queries_without_a_match_do() {
+    for (matching_rows, code) in [(0, 1), (3, 0)] {
+        let node = FakeNode::answering(move |request| {
+            if request.line.contains("format=csv") {
+                return Canned::new(200, "text/csv", "a__sum\r\n\"\"\r\n")
+                    .with("x-total-count", "1");
+            }
+            let page =
+                format!(r#"{{"total":1,"matching_rows":{matching_rows},"columns":[],"rows":[]}}"#);
+            Canned::new(200, "application/json", page)
+        });
+        for form in ["--quiet", "--json", "--csv"] {
+            let ended = node.dela(&["rows", ID, "--sum", "a", "-w", "b=c", form]);
+            assert_eq!(ended.code, code, "{ended:?}");
+        }
+    }
+}
+
+#[test]
 fn a_broken_download_fails_and_leaves_the_earlier_file() {
     let node = FakeNode::answering(|_| Canned::new(200, "text/csv", "a\r\n1\r\n").broken_off());
     let folder = tempfile::tempdir().unwrap();

@@ -84,9 +84,16 @@ struct Doubts {
     warnings: Vec<dela_tables::Warning>,
     /// The rows that a comparison skipped.
     left_out: u64,
+    /// The rows that were grouped.
+    matching_rows: Option<u64>,
 }
 
 impl Doubts {
+    /// Returns whether no row was grouped. Aggregates without groups then still give one row.
+    fn has_no_rows(&self) -> bool {
+        self.matching_rows == Some(0)
+    }
+
     fn print(&self, output: &mut Output) {
         for warning in &self.warnings {
             let dela_tables::Sentence { swedish, english } = &warning.message;
@@ -175,10 +182,11 @@ impl RowsArgs {
         } else if !answer.value.rows.is_empty() {
             self.show(&answer.value, output)?;
         }
+        let doubts: Doubts = answer.extension();
         if !output.is_json() {
-            answer.extension::<Doubts>().print(output);
+            doubts.print(output);
         }
-        self.demand_rows(answer.value.total)
+        self.demand_rows(if doubts.has_no_rows() { 0 } else { answer.value.total })
     }
 
     /// Returns the parameters by which the node is asked.
@@ -202,17 +210,11 @@ impl RowsArgs {
         question
     }
 
-    /// Prints the warnings of a download. Its format has no place for them, so this requests one
+    /// Returns the doubts about a download. Its format has no place for them, so this requests one
     /// row as JSON.
-    fn print_warnings(
-        &self,
-        client: &Client,
-        dataset: &str,
-        output: &mut Output,
-    ) -> Result<(), Error> {
+    fn doubts(&self, client: &Client, dataset: &str) -> Result<Doubts, Error> {
         let row = ask(&self.question(Some(1), None), |it| client.rows(dataset, it))?;
-        row.extension::<Doubts>().print(output);
-        Ok(())
+        Ok(row.extension())
     }
 
     fn demand_rows(&self, total: u64) -> Result<(), Error> {

@@ -9,7 +9,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use indicatif::{HumanBytes, ProgressBar};
 
-use super::{RowsArgs, ask};
+use super::{Doubts, RowsArgs, ask};
 use crate::client::{Client, ClientError, RowDownload};
 use crate::error::Error;
 use crate::output::{Output, count, write_file};
@@ -104,9 +104,14 @@ impl RowsArgs {
         let first = pages.first(offset);
         waiting.finish_and_clear();
         let RowDownload { stream, has_warnings, bytes } = first?;
-        if has_warnings {
-            self.print_warnings(client, dataset, output)?;
-        }
+        let may_be_of_no_rows =
+            stream.total == Some(1) && self.grouping.parameters().next().is_some();
+        let doubts = if has_warnings || may_be_of_no_rows {
+            self.doubts(client, dataset)?
+        } else {
+            Doubts::default()
+        };
+        doubts.print(output);
         let (total, limit) = (stream.total, self.limit.unwrap_or(u64::MAX));
         let rows = total.map(|total| total.saturating_sub(offset).min(limit));
         let (meter, bar) = match (format.is_text(), rows, bytes) {
@@ -123,7 +128,7 @@ impl RowsArgs {
         let written = self.write(BufReader::with_capacity(READ_BYTES, all), format, output);
         bar.finish_and_clear();
         written?;
-        self.demand_rows(total.unwrap_or(1))?;
+        self.demand_rows(if doubts.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
         if let (Some(path), Some(rows)) = (self.path(), rows) {
             output.say(&format!("wrote {} to {}", count(rows, "row", "rows"), path.display()));
         }
