@@ -12,9 +12,9 @@ use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::order;
 use crate::packed::is_default;
 use crate::query::{Aggregate, first_where};
-use crate::role::{Role, is_total};
+use crate::role::{Likeness, Role, likeness};
 use crate::schema::ColumnRole;
-use crate::value::{Value, ValueType};
+use crate::value::{Amount, Value, ValueType};
 
 /// A column of a stored table or of a result.
 #[derive(Debug, Clone)]
@@ -40,9 +40,12 @@ pub(crate) struct Facts {
     /// The codes of the values that the schema states to be totals.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) stated_totals: Vec<u32>,
-    /// The codes of other values that look like totals.
+    /// The codes of other values that look at all like totals.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) likely_totals: Vec<u32>,
+    /// The row whose number is the sum of all the others, if it is the first or the last.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) sum_row: Option<u32>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -119,7 +122,8 @@ impl Field {
 }
 
 impl Facts {
-    pub(crate) fn of(column: &Column, value_type: ValueType) -> Self {
+    /// Derives the facts of a column. `amounts` has the amount of each ranked number.
+    pub(crate) fn of(column: &Column, value_type: ValueType, amounts: &[Amount]) -> Self {
         let role = column.role();
         let is_time = column.kind == Kind::Date
             || column.meaning().role == Some(ColumnRole::Time)
@@ -132,6 +136,7 @@ impl Facts {
             is_time,
             stated_totals: codes.filter(is_stated).take(TOTALS_SEARCHED_MAX as usize).collect(),
             likely_totals: likely_totals(column).into_iter().filter(|it| !is_stated(it)).collect(),
+            sum_row: value_type.scale().and_then(|_| sum_row(&column.codes, amounts)),
             ..Self::counted(column, value_type, role)
         }
     }
@@ -145,6 +150,7 @@ impl Facts {
             value_type,
             stated_totals: Vec::new(),
             likely_totals: Vec::new(),
+            sum_row: None,
         }
     }
 }
@@ -153,18 +159,47 @@ impl Facts {
 /// where a ledger's `Summa` or `Totalt` would be.
 fn likely_totals(column: &Column) -> Vec<u32> {
     const SEARCHED: usize = 100;
+    const BEGINNINGS: [&str; 7] =
+        ["delsumma", "grand total", "s:a", "slutsumma", "subtotal", "sum", "tot"];
     if column.values.len() <= TOTALS_SEARCHED_MAX {
-        return column.likely_total_codes();
+        return column.codes_like_totals(Likeness::Name);
     }
     let text = |code| column.values.text(code);
-    let words: &[&str] = if column.kind.has_ranks() { &[] } else { &["sum", "tot"] };
+    let words: &[&str] = if column.kind.has_ranks() { &[] } else { &BEGINNINGS };
     let from = |word: &&str| {
         let is_after = |code| order::compare(text(code), word).is_ge();
         (first_where(column.ranked, is_after)..column.ranked).take(SEARCHED)
     };
     let odd = column.odd_codes().take(TOTALS_SEARCHED_MAX as usize);
-    let found = words.iter().flat_map(from).chain(odd).filter(|code| is_total(text(*code)));
+    let searched = words.iter().flat_map(from).chain(odd);
+    let found = searched.filter(|code| likeness(text(*code)).is_some());
     Vec::from_iter(found.collect::<BTreeSet<u32>>())
+}
+
+/// Finds a total whatever its label is, as when a spreadsheet's `SUM` stands alone below a column.
+/// `amounts` are exact and in order.
+fn sum_row(codes: &[u32], amounts: &[Amount]) -> Option<u32> {
+    /// Fewer numbers, or a smaller sum, too often add up by chance.
+    const PARTS_MIN: usize = 3;
+    const SUM_MIN: u128 = 20;
+    /// A spreadsheet adds floats, so its sum may be off by one part in this many.
+    const ACCURACY: u128 = 1_000_000_000_000;
+    let has_number = |code: &u32| (*code as usize) < amounts.len();
+    let is_sum = |row: &usize| {
+        // Nearly every column is settled here, without a pass over its rows.
+        let is_extreme = |code: &&u32| **code == 0 || **code as usize + 1 == amounts.len();
+        let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(*code as usize));
+        own.is_some_and(|own| {
+            let (mut all, mut count): (Amount, usize) = (0, 0);
+            for amount in codes.iter().filter_map(|code| amounts.get(*code as usize)) {
+                (all, count) = (all.wrapping_add(*amount), count + usize::from(*amount != 0));
+            }
+            let (size, error) = (own.unsigned_abs(), all.wrapping_sub(*own).abs_diff(*own));
+            count > PARTS_MIN && size >= SUM_MIN && error <= size / ACCURACY
+        })
+    };
+    let ends = [codes.iter().rposition(has_number)?, codes.iter().position(has_number)?];
+    ends.into_iter().find(is_sum)?.try_into().ok()
 }
 
 impl Column {

@@ -243,6 +243,7 @@ impl ColumnHead {
     /// Describes a column, and returns the amount of each value if amounts are to be stored.
     fn of(column: &Column) -> (Self, Vec<Amount>) {
         let (value_type, mut amounts) = column.typed_values();
+        let facts = Facts::of(column, value_type, &amounts);
         if column.ranked <= PARSED_NUMBERS_MAX {
             amounts = Vec::new();
         }
@@ -270,7 +271,7 @@ impl ColumnHead {
             missing_values: column.missing_values.clone(),
             ranked: column.ranked,
             odd: column.odd,
-            facts: Facts::of(column, value_type),
+            facts,
             extent: Extent {
                 ends_at: 0,
                 values: column.values.len(),

@@ -12,7 +12,7 @@ mod expression;
 mod filter;
 mod request;
 
-pub(crate) use compare::first_where;
+pub(crate) use compare::{first_where, has_amounts_as_text};
 pub use request::{Aggregate, Function, GroupBy, Period, Request, is_grouping_parameter};
 
 use crate::column::Column;

@@ -67,8 +67,12 @@ const ROW_NUMBERS: &str = "id nr no rad row index fid objectid";
 const CONTENTS: &str = "tabellinnehåll contents variable indikator indicator nyckeltal parameter \
     mått enhet unit variabel parameeter"; // typos: svenska
 
+/// Names of columns that state the currency of each row.
+const CURRENCY_NAMES: &str = "valuta valutakod currency";
+
 /// Words that mark a total at either end of a value.
-const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesamt gesamt riket";
+const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesamt gesamt riket \
+    delsumma totalsumma slutsumma subtotal subtotals totaal totale yhteensä";
 
 /// Words that mark a total at the beginning of a value.
 const TOTAL_BEGINNINGS: &str = "alla all hela whole båda bägge both";
@@ -131,12 +135,32 @@ impl Column {
     }
 
     pub(crate) fn likely_total_codes(&self) -> Vec<u32> {
+        self.codes_like_totals(Likeness::Beginning)
+    }
+
+    /// Returns the codes of the values that look at least this much like totals.
+    pub(crate) fn codes_like_totals(&self, least: Likeness) -> Vec<u32> {
         if !(2..=TOTALS_SEARCHED_MAX).contains(&self.values.len()) {
             return Vec::new();
         }
         // In a column of numbers or dates, a total is one of the odd cells.
         let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
-        (first..self.values.len()).filter(|code| is_total(self.values.text(*code))).collect()
+        let has_countries = self.is_named_country();
+        let is_like = |code: &u32| {
+            let text = self.values.text(*code).trim();
+            let is_sweden = ["sverige", "sweden"].iter().any(|it| text.eq_ignore_ascii_case(it));
+            !(has_countries && is_sweden) && likeness(text) >= Some(least)
+        };
+        (first..self.values.len()).filter(is_like).collect()
+    }
+
+    /// Returns whether its name suggests countries, among which Sweden is a part.
+    fn is_named_country(&self) -> bool {
+        match self.words().as_slice() {
+            [word] => word.ends_with("land") || word == "country",
+            [first, second, ..] => first == "country" && (second == "of" || second == "name"),
+            [] => false,
+        }
     }
 
     fn role_of_text(&self) -> ColumnRole {
@@ -261,6 +285,11 @@ impl Column {
         self.is_called(CONTENTS)
     }
 
+    /// Returns whether its name suggests that its values are the currency of each row.
+    pub(crate) fn is_named_currency(&self) -> bool {
+        self.is_called(CURRENCY_NAMES)
+    }
+
     /// Returns the start of the period that is its name, in seconds since 1970.
     pub(crate) fn named_period(&self) -> Option<i64> {
         let name = self.name().trim();
@@ -336,8 +365,19 @@ fn is_year_span(text: &str) -> bool {
     }
 }
 
-/// Returns whether a value looks like a total: `Totalt`, `00 Riket`, `Båda könen`, `00+`.
-pub(crate) fn is_total(text: &str) -> bool {
+/// How much a value looks like a total, from least to most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Likeness {
+    /// `Summa Skolförvaltningen` and `TOTAL COSTS`, but also the firm `Total Måleri`.
+    Name,
+    /// `Båda könen` and `All ages`, but also `Hela huset` in a ledger's text.
+    Beginning,
+    /// `Totalt`, `Delsumma`, `00 Riket`, `00+`.
+    Label,
+}
+
+/// Returns how much a value looks like a total, if at all.
+pub(crate) fn likeness(text: &str) -> Option<Likeness> {
     let text = text.trim();
     let after_zeros = text.trim_start_matches('0');
     let zeros = text.len() - after_zeros.len();
@@ -349,9 +389,16 @@ pub(crate) fn is_total(text: &str) -> bool {
     let first = words.next().unwrap_or_default();
     // Capitals after the first word suggest a name, such as `Total Måleri`.
     let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
-    is_open_range
+    let is_label = is_open_range
         || has_zero_code
         || TOTAL_VALUES.contains(&lower.as_str())
-        || is_listed(words.last().unwrap_or(first), TOTALS)
-        || (!is_name && (is_listed(first, TOTALS) || is_listed(first, TOTAL_BEGINNINGS)))
+        || lower.split(' ').next() == Some("s:a")
+        || is_listed(words.last().unwrap_or(first), TOTALS);
+    if is_label {
+        Some(Likeness::Label)
+    } else if is_listed(first, TOTALS) {
+        Some(if is_name { Likeness::Name } else { Likeness::Label })
+    } else {
+        (!is_name && is_listed(first, TOTAL_BEGINNINGS)).then_some(Likeness::Beginning)
+    }
 }

@@ -187,6 +187,65 @@ fn a_sum_that_includes_totals_has_a_warning() {
     assert_eq!(cautions(&long, "Ett__sum"), ["includes-totals", "sum-unconfirmed"]);
 }
 
+fn warns_of_totals(text: &str, parameters: &str) -> bool {
+    cautions(&stored(text), parameters).iter().any(|code| code == "includes-totals")
+}
+
+#[test]
+fn subtotals_have_a_warning_however_they_are_labelled() {
+    let labels =
+        ["Delsumma", "Subtotal", "Totalsumma", "S:a skola", "Totaal", "Summa Skola", "TOTAL COSTS"];
+    for label in labels {
+        let text = format!("Post;Belopp\nLön;100\nHyra;50\n{label};150\nMat;7\nEl;2\n{label};9\n");
+        assert!(warns_of_totals(&text, "Belopp__sum"), "{label}");
+        assert!(warns_of_totals(&text, "Belopp__max"), "{label}");
+        assert!(!warns_of_totals(&text, "Belopp__min&__count"), "{label}");
+        assert!(!warns_of_totals(&text, &format!("Belopp__sum&Post__differs={label}")), "{label}");
+    }
+}
+
+#[test]
+fn a_row_that_is_the_sum_of_the_others_has_a_warning_whatever_its_label() {
+    let parts = "Alm;100,5\nBerg;50\nDal;-5\nAlm;25\n";
+    let below = format!("Firma;Belopp\n{parts};170,5\n");
+    assert!(warns_of_totals(&below, "Belopp__sum"));
+    assert!(warns_of_totals(&below, "Belopp__avg&Firma__differs=Alm"));
+    assert!(!warns_of_totals(&below, "Belopp__sum&Belopp__differs=170,5"));
+    assert!(!warns_of_totals(&below, "Belopp__sum&Belopp=170,5"));
+    assert!(warns_of_totals(&below.replace("170,5", "170,49999999999997"), "Belopp__sum"));
+    assert!(!warns_of_totals(&below.replace("170,5", "170,6"), "Belopp__sum"));
+    assert!(warns_of_totals(&format!("Firma;Belopp\nProvby;170,5\n{parts}"), "Belopp__sum"));
+    assert!(!warns_of_totals("Firma;Belopp\nAlm;100\nBerg;100\nDal;200\n", "Belopp__sum"));
+    assert!(!warns_of_totals("Firma;Antal\nAlm;1\nBerg;1\nDal;1\nEk;3\n", "Antal__sum"));
+}
+
+#[test]
+fn a_value_that_only_resembles_a_total_has_no_warning() {
+    let text = |column: &str, value: &str, amount: u32| {
+        format!("{column};Belopp\nNorge;400\n{value};{amount}\nFinland;300\n")
+    };
+    assert!(!warns_of_totals(&text("Firma", "Total Måleri AB", 500), "Belopp__sum"));
+    assert!(!warns_of_totals(&text("Text", "Hela huset", 20), "Belopp__sum"));
+    assert!(warns_of_totals(&text("Text", "Hela landet", 700), "Belopp__sum"));
+    assert!(!warns_of_totals(&text("Födelseland", "Sverige", 900), "Belopp__sum"));
+    assert!(warns_of_totals(&text("Region", "Sverige", 900), "Belopp__sum"));
+}
+
+#[test]
+fn a_sum_of_several_currencies_has_a_warning() {
+    let file = stored("Firma;Valuta;Belopp\nAlm;SEK;100\nAlm;EUR;50\nBerg;SEK;70\n");
+    assert_eq!(cautions(&file, "Belopp__sum"), ["mixed-categories", "sum-unconfirmed"]);
+    assert_eq!(cautions(&file, "Belopp__sum&Valuta__groupby"), ["sum-unconfirmed"]);
+}
+
+#[test]
+fn amounts_and_dates_that_are_read_as_text_have_no_extremes() {
+    let file = stored("Ort;Pris;Dag\nAlm;1 200 kr;01/02/2025\nBerg;300 kr;03/01/2025\n");
+    assert!(refusal(&file, "Pris__max").contains("read as text"));
+    assert!(refusal(&file, "Dag__min").contains("read as text"));
+    assert_eq!(rows(&file, "Ort__max&Pris__count"), ["Berg|2"]);
+}
+
 #[test]
 fn numbers_that_a_float_cannot_tell_apart_keep_their_order() {
     let file = stored(

@@ -11,7 +11,7 @@ use crate::column::{Column, Heading, Values};
 use crate::field::Field;
 use crate::kind::Kind;
 use crate::kind::infer::{Notation, Typing};
-use crate::query::{Aggregate, Function, Unanswerable};
+use crate::query::{Aggregate, Function, Unanswerable, has_amounts_as_text};
 use crate::role::Role;
 use crate::schema::{ColumnRole, Meaning};
 use crate::sentence::{Refusal, excerpt, say};
@@ -83,6 +83,11 @@ impl<'s> Accumulator<'s> {
             }
             (Some(input), _) if input.field.column.kind == Kind::Geometry => {
                 return Err(no_order(&input.field.column));
+            }
+            (Some(Input { field, cells }), _)
+                if field.column.kind == Kind::Text && has_amounts_as_text(cells) =>
+            {
+                return Err(read_as_text(&field.column));
             }
             (Some(_), Function::Min | Function::Max) => State::Extreme(Vec::new()),
         };
@@ -357,6 +362,27 @@ fn not_numbers(column: &Column) -> Unanswerable {
         format!("the column “{name}” is not read as numbers, so it has no sum or average"),
     );
     Unanswerable(Refusal::with_hint(message, hint))
+}
+
+fn read_as_text(column: &Column) -> Unanswerable {
+    let name = excerpt(column.key());
+    Unanswerable(Refusal::with_hint(
+        say(
+            format!(
+                "Kolumnen ”{name}” läses som text, så dess tal eller datum saknar minsta och \
+                 största värde."
+            ),
+            format!(
+                "the column “{name}” is read as text, so its numbers or dates have no minimum or \
+                 maximum"
+            ),
+        ),
+        say(
+            "Be utgivaren att ange kolumnens typ och hur dess tal eller datum är skrivna.",
+            "ask the publisher to state the column's type and its decimal mark or date order in the \
+             schema",
+        ),
+    ))
 }
 
 fn no_order(column: &Column) -> Unanswerable {

@@ -9,8 +9,10 @@ use super::aggregate::Accumulator;
 use super::key::Level;
 use super::{Input, Merging};
 use crate::bits::Bits;
+use crate::kind::Kind;
 use crate::limits::CHART_FIXED_MAX;
 use crate::query::Function;
+use crate::role::{Likeness, Role, likeness};
 use crate::schema::{Status, Summing};
 use crate::sentence::{Sentence, excerpt, say};
 use crate::stored::TableFile;
@@ -37,6 +39,18 @@ const fn adds(accumulator: &Accumulator<'_>) -> bool {
     matches!(accumulator.aggregate.function, Function::Sum | Function::Avg)
 }
 
+/// Returns the columns whose aggregates a total would distort: those that are added, or else the
+/// quantities whose maximum is taken.
+fn measures<'s>(accumulators: &[Accumulator<'s>]) -> Vec<Input<'s>> {
+    if accumulators.iter().any(adds) {
+        return accumulators.iter().filter(|one| adds(one)).filter_map(|one| one.input).collect();
+    }
+    let maximums = accumulators.iter().filter(|one| one.aggregate.function == Function::Max);
+    let is_quantity =
+        |it: &Input<'_>| it.field.column.kind == Kind::Number && it.field.role() == Role::Measure;
+    maximums.filter_map(|one| one.input).filter(is_quantity).collect()
+}
+
 /// Returns the column of a sum, and over which rows the schema allows that sum.
 fn summing<'s>(table: &Table, accumulator: &Accumulator<'s>) -> Option<(Input<'s>, Summing)> {
     let input = accumulator.input.filter(|_| accumulator.aggregate.function == Function::Sum)?;
@@ -51,7 +65,8 @@ fn is_kept_apart(table: &Table, input: Input<'_>) -> bool {
         || !meaning.units.is_empty()
         // A statistics file that names a total does not promise that the other values are disjoint.
         || (table.status == Status::Declared && !meaning.totals.is_empty())
-        || (table.status == Status::Inferred && column.is_named_contents())
+        || (table.status == Status::Inferred
+            && (column.is_named_contents() || column.is_named_currency()))
 }
 
 impl<'s> Checks<'s> {
@@ -65,12 +80,14 @@ impl<'s> Checks<'s> {
         let adds_any = accumulators.iter().any(adds);
         let mut sums = accumulators.iter().filter_map(|one| summing(table, one));
         let watches_time = sums.any(|(_, summing)| summing == Summing::WithinPeriods);
-        let inputs = file.fields().iter().zip(scan.columns()).filter(|_| adds_any);
+        let has_measures = !measures(accumulators).is_empty();
+        let inputs = file.fields().iter().zip(scan.columns()).filter(|_| has_measures);
         let inputs: Vec<_> = inputs.map(|(field, cells)| Input { field, cells }).collect();
         let is_watched = |input: &&Input<'_>| {
             let is_key =
                 |it: &Level<'_>| it.period.is_none() && it.input.field.key() == input.field.key();
-            input.field.distinct() > 1
+            adds_any
+                && input.field.distinct() > 1
                 && ((watches_time && input.field.facts.is_time) || is_kept_apart(table, **input))
                 && !levels.iter().any(is_key)
         };
@@ -116,10 +133,7 @@ impl<'s> Checks<'s> {
         if !self.table.is_whole() {
             warnings.push(Warning::new("partial-table", partial()));
         }
-        let measure = accumulators.iter().find(|one| adds(one)).and_then(|one| one.input);
-        for input in &self.with_totals {
-            warnings.extend(measure.and_then(|measure| self.totals(*input, measure, rows)));
-        }
+        warnings.extend(self.about_totals(accumulators, rows));
         for input in mixed.iter().filter(|input| is_kept_apart(self.table, **input)) {
             let key = input.field.key();
             warnings.push(Warning::new("mixed-categories", mixed_categories(key)).about(key));
@@ -166,35 +180,71 @@ impl<'s> Checks<'s> {
         found
     }
 
-    /// Returns a warning if the rows have a total in this column, and another value too.
-    fn totals(&self, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> Option<Warning> {
-        let facts = &input.field.facts;
-        let mut seen = Bits::none(input.field.distinct());
-        let mut sums = Accumulator::new(Some(measure), Function::Sum).ok()?;
-        // In a confirmed table, a name alone is not enough: a supplier may be called Bygg Total.
-        let needs_evidence =
-            self.table.status == Status::Confirmed && !facts.likely_totals.is_empty();
-        let mut codes = Vec::new();
+    /// Returns the warnings about totals among the rows.
+    fn about_totals(&self, accumulators: &[Accumulator<'s>], rows: &Bits) -> Vec<Warning> {
+        let (measures, is_added) = (measures(accumulators), accumulators.iter().any(adds));
+        let warning = |input: Input<'_>, total: Sentence| {
+            Warning::new("includes-totals", includes_total(&total, is_added))
+                .about(input.field.key())
+        };
+        let named = |input: &Input<'s>| {
+            Some(warning(*input, self.named_total(*input, *measures.first()?, rows)?))
+        };
+        let mut warnings: Vec<Warning> = self.with_totals.iter().filter_map(named).collect();
+        if warnings.is_empty() && rows.count() > 1 {
+            warnings.extend(measures.iter().find_map(|input| {
+                let row = input.field.facts.sum_row.filter(|row| rows.contains(*row))?;
+                let sum = input.cells.text(*input.cells.codes_at(&[row]).first()?);
+                Some(warning(*input, sum_of_others(input.field.key(), &sum)))
+            }));
+        }
+        warnings
+    }
+
+    /// Describes a total in this column, if the rows have one and another value too.
+    fn named_total(&self, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> Option<Sentence> {
+        let (facts, key) = (&input.field.facts, input.field.key());
+        let (mut seen, mut codes) = (Bits::none(input.field.distinct()), Vec::new());
         rows.each_block(BLOCK, |block, positions| {
-            input.cells.codes_in(block.clone(), positions, &mut codes);
-            for code in &mut codes {
+            input.cells.codes_in(block, positions, &mut codes);
+            for code in &codes {
                 seen.insert(*code);
-                *code = facts.likely_totals.binary_search(code).is_ok().into();
-            }
-            if needs_evidence {
-                sums.add(block, positions, &codes, 2);
             }
         });
-        let is_evident = match sums.magnitudes()[..] {
-            [parts, totals] => totals * 4.0 >= parts,
-            _ => true,
+        if seen.count() < 2 {
+            return None;
+        }
+        if let Some(code) = facts.stated_totals.iter().find(|code| seen.contains(**code)) {
+            return Some(total_value(key, &input.cells.text(*code), true));
+        }
+        let likely = facts.likely_totals.iter().filter(|code| seen.contains(**code));
+        let likely = likely.rev().map(|code| input.cells.text(*code));
+        let (level, text) =
+            likely.map(|text| (likeness(&text), text)).max_by_key(|(level, _)| *level)?;
+        // A name alone is not always enough: a supplier may be called Bygg Total.
+        let is_evident = match level? {
+            Likeness::Label if self.table.status != Status::Confirmed => true,
+            Likeness::Label | Likeness::Beginning => totals_reach(0.25, input, measure, rows),
+            Likeness::Name => totals_reach(0.9, input, measure, rows),
         };
-        let stated = facts.stated_totals.iter().find(|code| seen.contains(**code));
-        let likely = facts.likely_totals.iter().find(|code| is_evident && seen.contains(**code));
-        let total = stated.or(likely).filter(|_| seen.count() > 1)?;
-        let message =
-            includes_total(input.field.key(), &input.cells.text(*total), stated.is_some());
-        Some(Warning::new("includes-totals", message).about(input.field.key()))
+        is_evident.then(|| total_value(key, &text, false))
+    }
+}
+
+/// Returns whether the rows that look like totals in a column amount to this share of the others.
+fn totals_reach<'s>(share: f64, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> bool {
+    let Ok(mut sums) = Accumulator::new(Some(measure), Function::Sum) else { return true };
+    let mut codes = Vec::new();
+    rows.each_block(BLOCK, |block, positions| {
+        input.cells.codes_in(block.clone(), positions, &mut codes);
+        for code in &mut codes {
+            *code = input.field.facts.likely_totals.binary_search(code).is_ok().into();
+        }
+        sums.add(block, positions, &codes, 2);
+    });
+    match sums.magnitudes()[..] {
+        [parts, totals] => totals >= parts * share,
+        _ => true,
     }
 }
 
@@ -256,18 +306,41 @@ fn mixed_categories(key: &str) -> Sentence {
     )
 }
 
-fn includes_total(key: &str, total: &str, is_stated: bool) -> Sentence {
+fn total_value(key: &str, total: &str, is_stated: bool) -> Sentence {
     let (name, total) = (excerpt(key), excerpt(total));
     let (swedish, english) = if is_stated { ("är", "is") } else { ("ser ut som", "looks like") };
     say(
+        format!("Raderna omfattar ”{total}” i kolumnen ”{name}”, som {swedish} en totalsumma."),
+        format!("The rows include “{total}” in the column “{name}”, which {english} a total."),
+    )
+}
+
+fn sum_of_others(key: &str, sum: &str) -> Sentence {
+    let (name, sum) = (excerpt(key), excerpt(sum));
+    say(
         format!(
-            "Raderna omfattar ”{total}” i kolumnen ”{name}”, som {swedish} en totalsumma. Läggs \
-             den ihop med andra rader räknas värden två gånger. Filtrera bort den, eller välj bara den."
+            "En rad ser ut som en totalsumma: ”{sum}” i kolumnen ”{name}” är summan av alla andra \
+             rader."
         ),
         format!(
-            "The rows include “{total}” in the column “{name}”, which {english} a total. Adding it \
-             to other rows counts values twice. Filter it out, or select only it."
+            "One row looks like a total: “{sum}” in the column “{name}” is the sum of all other rows."
         ),
+    )
+}
+
+/// Adds the consequence and the remedy to the description of a total.
+fn includes_total(total: &Sentence, is_added: bool) -> Sentence {
+    let (swedish, english) = if is_added {
+        (
+            "Läggs den ihop med andra rader räknas värden två gånger.",
+            "Adding it to other rows counts values twice.",
+        )
+    } else {
+        ("Det största värdet kan vara den summan.", "The maximum may be that total.")
+    };
+    say(
+        format!("{} {swedish} Filtrera bort den, eller välj bara den.", total.swedish),
+        format!("{} {english} Filter it out, or select only it.", total.english),
     )
 }
 

@@ -249,7 +249,7 @@ fn is_amount(text: &str) -> bool {
 }
 
 /// Returns whether at least half of the distinct values of a text column are numbers or dates.
-fn has_amounts_as_text(cells: Cells<'_>) -> bool {
+pub(crate) fn has_amounts_as_text(cells: Cells<'_>) -> bool {
     const SAMPLE: usize = 1_000;
     let column = cells.column;
     if column.notation.doubt.is_some() {
