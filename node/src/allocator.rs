@@ -2,12 +2,40 @@
 //!
 //! An import briefly uses a few hundred megabytes, on a short-lived thread. The system allocator
 //! would keep that memory: glibc gives each thread its own arena, and only releases memory at the
-//! end of an arena. mimalloc releases any free memory within a second.
+//! end of an arena. mimalloc releases any free memory after a delay.
 //!
 //! Invariant: the allocator is set here and not in `main.rs`, so that `delad` and testnet nodes
 //! have the same memory use.
+
+use std::env;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
 
 use mimalloc::MiMalloc;
 
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
+
+/// The variable with the milliseconds that mimalloc keeps freed memory.
+const PURGE_DELAY: &str = "MIMALLOC_PURGE_DELAY";
+
+/// The default of a second lets concurrent table queries hold more than twice the memory in use.
+const PURGE_DELAY_MILLISECONDS: &str = "10";
+
+/// Makes the allocator release freed memory sooner, unless the operator has set its delay. Call it
+/// first in `main`.
+///
+/// mimalloc reads its options before `main`, and has no safe function to change them. The program
+/// is therefore executed again, in the same process and with the same arguments.
+pub fn tune_allocator() {
+    if env::var_os(PURGE_DELAY).is_some() {
+        return;
+    }
+    let mut arguments = env::args_os();
+    if let (Ok(program), Some(name)) = (env::current_exe(), arguments.next()) {
+        let mut again = Command::new(program);
+        again.arg0(name).args(arguments).env(PURGE_DELAY, PURGE_DELAY_MILLISECONDS);
+        // This returns only if it fails, and the node then runs with the default.
+        drop(again.exec());
+    }
+}

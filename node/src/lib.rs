@@ -13,6 +13,7 @@ pub mod node;
 pub mod subprocess;
 mod systemd;
 
+pub use allocator::tune_allocator;
 pub use dela_core::config::{Config, FullConfig};
 pub use dela_os::VERSION;
 #[doc(hidden)]

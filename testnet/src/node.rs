@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Runs the daemon with these arguments.
 pub fn run(program: Program, arguments: Vec<OsString>) -> ExitCode {
+    dela_node::tune_allocator();
     let stop = CancellationToken::new();
     let ended = stop.clone();
     thread::spawn(move || {
