@@ -144,7 +144,7 @@ impl Filter {
             Comparison::StartsWith => by_text(&mut wanted, &|value| value.starts_with(&lowercase)),
             Comparison::EndsWith => by_text(&mut wanted, &|value| value.ends_with(&lowercase)),
             Comparison::Matches => {
-                expression::mark(cells, &operand, expression_bytes, &mut wanted)?
+                expression::mark(cells, &operand, expression_bytes, &mut wanted)?;
             }
             Comparison::IsNull | Comparison::IsNotNull => {
                 wanted.insert_range(cells.column.odd_codes().end..cells.len());
