@@ -237,7 +237,7 @@ fn too_repetitive(bytes_max: u64) -> Refusal {
         ),
         say(
             "Välj färre rader eller kolumner, eller hämta originalfilen.",
-            "request fewer rows or columns, or download the file instead",
+            "request fewer rows or columns (_limit and _columns in /api/v1), or download the file",
         ),
     )
 }
