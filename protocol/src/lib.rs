@@ -36,6 +36,7 @@ mod deprecated;
 pub mod description;
 pub mod edition;
 pub mod federation;
+pub mod file_replicas;
 pub mod fork;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;

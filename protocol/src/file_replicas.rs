@@ -1,0 +1,3 @@
+//! Replicas of shared files.
+
+pub mod transfer;
