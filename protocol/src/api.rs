@@ -27,6 +27,7 @@ mod peers;
 mod policy;
 mod problem;
 mod quality;
+mod replicas;
 mod sources;
 mod status;
 mod token;
@@ -73,6 +74,11 @@ pub use problem::Problem;
 pub use quality::{
     DatasetIndicator, DatasetQuality, DimensionScore, HighValueCategory, HighValueReport,
     HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport, Ratings,
+};
+pub use replicas::{
+    AgencyReplicas, DatasetReplicas, FileRemoval, FileReplicas, NewReplicaRule, OwnReplicas,
+    RemovalList, RemovalParty, ReplicaCandidate, ReplicaCopy, ReplicaCopyList, ReplicaHolder,
+    ReplicaOverview, ReplicaRuleReport, ReplicaScope, ShortfallList,
 };
 pub use sources::{
     NewSource, Outcome, Source, SourceChange, SourceError, SourceKind, SourceList, SourceReport,

@@ -27,7 +27,8 @@ impl HealthReport {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct HealthChecks {
-    /// Further checks, by name: `files` and `trash`. Later versions may add more.
+    /// Further checks, by name, such as `files`, `trash` and `replicas`. Later versions may add
+    /// more.
     #[serde(default)]
     pub checks: Vec<HealthCheck>,
 }
