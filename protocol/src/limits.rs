@@ -464,3 +464,28 @@ pub const NODE_MESSAGE_BYTES_MAX: usize = 260 * 1024;
 /// The maximum size of a peer discovery request. It fits a 28-byte summary for each of the maximum
 /// number of stored nodes.
 pub const NODES_REQUEST_BYTES_MAX: usize = 116 * 1024;
+
+/// The number of agencies, besides its publisher, that should hold each file. A file then survives
+/// the loss of any three nodes.
+pub const REPLICAS_TARGET: usize = 3;
+
+/// The largest file whose newest edition is copied to every node that offers room. Most tables are
+/// smaller, so their charts and queries need no download.
+pub const SMALL_FILE_BYTES_MAX: u64 = 1024 * 1024;
+
+/// The maximum number of pins in an offer, and of exclusions on a node. This is more agencies than
+/// Sweden has publishers, and takes 35 KB in the offer.
+pub const REPLICA_RULES_MAX: usize = 1_000;
+
+/// The maximum number of files in one question to a holder. Each proof reads one piece, so an
+/// answer reads at most 64 MiB from the disk.
+pub const CHALLENGES_MAX: usize = 64;
+
+/// The maximum number of another agency's editions that a node considers for replication. The
+/// largest Swedish publisher would have 71,000 with twelve editions of each dataset, and each takes
+/// about 200 bytes of memory.
+pub const LISTED_FILES_PER_AGENCY_MAX: usize = 200_000;
+
+/// The maximum number of editions that a node considers for replication, from all agencies. This is
+/// twice the design target.
+pub const LISTED_FILES_MAX: usize = 2_000_000;

@@ -125,7 +125,7 @@ fn halves(leaves: &[ChainingValue]) -> Option<(&[ChainingValue], &[ChainingValue
     (leaves.len() > 1).then(|| leaves.split_at(left))
 }
 
-fn fold(leaves: &[ChainingValue]) -> ChainingValue {
+pub(crate) fn fold(leaves: &[ChainingValue]) -> ChainingValue {
     match halves(leaves) {
         Some((left, right)) => merge_subtrees_non_root(&fold(left), &fold(right), Mode::Hash),
         None => leaves.first().copied().unwrap_or_default(),

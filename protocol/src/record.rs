@@ -15,6 +15,7 @@ use crate::cose::{self, Domain};
 use crate::counts::Counts;
 use crate::description::Description;
 use crate::edition::Editions;
+use crate::file_replicas::Offer;
 use crate::id::{AgencyId, EntityId, FederationId, RecordId};
 use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
@@ -352,10 +353,17 @@ impl Record {
             | RecordKind::Catalogue
             | RecordKind::Profile
             | RecordKind::Note => Some(Description::validate(self.body())?.to_owned()),
+            Offer::KIND => self.offer().map(|_| Offer::iri().to_owned()),
             RecordKind::Later(_) => {
                 self.file_schemas().map(|it| FileSchemas::iri(&it.dataset, &it.name))
             }
         })
+    }
+
+    /// Returns the offer of room that it carries, if its body is that and is about its entity.
+    pub fn offer(&self) -> Option<Offer> {
+        let is_offer = self.kind() == Offer::KIND && self.entity() == Offer::entity(&self.agency());
+        is_offer.then(|| Offer::decode(self.body()).ok()).flatten()
     }
 
     /// Returns the table schemas that it carries, if its body is that and is about its entity.

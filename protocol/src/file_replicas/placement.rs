@@ -1,0 +1,187 @@
+//! Placement by rendezvous hashing: the order in which agencies are asked to hold a file.
+//!
+//! Invariant: the relative order of two agencies depends only on them and the file. Nodes that know
+//! different offers therefore agree on the rest, and a join or a departure moves only the files
+//! that the agency itself gains or loses. The offered room is no weight, since it is only a claim.
+
+use core::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{FileKey, Offer, Scope};
+use crate::id::{AgencyId, EntityId, FileId, NodeId};
+
+/// The offers of the agencies in good standing, including this node's own.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Offers(BTreeMap<AgencyId, Offer>);
+
+impl FromIterator<(AgencyId, Offer)> for Offers {
+    fn from_iter<I: IntoIterator<Item = (AgencyId, Offer)>>(offers: I) -> Self {
+        Self(offers.into_iter().collect())
+    }
+}
+
+impl Offers {
+    /// Returns an agency's offer.
+    pub fn get(&self, agency: &AgencyId) -> Option<&Offer> {
+        self.0.get(agency)
+    }
+
+    /// Returns all offers, by agency.
+    pub fn iter(&self) -> impl Iterator<Item = (&AgencyId, &Offer)> {
+        self.0.iter()
+    }
+
+    /// Returns the number of offers.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns whether there is no offer.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the first agency whose offer names a node. Any agency can name any node, so this
+    /// proves nothing about the node.
+    pub fn agency_of(&self, node: &NodeId) -> Option<AgencyId> {
+        self.agencies_of(*node).next()
+    }
+
+    pub(super) fn agencies_of(&self, node: NodeId) -> impl Iterator<Item = AgencyId> {
+        self.iter().filter(move |(_, offer)| offer.node == node).map(|(agency, _)| *agency)
+    }
+
+    /// Returns the agencies that accept a file, in the order in which they are asked to hold it.
+    pub fn order(&self, key: &FileKey) -> Vec<AgencyId> {
+        let mut ranked: Vec<_> = self.candidates(key).map(|it| rank(&key.file, it)).collect();
+        ranked.sort_unstable();
+        ranked.into_iter().map(|(_, agency)| *agency).collect()
+    }
+
+    /// Returns every node that may have a file, the likeliest first.
+    pub fn sources(&self, key: &FileKey) -> Vec<NodeId> {
+        let others = self.iter().filter(|(agency, _)| **agency != key.agency);
+        let mut ranked: Vec<_> = others
+            .map(|(agency, offer)| {
+                (!offer.accepts(&key.agency), rank(&key.file, agency), offer.node)
+            })
+            .collect();
+        ranked.sort_unstable();
+        let publisher = self.get(&key.agency).map(|offer| offer.node);
+        let mut seen = std::collections::BTreeSet::new();
+        let nodes = publisher.into_iter().chain(ranked.into_iter().map(|(.., node)| node));
+        nodes.filter(|node| seen.insert(*node)).collect()
+    }
+
+    /// Returns whether an agency is among the first `count` in the order, without sorting it.
+    pub(super) fn is_among_first(&self, count: usize, key: &FileKey, agency: &AgencyId) -> bool {
+        let own = rank(&key.file, agency);
+        let ahead = self.candidates(key).filter(|other| rank(&key.file, other) < own);
+        self.get(agency).is_some_and(|offer| offer.accepts(&key.agency))
+            && ahead.take(count).count() < count
+    }
+
+    /// Returns the agencies that have pinned a file.
+    pub(super) fn pinning(
+        &self,
+        key: &FileKey,
+        datasets: &[EntityId],
+    ) -> impl Iterator<Item = AgencyId> {
+        let pins = |offer: &Offer| {
+            let mut scopes = datasets.iter().copied().map(Scope::Dataset);
+            offer.room_bytes > 0
+                && !offer.pins.is_empty()
+                && (offer.pins.contains(&Scope::Agency(key.agency))
+                    || scopes.any(|scope| offer.pins.contains(&scope)))
+        };
+        let pinning =
+            self.iter().filter(move |(agency, offer)| **agency != key.agency && pins(offer));
+        pinning.map(|(agency, _)| *agency)
+    }
+
+    fn candidates(&self, key: &FileKey) -> impl Iterator<Item = &AgencyId> {
+        let publisher = key.agency;
+        let accepting = self.iter().filter(move |(_, offer)| offer.accepts(&publisher));
+        accepting.map(|(agency, _)| agency).filter(move |agency| **agency != publisher)
+    }
+}
+
+/// Returns the sort key of an agency for a file: the highest score first, then the lowest id.
+fn rank<'a>(file: &FileId, agency: &'a AgencyId) -> (Reverse<u64>, &'a AgencyId) {
+    (Reverse(mix(prefix(file.as_bytes()) ^ prefix(agency.as_bytes()))), agency)
+}
+
+/// Returns the first eight bytes of an id as a big-endian number.
+pub(super) fn prefix(id: &[u8]) -> u64 {
+    id.first_chunk().copied().map_or(0, u64::from_be_bytes)
+}
+
+/// The output function of `SplitMix64`. Both ids are hashes already, and a node computes this for
+/// every file and offer, so a cryptographic hash would only be slower.
+const fn mix(mut value: u64) -> u64 {
+    value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    value = (value ^ (value >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    value ^ (value >> 31)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hash(what: &str, number: u32) -> [u8; 32] {
+        blake3::derive_key(what, &number.to_be_bytes())
+    }
+
+    fn agency(number: u32) -> AgencyId {
+        AgencyId::from_bytes(*hash("agency", number).first_chunk().unwrap())
+    }
+
+    fn offers(numbers: core::ops::Range<u32>) -> Offers {
+        let offer = |number| Offer::new(NodeId::from_bytes(hash("node", number)), 1, true);
+        numbers.map(|number| (agency(number), offer(number))).collect()
+    }
+
+    fn key(number: u32) -> FileKey {
+        FileKey { file: FileId::from_bytes(hash("file", number)), agency: agency(0) }
+    }
+
+    #[test]
+    fn the_score_is_that_of_splitmix64() {
+        // The first output of the reference generator with the seed 0.
+        assert_eq!(mix(0x9e37_79b9_7f4a_7c15), 0xe220_a839_7b1d_cdaf);
+    }
+
+    #[test]
+    fn files_are_spread_evenly_over_all_but_the_publisher() {
+        let (offers, mut held) = (offers(0..101), BTreeMap::<AgencyId, u32>::new());
+        for number in 0..10_000 {
+            for holder in offers.order(&key(number)).into_iter().take(3) {
+                *held.entry(holder).or_default() += 1;
+            }
+        }
+        assert!(!held.contains_key(&agency(0)));
+        assert_eq!(held.len(), 100);
+        assert!(held.values().all(|count| (240..=360).contains(count)), "{held:?}");
+    }
+
+    #[test]
+    fn a_newcomer_does_not_reorder_the_others() {
+        let (before, after) = (offers(0..20), offers(0..21));
+        for key in (0..100).map(key) {
+            let mut order = after.order(&key);
+            let place = order.iter().position(|it| *it == agency(20)).unwrap();
+            assert_eq!(after.is_among_first(3, &key, &agency(20)), place < 3);
+            order.remove(place);
+            assert_eq!(order, before.order(&key));
+        }
+    }
+
+    #[test]
+    fn a_node_without_room_is_no_candidate_but_the_last_source() {
+        let mut offers = offers(0..5);
+        offers.0.get_mut(&agency(3)).unwrap().room_bytes = 0;
+        assert!(!offers.order(&key(1)).contains(&agency(3)));
+        let (sources, node) = (offers.sources(&key(1)), |it| NodeId::from_bytes(hash("node", it)));
+        assert_eq!((sources.len(), sources[0], sources[4]), (5, node(0), node(3)));
+    }
+}

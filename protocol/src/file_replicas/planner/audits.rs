@@ -1,0 +1,273 @@
+//! Sends audits and probes, records their answers, and replies to other nodes' challenges.
+//!
+//! Invariants:
+//! - A wrong proof voids all results of its agency, since an honest node checks a proof before it
+//!   sends it. A proof for another size is not wrong: the publisher may have signed two sizes.
+//! - Only the publisher can make this node fetch a file without a check that it is needed.
+
+use core::fmt;
+
+use super::copies::State;
+use super::peer::Peer;
+use super::watch::{Check, Outcome};
+use super::{Action, Audited, Flaw, Planner};
+use crate::file_replicas::wire::{Answer, Challenge, Reply};
+use crate::file_replicas::{Proof, Role};
+use crate::id::{AgencyId, NodeId};
+use crate::limits::CHALLENGES_MAX;
+use crate::time::Timestamp;
+
+/// The audits in flight at once. Each may need a connection of its own.
+const AUDITS_AT_ONCE: usize = 8;
+
+/// Chooses chunks that a holder cannot predict.
+pub(super) struct ChunkPicker(blake3::OutputReader);
+
+impl ChunkPicker {
+    pub(super) fn new(seed: [u8; 32]) -> Self {
+        Self(blake3::Hasher::new_keyed(&seed).finalize_xof())
+    }
+
+    fn pick(&mut self, bytes: u64) -> u32 {
+        let mut random = [0; 4];
+        self.0.fill(&mut random);
+        u32::from_be_bytes(random) % Proof::chunks(bytes)
+    }
+}
+
+impl fmt::Debug for ChunkPicker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ChunkPicker").finish_non_exhaustive()
+    }
+}
+
+impl Planner {
+    /// Returns the state of an agency's node, which is probed for as long as this is called daily.
+    pub(super) fn peer(&mut self, agency: AgencyId) -> &mut Peer {
+        let peer = self.peers.entry(agency).or_insert_with(|| Peer::new(self.now, &self.timing));
+        peer.needed_at = self.now;
+        peer
+    }
+
+    fn free_audit_slots(&self) -> usize {
+        let in_flight = self.peers.values().filter(|peer| peer.in_flight.is_some()).count();
+        AUDITS_AT_ONCE.saturating_sub(in_flight)
+    }
+
+    /// Returns the agencies that can be asked, each with the earliest time.
+    fn askable(&self) -> impl Iterator<Item = (Timestamp, AgencyId)> {
+        self.peers.iter().filter_map(|(agency, peer)| {
+            let distrusted_until = peer.distrusted_until(self.now, &self.timing);
+            let at = peer.next_question()?.max(distrusted_until.unwrap_or_default());
+            Some((at, *agency))
+        })
+    }
+
+    pub(super) fn next_audit(&self) -> Option<Timestamp> {
+        self.askable().map(|(at, _)| at).min().filter(|_| self.free_audit_slots() > 0)
+    }
+
+    pub(super) fn start_audits(&mut self) {
+        let (now, timing) = (self.now, self.timing);
+        let mut ready: Vec<_> = self.askable().filter(|(at, _)| *at <= now).collect();
+        ready.sort_unstable();
+        let mut slots = self.free_audit_slots();
+        for (_, agency) in ready {
+            let Some(peer) = self.peers.get_mut(&agency) else { continue };
+            let is_needed = now.since(peer.needed_at) <= 2 * timing.audit_every;
+            let Some(offer) = self.offers.get(&agency).filter(|_| is_needed) else {
+                self.peers.remove(&agency);
+                continue;
+            };
+            if slots == 0 {
+                continue;
+            }
+            slots -= 1;
+            let queued = core::iter::from_fn(|| peer.queue.pop_first());
+            let challenges = queued.filter_map(|(key, is_wanted)| {
+                self.watches.get(&key).filter(|watch| watch.involves(&agency))?;
+                let chunk = self.challenges.pick(self.listings.get(&key)?.bytes);
+                Some(Challenge { key, chunk, is_wanted })
+            });
+            let challenges: Vec<_> = challenges.take(CHALLENGES_MAX).collect();
+            (peer.in_flight, peer.asked_at) = (Some(challenges.clone()), now);
+            self.actions.push(Action::Ask { agency, node: offer.node, challenges });
+        }
+    }
+
+    /// Records the result of an [`Action::Ask`]. `None` means that the node was not reached.
+    pub fn answered(
+        &mut self,
+        agency: &AgencyId,
+        answer: Option<&Answer>,
+        now: Timestamp,
+    ) -> Audited {
+        self.now = now;
+        let (timing, mut audited) = (self.timing, Audited::default());
+        let Some(peer) = self.peers.get_mut(agency) else { return audited };
+        let Some(challenges) = peer.in_flight.take() else { return audited };
+        let Some(answer) = answer.filter(|answer| answer.replies.len() == challenges.len()) else {
+            if peer.missed(now, &timing) {
+                self.review_files_of(agency);
+            }
+            for Challenge { key, .. } in challenges {
+                let watch = self.watches.review_if_watched(key, now);
+                let check = watch.and_then(|watch| watch.check_mut(agency)?.as_mut());
+                if let Some(check) = check.filter(|check| check.outcome == Outcome::Passed) {
+                    check.outcome = Outcome::Unconfirmed;
+                }
+            }
+            return audited;
+        };
+        if peer.reached(now, &timing) {
+            self.review_files_of(agency);
+        }
+        if answer.agency != *agency {
+            audited.failed = challenges.len() as u64;
+            self.distrust(*agency);
+            return audited;
+        }
+        for (challenge, reply) in challenges.iter().zip(&answer.replies) {
+            match self.judge(challenge, reply) {
+                Some(outcome) => {
+                    audited.passed += u64::from(outcome == Outcome::Passed);
+                    self.record(agency, challenge, outcome);
+                }
+                None => audited.failed += 1,
+            }
+        }
+        if audited.failed > 0 && !self.has(Flaw::CountsFailedHolders) {
+            self.distrust(*agency);
+        }
+        audited
+    }
+
+    /// Returns the meaning of a reply, or `None` if it is a wrong proof.
+    fn judge(&self, challenge: &Challenge, reply: &Reply) -> Option<Outcome> {
+        match (reply, self.listings.get(&challenge.key)) {
+            (Reply::Proof(proof), Some(listing)) if proof.bytes == listing.bytes => {
+                let is_right = proof.verify(&challenge.key.file, listing.bytes, challenge.chunk);
+                (is_right || self.has(Flaw::TrustsClaims)).then_some(Outcome::Passed)
+            }
+            _ => Some(Outcome::of(reply)),
+        }
+    }
+
+    fn record(&mut self, agency: &AgencyId, challenge: &Challenge, outcome: Outcome) {
+        let (now, was_wanted) = (self.now, challenge.is_wanted);
+        let watch = self.watches.review_if_watched(challenge.key, now);
+        let Some(check) = watch.and_then(|watch| watch.check_mut(agency)) else { return };
+        let Some(peer) = self.peers.get_mut(agency) else { return };
+        let before = check.map(|check| check.outcome);
+        let had_it = matches!(before, Some(Outcome::Passed | Outcome::Unconfirmed));
+        let continued = check.filter(|check| !had_it && (check.was_wanted || !was_wanted));
+        let since = continued.map_or(now, |check| check.since);
+        *check = Some(Check { outcome, at: now, since, was_wanted });
+        if outcome == Outcome::Passed && before == Some(Outcome::Fetching) {
+            peer.delivered_at = now;
+        }
+        // A node that has lost one file may have lost them all.
+        if had_it && outcome != Outcome::Passed && peer.doubt(now, &self.timing) {
+            self.review_files_of(agency);
+        }
+    }
+
+    fn distrust(&mut self, agency: AgencyId) {
+        let now = self.now;
+        let peer = self.peer(agency);
+        peer.failed_at = Some(now);
+        peer.queue.clear();
+        self.review_files_of(&agency);
+    }
+
+    fn review_files_of(&mut self, agency: &AgencyId) {
+        self.watches
+            .review_all(self.now, |key, watch| key.agency == *agency || watch.involves(agency));
+    }
+
+    fn agencies_of(&self, node: &NodeId) -> Vec<AgencyId> {
+        self.offers.agencies_of(*node).filter(|agency| *agency != self.own).collect()
+    }
+
+    /// Records that a node has sent wrong bytes in a download.
+    pub fn caught(&mut self, node: &NodeId, now: Timestamp) {
+        self.now = now;
+        for agency in self.agencies_of(node) {
+            self.distrust(agency);
+        }
+    }
+
+    /// Records that a node has connected.
+    pub fn peer_joined(&mut self, node: &NodeId, now: Timestamp) {
+        self.now = now;
+        for agency in self.agencies_of(node) {
+            if let Some(peer) = self.peers.get_mut(&agency) {
+                peer.connected(now);
+            }
+            self.retry_fetches_of(&agency);
+        }
+    }
+
+    /// Records that the last connection to a node has closed.
+    pub fn peer_left(&mut self, node: &NodeId, now: Timestamp) {
+        self.now = now;
+        let timing = self.timing;
+        for agency in self.agencies_of(node) {
+            if let Some(peer) = self.peers.get_mut(&agency) {
+                peer.disconnected(now, &timing);
+            }
+        }
+    }
+
+    /// Replies to a challenge. `None` means that the caller must prove the file from its disk, and
+    /// report it with [`Planner::lost`] if that fails.
+    pub fn reply(&mut self, from: &NodeId, challenge: &Challenge, now: Timestamp) -> Option<Reply> {
+        self.now = now;
+        let key = challenge.key;
+        let Some(listing) = self.listings.get(&key) else { return Some(Reply::Unlisted) };
+        if key.agency == self.own {
+            return None;
+        }
+        if self.is_excluded(&key, &listing) {
+            return Some(Reply::Declined);
+        }
+        let is_publisher = self.offers.get(&key.agency).is_some_and(|offer| offer.node == *from);
+        let is_wanted =
+            challenge.is_wanted && (is_publisher || self.offers.agency_of(from).is_some());
+        if is_wanted && is_publisher {
+            self.want(&key, &listing, Role::Replica).ok();
+        }
+        if let Some(copy) = self.copies.get(&key).copied() {
+            if is_wanted {
+                self.requested(&key, is_publisher);
+            }
+            return match copy.state {
+                State::Held => {
+                    self.copies.mark_checked(&key, now);
+                    None
+                }
+                State::Leaving => Some(self.refusal(&key, &listing).unwrap_or(Reply::Full)),
+                State::Wanted(_) | State::Fetching => Some(self.progress(&copy)),
+            };
+        }
+        if let Some(refusal) = self.refusal(&key, &listing) {
+            return Some(refusal);
+        }
+        if !is_wanted {
+            // The sender's offer, or this node's own decision, may be only moments away.
+            let is_undecided = challenge.is_wanted || self.changed.contains(&key);
+            return Some(if is_undecided { Reply::Unlisted } else { Reply::Absent });
+        }
+        self.watches.propose(key, now, now.after(self.timing.audit_every));
+        let watch = self.watches.get(&key);
+        // The sender may know of a failure that this node's last walk did not see.
+        let is_recent = |at: Timestamp| now.since(at) < self.timing.probe_every;
+        if watch.is_some_and(|watch| watch.is_covered && watch.proposed_at.is_some_and(is_recent)) {
+            return Some(Reply::Absent);
+        }
+        if watch.is_some_and(|watch| watch.is_covered || watch.proposed_at.is_none()) {
+            self.watches.review(key, now).reconsider(now);
+        }
+        Some(Reply::Fetching)
+    }
+}

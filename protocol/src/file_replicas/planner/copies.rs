@@ -1,0 +1,536 @@
+//! The copies that this node holds or wants: admits them to its room, schedules their downloads and
+//! deletes them.
+//!
+//! Invariant: every copy that is not leaving has its space in the room, from the moment that it is
+//! wanted. A download starts only if the copies on the disk leave space for it.
+
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::listings::Listing;
+use super::{Action, Deletion, FetchOutcome, Flaw, MINUTE, Planner};
+use crate::file_replicas::offer::Verdict;
+use crate::file_replicas::room::{NoRoom, Room, cost};
+use crate::file_replicas::wire::Reply;
+use crate::file_replicas::{FileKey, Role, Scope, Usage};
+use crate::id::{AgencyId, FileId};
+use crate::limits::{REPLICAS_TARGET, SHARED_FILE_BYTES_MAX};
+use crate::time::Timestamp;
+
+/// The downloads in flight at once.
+const FETCHES_AT_ONCE: usize = 4;
+
+/// Of these, the downloads of one agency's files, whose sources may be slow on purpose.
+const FETCHES_PER_AGENCY: usize = 3;
+
+/// The wait after a failed download. It grows fourfold each time, because an attempt asks every
+/// node that might have the file.
+const RETRY_MIN: Duration = Duration::from_secs(5);
+
+/// The failed downloads after which other nodes are told not to wait for this one.
+const FAILURES_REPORTED: u32 = 3;
+
+/// How long nothing is fetched after the disk was full.
+const DISK_FULL_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum State {
+    /// It is fetched at this time or later.
+    Wanted(Timestamp),
+    Fetching,
+    Held,
+    /// It is on the disk, but has no space in the room.
+    Leaving,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LocalCopy {
+    pub(super) bytes: u64,
+    pub(super) role: Role,
+    pub(super) state: State,
+    /// The last time that the publisher asked this node to hold it.
+    pub(super) requested_at: Option<Timestamp>,
+    /// The last time that it was fetched or proved, or that a download failed.
+    pub(super) checked_at: Option<Timestamp>,
+    failures: u32,
+}
+
+impl LocalCopy {
+    const fn new(bytes: u64, role: Role, state: State) -> Self {
+        Self { bytes, role, state, requested_at: None, checked_at: None, failures: 0 }
+    }
+
+    pub(super) const fn is_stored(&self) -> bool {
+        matches!(self.state, State::Held | State::Leaving)
+    }
+
+    /// Brings a postponed download forward, because a source has shown itself. The pause still
+    /// grows with the failures, since that source may be the one that does not deliver.
+    fn retry(&mut self, now: Timestamp) {
+        if let (State::Wanted(at), Some(failed_at)) = (self.state, self.checked_at) {
+            let pause = MINUTE.saturating_mul(self.failures.saturating_sub(2).saturating_pow(2));
+            self.state = State::Wanted(at.min(failed_at.after(pause.max(RETRY_MIN)).max(now)));
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Copies {
+    files: BTreeMap<FileKey, LocalCopy>,
+    room: Room,
+    /// The number of agencies among which the room is divided.
+    agencies: usize,
+    /// Whether the room must be divided again.
+    pub(super) is_unbalanced: bool,
+    /// The disk space of the copies that are stored or being fetched.
+    disk_bytes: u64,
+    queues: BTreeMap<AgencyId, BTreeSet<(Timestamp, FileId)>>,
+    /// The downloads in flight, each with the role that the caller stores with it.
+    in_flight: BTreeMap<FileKey, Role>,
+    /// The pinned files that fit only if other copies leave.
+    displacing: BTreeSet<FileKey>,
+    /// The copies without a listing, which are deleted once that is known to be a removal.
+    unlisted: BTreeSet<FileKey>,
+    paused_until: Timestamp,
+    /// Whether a copy was refused for lack of room since the last sweep.
+    has_refused: bool,
+}
+
+impl Copies {
+    pub(super) fn new(room_bytes: u64) -> Self {
+        Self {
+            files: BTreeMap::new(),
+            room: Room::new(room_bytes, 0),
+            agencies: 0,
+            is_unbalanced: false,
+            disk_bytes: 0,
+            queues: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
+            displacing: BTreeSet::new(),
+            unlisted: BTreeSet::new(),
+            paused_until: Timestamp::default(),
+            has_refused: false,
+        }
+    }
+
+    pub(super) fn get(&self, key: &FileKey) -> Option<&LocalCopy> {
+        self.files.get(key)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&FileKey, &LocalCopy)> {
+        self.files.iter()
+    }
+
+    pub(super) fn mark_checked(&mut self, key: &FileKey, now: Timestamp) {
+        self.update(key, |copy| copy.checked_at = Some(now));
+    }
+
+    /// Adds a copy, which has its space in the room unless it is leaving.
+    fn insert(&mut self, key: FileKey, copy: LocalCopy) {
+        match copy.state {
+            State::Wanted(at) => {
+                self.queues.entry(key.agency).or_default().insert((at, key.file));
+            }
+            State::Fetching | State::Held | State::Leaving => {
+                self.disk_bytes = self.disk_bytes.saturating_add(cost(copy.bytes))
+            }
+        }
+        self.files.insert(key, copy);
+    }
+
+    /// Undoes [`Self::insert`].
+    fn remove(&mut self, key: &FileKey) -> Option<LocalCopy> {
+        let copy = self.files.remove(key)?;
+        let State::Wanted(at) = copy.state else {
+            self.disk_bytes = self.disk_bytes.saturating_sub(cost(copy.bytes));
+            return Some(copy);
+        };
+        let queue = self.queues.entry(key.agency).or_default();
+        queue.remove(&(at, key.file));
+        if queue.is_empty() {
+            self.queues.remove(&key.agency);
+        }
+        Some(copy)
+    }
+
+    fn update(&mut self, key: &FileKey, change: impl FnOnce(&mut LocalCopy)) {
+        if let Some(mut copy) = self.remove(key) {
+            change(&mut copy);
+            self.insert(*key, copy);
+        }
+    }
+
+    /// Removes a copy and frees its space.
+    fn forget(&mut self, key: &FileKey) {
+        self.unlisted.remove(key);
+        if let Some(copy) = self.remove(key).filter(|copy| copy.state != State::Leaving) {
+            self.room.release(copy.role, &key.agency, copy.bytes);
+        }
+    }
+}
+
+impl Planner {
+    /// Records a copy that was found on the disk at startup.
+    pub fn restore(&mut self, key: FileKey, bytes: u64, role: Role) {
+        self.copies.forget(&key);
+        self.copies.insert(key, LocalCopy::new(bytes, role, State::Leaving));
+        self.copies.is_unbalanced = true;
+        self.changed.insert(key);
+    }
+
+    pub(super) fn is_excluded(&self, key: &FileKey, listing: &Listing) -> bool {
+        self.rules.verdict(&key.agency, &listing.datasets) == Verdict::Excluded
+    }
+
+    pub(super) const fn is_over_room(&self) -> bool {
+        self.copies.disk_bytes > self.rules.room_bytes
+    }
+
+    /// Returns the role that the rules give a copy, or `None` if they leave no place for it.
+    fn allowed_role(&self, key: &FileKey, listing: &Listing, role: Role) -> Option<Role> {
+        match (self.rules.verdict(&key.agency, &listing.datasets), role) {
+            _ if listing.bytes > SHARED_FILE_BYTES_MAX || key.agency == self.own => None,
+            (Verdict::Pinned, _) => Some(Role::Pinned),
+            (Verdict::Accepted, Role::Pinned) => Some(Role::Replica),
+            (Verdict::Accepted, role) => Some(role),
+            (Verdict::Excluded | Verdict::NotOffered, _) => None,
+        }
+    }
+
+    /// Returns the reason why this node would not take on a file now.
+    pub(super) fn refusal(&self, key: &FileKey, listing: &Listing) -> Option<Reply> {
+        let Some(role) = self.allowed_role(key, listing, Role::Replica) else {
+            return Some(Reply::Declined);
+        };
+        match self.copies.room.check(role, &key.agency, listing.bytes) {
+            Ok(()) => (self.copies.paused_until > self.now).then_some(Reply::Full),
+            Err(NoRoom::Full) => Some(Reply::Full),
+            Err(NoRoom::OverShare) => Some(Reply::OverShare),
+        }
+    }
+
+    /// Returns the reply about a file that has not arrived yet.
+    pub(super) fn progress(&self, copy: &LocalCopy) -> Reply {
+        if self.copies.paused_until > self.now {
+            Reply::Full
+        } else if copy.failures >= FAILURES_REPORTED {
+            Reply::Unobtainable
+        } else {
+            Reply::Fetching
+        }
+    }
+
+    /// Takes on a file in a role, or in the one that the rules give it. Does nothing if the file is
+    /// wanted or stored already.
+    pub(super) fn want(
+        &mut self,
+        key: &FileKey,
+        listing: &Listing,
+        role: Role,
+    ) -> Result<(), NoRoom> {
+        if self.copies.get(key).is_some() {
+            return Ok(());
+        }
+        let role = self.allowed_role(key, listing, role).ok_or(NoRoom::Full)?;
+        let admitted = self.copies.room.admit(role, &key.agency, listing.bytes);
+        // A pin displaces other copies, which the next division of the room decides.
+        if admitted.is_err() && role == Role::Pinned {
+            self.copies.displacing.insert(*key);
+        }
+        self.copies.has_refused |= admitted.is_err();
+        admitted?;
+        // Small copies wait for the replicas that are needed.
+        let at = if role == Role::SmallCopy { self.now } else { Timestamp::default() };
+        self.copies.insert(*key, LocalCopy::new(listing.bytes, role, State::Wanted(at)));
+        Ok(())
+    }
+
+    /// Records that a node with the file counts on this node's copy.
+    pub(super) fn requested(&mut self, key: &FileKey, is_by_publisher: bool) {
+        let now = self.now;
+        if self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {
+            self.reassign(key, Role::Replica);
+        }
+        self.copies.update(key, |copy| {
+            if is_by_publisher {
+                copy.requested_at = Some(now);
+            }
+            copy.retry(now);
+        });
+    }
+
+    /// Tries again to fetch the files of an agency whose node has connected.
+    pub(super) fn retry_fetches_of(&mut self, agency: &AgencyId) {
+        let now = self.now;
+        let queue = self.copies.queues.get(agency).into_iter().flatten();
+        let postponed: Vec<_> = queue.rev().take_while(|(at, _)| *at > now).copied().collect();
+        for (_, file) in postponed {
+            self.copies.update(&FileKey { file, agency: *agency }, |copy| copy.retry(now));
+        }
+    }
+
+    /// Gives a copy another role if it fits there, and returns whether it does.
+    pub(super) fn reassign(&mut self, key: &FileKey, role: Role) -> bool {
+        let copy = self.copies.get(key).copied().filter(|copy| copy.state != State::Leaving);
+        let Some(copy) = copy else { return false };
+        if copy.role == role || !self.copies.room.reassign(copy.role, role, &key.agency, copy.bytes)
+        {
+            return false;
+        }
+        self.copies.update(key, |copy| copy.role = role);
+        if copy.is_stored() {
+            self.actions.push(Action::Reassign { key: *key, role });
+            self.watches.review(*key, self.now);
+        }
+        true
+    }
+
+    pub(super) fn delete(&mut self, key: &FileKey, reason: Deletion) {
+        self.copies.forget(key);
+        let is_last = self.copies.files.range(FileKey::all_of(key.file)).next().is_none();
+        self.actions.push(Action::Delete { key: *key, reason, is_last });
+        if self.copies.has_refused {
+            self.sweep_at = self.sweep_at.min(self.now.after(self.timing.probe_every));
+        }
+    }
+
+    /// Acts on a file whose listing has changed.
+    pub(super) fn evaluate(&mut self, key: &FileKey) {
+        let (listing, copy) = (self.listings.get(key), self.copies.get(key).copied());
+        if key.agency == self.own || copy.is_some_and(|copy| copy.is_stored()) {
+            self.watches.review(*key, self.now);
+        } else {
+            self.watches.review_if_watched(*key, self.now);
+        }
+        let Some(listing) = listing else {
+            self.copies.unlisted.extend(copy.map(|_| *key));
+            return;
+        };
+        self.copies.unlisted.remove(key);
+        match copy {
+            Some(_) if self.is_excluded(key, &listing) => self.delete(key, Deletion::Excluded),
+            Some(copy) if copy.bytes != listing.bytes => self.delete(key, Deletion::Removed),
+            Some(copy)
+                if copy.role == Role::SmallCopy && !copy.is_stored() && !listing.is_small() =>
+            {
+                self.delete(key, Deletion::Released);
+            }
+            Some(copy) => {
+                self.copies.is_unbalanced |=
+                    self.allowed_role(key, &listing, copy.role) != Some(copy.role);
+            }
+            None => {}
+        }
+        self.place(key, &listing);
+    }
+
+    /// Takes on a file that is pinned, placed here or small, without being asked.
+    fn place(&mut self, key: &FileKey, listing: &Listing) {
+        let Some(role) = self.allowed_role(key, listing, Role::Replica) else { return };
+        let is_placed = role == Role::Pinned
+            || (self.settled_at <= self.now
+                && self.offers.is_among_first(REPLICAS_TARGET, key, &self.own));
+        if is_placed && self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {
+            self.reassign(key, role);
+        }
+        if !(is_placed && self.want(key, listing, role).is_ok()) && listing.is_small() {
+            self.want(key, listing, Role::SmallCopy).ok();
+        }
+    }
+
+    /// Considers every listed file for this node.
+    pub(super) fn sweep(&mut self) {
+        let is_settled = self.settled_at <= self.now;
+        self.sweep_at =
+            if is_settled { self.now.after(self.timing.audit_every) } else { self.settled_at };
+        self.copies.has_refused = false;
+        if self.rules.room_bytes == 0 || (!self.rules.is_for_everyone && self.rules.pins.is_empty())
+        {
+            return;
+        }
+        let mut next = self.listings.next_key(None);
+        while let Some(key) = next {
+            if let Some(listing) = self.listings.get(&key) {
+                self.place(&key, &listing);
+            }
+            next = self.listings.next_key(next);
+        }
+    }
+
+    pub(super) fn delete_unlisted(&mut self, is_complete: &impl Fn(&AgencyId) -> bool) {
+        let mut known = BTreeMap::new();
+        let unlisted: Vec<FileKey> = self.copies.unlisted.iter().copied().collect();
+        for key in unlisted {
+            if self.listings.get(&key).is_some() {
+                continue;
+            }
+            let is_stored = self.copies.get(&key).is_some_and(LocalCopy::is_stored);
+            if !is_stored || *known.entry(key.agency).or_insert_with(|| is_complete(&key.agency)) {
+                self.delete(&key, Deletion::Removed);
+            } else if self.rules.exclusions.contains(&Scope::Agency(key.agency)) {
+                self.delete(&key, Deletion::Excluded);
+            }
+        }
+    }
+
+    /// Divides the room again if the rules or the number of agencies have changed. Pins come first,
+    /// then stored copies. A stored copy that no longer fits becomes leaving.
+    pub(super) fn rebalance(&mut self) {
+        let offering = self.offers.len() - usize::from(self.offers.get(&self.own).is_some());
+        let agencies = offering.max(self.listings.publishers(&self.own));
+        let agencies = if self.has(Flaw::IgnoresShares) { 0 } else { agencies };
+        let displacing = core::mem::take(&mut self.copies.displacing);
+        let is_same = agencies == self.copies.agencies && displacing.is_empty();
+        if !core::mem::take(&mut self.copies.is_unbalanced) && is_same {
+            return;
+        }
+        for key in displacing {
+            if let (None, Some(listing)) = (self.copies.get(&key), self.listings.get(&key)) {
+                let wanted = State::Wanted(Timestamp::default());
+                self.copies.insert(key, LocalCopy::new(listing.bytes, Role::Pinned, wanted));
+            }
+        }
+        let mut all = Vec::new();
+        for (key, copy) in self.copies.iter() {
+            let listing = self.listings.get(key);
+            let role = listing.map_or(Some(copy.role), |it| self.allowed_role(key, &it, copy.role));
+            let is_later = (role != Some(Role::Pinned), !copy.is_stored());
+            all.push((is_later, role, copy.state == State::Leaving, *key));
+        }
+        all.sort_unstable();
+        self.copies.agencies = agencies;
+        self.copies.room = Room::new(self.rules.room_bytes, agencies);
+        for (_, role, _, key) in all {
+            self.readmit(key, role);
+        }
+    }
+
+    /// Gives a copy its space in a room that is being divided again.
+    fn readmit(&mut self, key: FileKey, role: Option<Role>) {
+        let Some(before) = self.copies.remove(&key) else { return };
+        let room = &mut self.copies.room;
+        let role = role.filter(|role| room.admit(*role, &key.agency, before.bytes).is_ok());
+        let state = match role {
+            None => State::Leaving,
+            Some(_) if before.is_stored() => State::Held,
+            Some(_) => before.state,
+        };
+        self.copies.insert(key, LocalCopy { role: role.unwrap_or(before.role), state, ..before });
+        self.copies.has_refused |= role.is_none();
+        if self.listings.get(&key).is_some_and(|listing| self.is_excluded(&key, &listing)) {
+            self.delete(&key, Deletion::Excluded);
+        } else if !before.is_stored() {
+            if role.is_none() {
+                self.delete(&key, Deletion::Released);
+            }
+        } else if state != before.state || role.is_some_and(|role| role != before.role) {
+            let changed = role.filter(|role| *role != before.role);
+            self.actions.extend(changed.map(|role| Action::Reassign { key, role }));
+            self.watches.review(key, self.now).release_at = None;
+        }
+    }
+
+    /// Returns the download that is next in turn, and its earliest time.
+    fn next_in_turn(&self) -> Option<(Timestamp, FileKey)> {
+        let Copies { in_flight, queues, disk_bytes, paused_until, .. } = &self.copies;
+        if in_flight.len() >= FETCHES_AT_ONCE {
+            return None;
+        }
+        let firsts = queues.iter().filter_map(|(agency, queue)| {
+            let &(at, file) = queue.first()?;
+            let key = FileKey { file, agency: *agency };
+            let running = in_flight.keys().filter(|other| other.agency == *agency).count();
+            let needed = disk_bytes.saturating_add(cost(self.copies.get(&key)?.bytes));
+            let may_start = running < FETCHES_PER_AGENCY
+                && needed <= self.rules.room_bytes
+                && in_flight.range(FileKey::all_of(file)).next().is_none();
+            // Among the downloads that are due, the agency with the fewest in flight goes first.
+            may_start.then_some((at.max(self.now), running, at, key))
+        });
+        firsts.min().map(|(at, .., key)| (at.max(*paused_until), key))
+    }
+
+    pub(super) fn next_fetch(&self) -> Option<Timestamp> {
+        self.next_in_turn().map(|(at, _)| at)
+    }
+
+    pub(super) fn start_fetches(&mut self) {
+        while let Some((_, key)) = self.next_in_turn().filter(|(at, _)| *at <= self.now) {
+            let (Some(listing), Some(copy)) = (self.listings.get(&key), self.copies.get(&key))
+            else {
+                self.delete(&key, Deletion::Removed);
+                continue;
+            };
+            let (dataset, bytes, role) = (listing.dataset, copy.bytes, copy.role);
+            self.actions.push(Action::Fetch { key, dataset, bytes, role });
+            self.copies.update(&key, |copy| copy.state = State::Fetching);
+            self.copies.in_flight.insert(key, role);
+        }
+    }
+
+    /// Records the result of an [`Action::Fetch`].
+    pub fn fetched(&mut self, key: &FileKey, outcome: FetchOutcome, now: Timestamp) {
+        self.now = now;
+        let Some(stored_role) = self.copies.in_flight.remove(key) else { return };
+        let Some(copy) = self.copies.get(key).copied() else {
+            // It was deleted meanwhile, perhaps before its last bytes were written.
+            return self.delete(key, Deletion::Removed);
+        };
+        if copy.state != State::Fetching {
+            return;
+        }
+        let (state, failures) = match outcome {
+            FetchOutcome::Stored => (State::Held, 0),
+            FetchOutcome::NoSource => {
+                let wait = RETRY_MIN.saturating_mul(4_u32.saturating_pow(copy.failures));
+                let retry = now.after(wait.min(self.timing.audit_every));
+                (State::Wanted(retry), copy.failures.saturating_add(1))
+            }
+            FetchOutcome::DiskFull => {
+                self.copies.paused_until = now.after(DISK_FULL_PAUSE.min(self.timing.probe_every));
+                // Smaller files behind it in the queue may still fit.
+                (State::Wanted(self.copies.paused_until), copy.failures.saturating_add(1))
+            }
+        };
+        self.copies
+            .update(key, |it| *it = LocalCopy { state, failures, checked_at: Some(now), ..copy });
+        if state == State::Held {
+            if stored_role != copy.role {
+                self.actions.push(Action::Reassign { key: *key, role: copy.role });
+            }
+            self.watches.review(*key, now);
+        }
+    }
+
+    /// Records that a stored file was damaged or missing, and that the caller has deleted it.
+    pub fn lost(&mut self, file: &FileId, now: Timestamp) {
+        self.now = now;
+        let stored =
+            self.copies.files.range(FileKey::all_of(*file)).filter(|(_, it)| it.is_stored());
+        for (key, state) in stored.map(|(key, copy)| (*key, copy.state)).collect::<Vec<_>>() {
+            if state == State::Leaving {
+                self.copies.forget(&key);
+            } else {
+                self.copies.update(&key, |copy| copy.state = State::Wanted(Timestamp::default()));
+            }
+            self.watches.review_if_watched(key, now);
+        }
+    }
+
+    /// Returns the use of the room.
+    pub fn usage(&self) -> Usage {
+        let copies = &self.copies;
+        let waiting = copies.queues.values().map(BTreeSet::len).sum::<usize>();
+        let is_fetching =
+            |key: &&FileKey| copies.get(key).is_some_and(|it| it.state == State::Fetching);
+        let waiting = waiting + copies.in_flight.keys().filter(is_fetching).count();
+        Usage {
+            room_bytes: self.rules.room_bytes,
+            used_bytes: copies.disk_bytes,
+            share_bytes: copies.room.share_bytes(),
+            files: (copies.files.len() - waiting) as u64,
+            waiting: waiting as u64,
+            is_disk_full: copies.paused_until > self.now,
+        }
+    }
+}

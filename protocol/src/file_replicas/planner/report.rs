@@ -1,0 +1,138 @@
+//! Reports what the planner knows: the holders of a file, and this node's own copies.
+//!
+//! Invariant: a count is computed from the latest audits each time that it is asked for.
+
+use super::Planner;
+use super::copies::State;
+use super::watch::{Check, Outcome};
+use crate::file_replicas::wire::Reply;
+use crate::file_replicas::{FileKey, FileStatus, HeldCopy, HolderState, Shortfall};
+use crate::id::{AgencyId, EntityId, FileId};
+use crate::limits::REPLICAS_TARGET;
+use crate::time::Timestamp;
+
+impl Planner {
+    /// Returns the datasets that have listed files.
+    pub fn datasets(&self) -> impl Iterator<Item = (AgencyId, EntityId)> {
+        self.listings.datasets()
+    }
+
+    /// Returns the listed files of this node's agency.
+    pub fn own_files(&self) -> impl Iterator<Item = FileKey> {
+        self.listings.files_of(&self.own).into_iter().map(|file| FileKey { file, agency: self.own })
+    }
+
+    /// Returns a dataset that shares a file, and the file's size.
+    pub fn listing(&self, key: &FileKey) -> Option<(EntityId, u64)> {
+        self.listings.get(key).map(|listing| (listing.dataset, listing.bytes))
+    }
+
+    /// Returns whether some agency shares a file that the operator has not excluded.
+    pub fn may_serve(&self, file: &FileId) -> bool {
+        self.listings.keys_of(*file).any(|key| {
+            key.agency == self.own
+                || self.listings.get(&key).is_some_and(|it| !self.is_excluded(&key, &it))
+        })
+    }
+
+    /// Returns the copies on this node's disk.
+    pub fn copies(&self) -> impl Iterator<Item = HeldCopy> {
+        self.copies.iter().filter(|(_, copy)| copy.is_stored()).map(|(key, copy)| HeldCopy {
+            key: *key,
+            dataset: self.listings.get(key).map(|listing| listing.dataset),
+            bytes: copy.bytes,
+            role: copy.role,
+            is_leaving: copy.state == State::Leaving,
+        })
+    }
+
+    /// Has the holders of a file checked for a visitor, unless that was done recently.
+    pub fn inspect(&mut self, key: &FileKey, now: Timestamp) {
+        self.now = now;
+        if self.listings.get(key).is_some() {
+            self.watches.inspect(*key, now, now.after(self.timing.audit_every));
+        }
+    }
+
+    /// Returns what this node has checked about the holders of a file, if it is listed.
+    pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
+        let listing = self.listings.get(key)?;
+        let watch = self.watches.get(key);
+        let Some((watch, reviewed_at)) = watch.and_then(|it| Some((it, it.reviewed_at?))) else {
+            let (is_checking, shortfall) = (watch.is_some(), Some(Shortfall::InProgress));
+            return Some(FileStatus { is_checking, shortfall, ..FileStatus::default() });
+        };
+        let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };
+        let others = watch.checks.iter().filter(|(agency, _)| *agency != key.agency);
+        let others = others.filter(|(agency, _)| self.offers.get(agency).is_some());
+        let states =
+            others.map(|(agency, it)| (*agency, self.holder_state(agency, *it, listing.bytes)));
+        for (agency, state) in states.chain(self.own_state(key).map(|state| (self.own, state))) {
+            match state {
+                Ok(checked_at) => status.holders.push((agency, checked_at)),
+                Err(state) => {
+                    status.is_checking |= state == HolderState::Unchecked && agency != self.own;
+                    status.is_exhaustive &= state != HolderState::Unchecked;
+                    status.others.push((agency, state));
+                }
+            }
+        }
+        let is_first_check = status.is_checking && status.holders.is_empty();
+        let oldest = status.holders.iter().map(|(_, at)| *at).min();
+        let replies = watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
+        status.checked_at =
+            oldest.or_else(|| replies.min()).or(Some(reviewed_at)).filter(|_| !is_first_check);
+        status.is_checking |= self.watches.is_due(key, self.now);
+        let missing = REPLICAS_TARGET.saturating_sub(status.holders.len());
+        status.shortfall = (missing > 0).then(|| Shortfall::of(missing, &status.others));
+        Some(status)
+    }
+
+    /// Returns when an agency passed its last audit of a file, or why it is not counted.
+    pub(super) fn holder_state(
+        &self,
+        agency: &AgencyId,
+        check: Option<Check>,
+        bytes: u64,
+    ) -> Result<Timestamp, HolderState> {
+        let peer = self.peers.get(agency).ok_or(HolderState::Unchecked)?;
+        if peer.failed_at.is_some_and(|failed| check.is_none_or(|check| check.at <= failed)) {
+            return Err(HolderState::FailedAudit);
+        }
+        if peer.away_since.is_some() {
+            return Err(HolderState::Unreachable);
+        }
+        let check = check.ok_or(HolderState::Unchecked)?;
+        match check.outcome {
+            Outcome::Passed => Ok(check.at),
+            Outcome::Unconfirmed => Err(HolderState::Unchecked),
+            Outcome::Refused(state) => Err(state),
+            Outcome::Fetching | Outcome::Unlisted => {
+                let is_due = check.promised_until(peer, bytes).is_some_and(|it| it > self.now);
+                Err(if is_due { HolderState::Fetching } else { HolderState::Unobtainable })
+            }
+        }
+    }
+
+    /// Returns how this node stands as a holder, unless it is no candidate.
+    fn own_state(&self, key: &FileKey) -> Option<Result<Timestamp, HolderState>> {
+        let listing = self.listings.get(key).filter(|_| key.agency != self.own)?;
+        let reply = match self.copies.get(key) {
+            Some(copy) if copy.state == State::Held => {
+                let is_recent = |at: &Timestamp| self.now.since(*at) <= 2 * self.timing.audit_every;
+                return Some(copy.checked_at.filter(is_recent).ok_or(HolderState::Unchecked));
+            }
+            Some(copy) if !copy.is_stored() => self.progress(copy),
+            _ => {
+                self.offers.get(&self.own).filter(|offer| offer.accepts(&key.agency))?;
+                self.refusal(key, &listing).unwrap_or(Reply::Absent)
+            }
+        };
+        Some(Err(match Outcome::of(&reply) {
+            Outcome::Refused(state) => state,
+            Outcome::Passed | Outcome::Unconfirmed | Outcome::Fetching | Outcome::Unlisted => {
+                HolderState::Fetching
+            }
+        }))
+    }
+}

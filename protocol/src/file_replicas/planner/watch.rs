@@ -1,0 +1,232 @@
+//! The files whose holders this node checks, with the last result for each holder.
+//!
+//! Invariant: the files that are watched only because a visitor or another node asked are bounded.
+
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::peer::Peer;
+use super::{HOUR, MINUTE, Timing};
+use crate::file_replicas::placement::prefix;
+use crate::file_replicas::wire::Reply;
+use crate::file_replicas::{FileKey, HolderState};
+use crate::id::AgencyId;
+use crate::time::Timestamp;
+
+/// The files that are watched for visitors, and those that other nodes have proposed, each. A watch
+/// takes up to 1 KB.
+const REQUESTS_MAX: usize = 10_000;
+
+/// The slowest link on which a promised file arrives in time: 1.2 Mbit/s.
+const BYTES_PER_SECOND_MIN: u64 = 150_000;
+
+/// A holder's last reply about a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Passed,
+    /// It passed, but a later challenge has not been answered.
+    Unconfirmed,
+    Fetching,
+    Unlisted,
+    Refused(HolderState),
+}
+
+impl Outcome {
+    /// Returns the meaning of a reply. A proof counts for nothing until it is verified.
+    pub(super) const fn of(reply: &Reply) -> Self {
+        Self::Refused(match reply {
+            Reply::Fetching => return Self::Fetching,
+            Reply::Unlisted => return Self::Unlisted,
+            Reply::Proof(_) | Reply::Absent | Reply::Removed | Reply::Kept => HolderState::Absent,
+            Reply::Full => HolderState::Full,
+            Reply::OverShare => HolderState::OverShare,
+            Reply::Declined => HolderState::Declined,
+            Reply::Unobtainable => HolderState::Unobtainable,
+        })
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Check {
+    pub(super) outcome: Outcome,
+    pub(super) at: Timestamp,
+    /// The time of the first reply since the holder last passed, or was first asked to hold.
+    pub(super) since: Timestamp,
+    pub(super) was_wanted: bool,
+}
+
+impl Check {
+    /// Returns when the holder is asked again.
+    pub(super) fn due(&self, agency: &AgencyId, peer: &Peer, timing: &Timing) -> Timestamp {
+        let waited = self.at.since(self.since);
+        let after = |wait: Duration, max: Duration| self.at.after(wait.min(max));
+        let due = match self.outcome {
+            Outcome::Passed => audit_round(agency, self.at, timing.audit_every),
+            Outcome::Unconfirmed => self.at,
+            Outcome::Fetching | Outcome::Unlisted => {
+                after((waited / 2).max(Duration::from_millis(500)), timing.probe_every)
+            }
+            Outcome::Refused(_) => after(waited.max(timing.short_grace()), timing.audit_every),
+        };
+        peer.recheck_of(self.at).map_or(due, |recheck| recheck.min(due))
+    }
+
+    /// Returns until when a holder that does not have the file yet is waited for. A long queue
+    /// extends this while the holder delivers other files, up to a day.
+    pub(super) fn promised_until(&self, peer: &Peer, bytes: u64) -> Option<Timestamp> {
+        let patience = HOUR + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN);
+        match self.outcome {
+            Outcome::Unlisted => Some(self.since.after(5 * MINUTE)),
+            Outcome::Fetching => {
+                let progress = peer.delivered_at.clamp(self.since, self.since.after(super::DAY));
+                Some(progress.after(patience))
+            }
+            Outcome::Passed | Outcome::Unconfirmed | Outcome::Refused(_) => None,
+        }
+    }
+}
+
+/// Returns the start of an agency's next round of audits. All its files are audited together, over
+/// one connection, and different agencies at different times.
+fn audit_round(agency: &AgencyId, after: Timestamp, every: Duration) -> Timestamp {
+    let every = u64::try_from(every.as_millis()).unwrap_or(u64::MAX).max(1);
+    let phase = prefix(agency.as_bytes()) % every;
+    let into_round = (after.as_millis() % every + (every - phase)) % every;
+    after.after(Duration::from_millis(every - into_round))
+}
+
+/// The state of one watched file.
+#[derive(Debug, Default)]
+pub(super) struct Watch {
+    /// The agencies that the last walk visited, each with its last reply.
+    pub(super) checks: Vec<(AgencyId, Option<Check>)>,
+    /// Whether that walk visited every agency that might hold the file.
+    pub(super) is_exhaustive: bool,
+    /// Whether it found enough verified holders ahead of this node.
+    pub(super) is_covered: bool,
+    /// The time of the last walk.
+    pub(super) reviewed_at: Option<Timestamp>,
+    /// A visitor has asked for the status, which is kept until then.
+    pub(super) inspected_until: Timestamp,
+    /// Another holder has asked this node to hold the file, which is considered until then.
+    pub(super) proposed_until: Timestamp,
+    /// The last time that such a request made this node audit the holders again.
+    pub(super) proposed_at: Option<Timestamp>,
+    /// The time of the next attempt to release this node's copy.
+    pub(super) release_at: Option<Timestamp>,
+}
+
+impl Watch {
+    pub(super) fn check(&self, agency: &AgencyId) -> Option<Check> {
+        self.checks.iter().find(|(other, _)| other == agency).and_then(|(_, check)| *check)
+    }
+
+    pub(super) fn check_mut(&mut self, agency: &AgencyId) -> Option<&mut Option<Check>> {
+        self.checks.iter_mut().find(|(other, _)| other == agency).map(|(_, check)| check)
+    }
+
+    /// Discards the passed audits, because another node doubts them.
+    pub(super) fn reconsider(&mut self, now: Timestamp) {
+        (self.is_covered, self.proposed_at) = (false, Some(now));
+        for check in self.checks.iter_mut().filter_map(|(_, check)| check.as_mut()) {
+            if check.outcome == Outcome::Passed {
+                check.outcome = Outcome::Unconfirmed;
+            }
+        }
+    }
+
+    pub(super) fn involves(&self, agency: &AgencyId) -> bool {
+        self.checks.iter().any(|(other, _)| other == agency)
+    }
+}
+
+/// The watched files, and when each is reviewed next.
+#[derive(Debug, Default)]
+pub(super) struct Watches {
+    files: BTreeMap<FileKey, (Watch, Timestamp)>,
+    due: BTreeSet<(Timestamp, FileKey)>,
+    inspected: VecDeque<FileKey>,
+    proposed: VecDeque<FileKey>,
+}
+
+impl Watches {
+    pub(super) fn get(&self, key: &FileKey) -> Option<&Watch> {
+        self.files.get(key).map(|(watch, _)| watch)
+    }
+
+    /// Has a file reviewed at `at` or earlier, and watches it until then.
+    pub(super) fn review(&mut self, key: FileKey, at: Timestamp) -> &mut Watch {
+        let (watch, due) = self.files.entry(key).or_insert_with(|| (Watch::default(), at));
+        self.due.remove(&(*due, key));
+        *due = at.min(*due);
+        self.due.insert((*due, key));
+        watch
+    }
+
+    /// Like [`Self::review`], but only for a file that is watched already.
+    pub(super) fn review_if_watched(&mut self, key: FileKey, at: Timestamp) -> Option<&mut Watch> {
+        self.files.contains_key(&key).then(|| self.review(key, at))
+    }
+
+    pub(super) fn review_all(&mut self, at: Timestamp, filter: impl Fn(&FileKey, &Watch) -> bool) {
+        for (key, (watch, due)) in &mut self.files {
+            if *due > at && filter(key, watch) {
+                self.due.remove(&(*due, *key));
+                self.due.insert((at, *key));
+                *due = at;
+            }
+        }
+    }
+
+    /// Returns a file whose review is due. The caller must [`Self::take`] its watch.
+    pub(super) fn pop_due(&mut self, now: Timestamp) -> Option<FileKey> {
+        self.due.first().filter(|(due, _)| *due <= now)?;
+        self.due.pop_first().map(|(_, key)| key)
+    }
+
+    pub(super) fn take(&mut self, key: &FileKey) -> Option<Watch> {
+        let (watch, due) = self.files.remove(key)?;
+        self.due.remove(&(due, *key));
+        Some(watch)
+    }
+
+    pub(super) fn is_due(&self, key: &FileKey, now: Timestamp) -> bool {
+        self.files.get(key).is_some_and(|(_, due)| *due <= now)
+    }
+
+    pub(super) fn next_due(&self) -> Option<Timestamp> {
+        self.due.first().map(|(due, _)| *due)
+    }
+
+    /// Watches a file for a visitor.
+    pub(super) fn inspect(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
+        self.request(key, now, until, |it| &mut it.inspected, |it| &mut it.inspected_until);
+    }
+
+    /// Watches a file that another holder wants this node to hold.
+    pub(super) fn propose(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
+        self.request(key, now, until, |it| &mut it.proposed, |it| &mut it.proposed_until);
+    }
+
+    /// Starts a request unless one is running, and ends the oldest if there are too many.
+    fn request(
+        &mut self,
+        key: FileKey,
+        now: Timestamp,
+        until: Timestamp,
+        queue: fn(&mut Self) -> &mut VecDeque<FileKey>,
+        end: fn(&mut Watch) -> &mut Timestamp,
+    ) {
+        if self.files.get_mut(&key).is_some_and(|(watch, _)| *end(watch) > now) {
+            return;
+        }
+        if queue(self).len() >= REQUESTS_MAX
+            && let Some(oldest) = queue(self).pop_front()
+            && let Some(watch) = self.review_if_watched(oldest, now)
+        {
+            *end(watch) = now;
+        }
+        queue(self).push_back(key);
+        *end(self.review(key, now)) = until;
+    }
+}

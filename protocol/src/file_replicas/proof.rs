@@ -1,0 +1,163 @@
+//! Proofs of possession: one 1 KiB chunk of a file, with its path in the BLAKE3 tree.
+//!
+//! Invariant: a proof is checked against the file's hash alone, so a node can audit a file that it
+//! does not have. It takes at most 1.7 KB, whatever the size of the file.
+
+use core::ops::Range;
+
+use blake3::hazmat::{ChainingValue, HasherExt as _, Mode};
+use blake3::hazmat::{merge_subtrees_non_root, merge_subtrees_root};
+
+use crate::id::FileId;
+use crate::pieces::{self, Leaves, PIECE_BYTES};
+
+/// The size of a leaf of the BLAKE3 tree.
+pub(super) const CHUNK_BYTES: u64 = 1024;
+
+const CHUNKS_PER_PIECE: u64 = PIECE_BYTES / CHUNK_BYTES;
+
+/// Evidence that a node has one chunk of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Proof {
+    /// The size of the prover's file.
+    pub(super) bytes: u64,
+    pub(super) chunk: Vec<u8>,
+    /// The hashes of the sibling subtrees, from the root down.
+    pub(super) path: Vec<ChainingValue>,
+}
+
+impl Proof {
+    /// Returns the number of chunks in a file. An empty file has one.
+    pub fn chunks(bytes: u64) -> u32 {
+        u32::try_from(bytes.div_ceil(CHUNK_BYTES).max(1)).unwrap_or(u32::MAX)
+    }
+
+    /// Returns the number of the piece that contains a chunk.
+    pub fn piece_of(chunk: u32) -> u32 {
+        u32::try_from(u64::from(chunk) / CHUNKS_PER_PIECE).unwrap_or(u32::MAX)
+    }
+
+    /// Makes the proof of a chunk from the piece that contains it. Returns `None` if a file of this
+    /// size has no such chunk, or if the piece or the leaves are too short.
+    pub fn build(leaves: &Leaves, bytes: u64, chunk: u32, piece: &[u8]) -> Option<Self> {
+        let leaves = leaves.bytes();
+        let (leaves, _) = leaves.as_chunks::<32>();
+        let first = u64::from(Self::piece_of(chunk)) * CHUNKS_PER_PIECE;
+        let content = |chunks: &Range<u64>| {
+            let offset = |chunk: u64| (chunk * CHUNK_BYTES).min(bytes) - first * CHUNK_BYTES;
+            piece.get(index(offset(chunks.start))?..index(offset(chunks.end))?)
+        };
+        let path = siblings(bytes, chunk)?.into_iter().map(|chunks| {
+            if (first..first + CHUNKS_PER_PIECE).contains(&chunks.start) {
+                return Some(subtree(chunks.start, content(&chunks)?));
+            }
+            let (start, end) =
+                (chunks.start / CHUNKS_PER_PIECE, chunks.end.div_ceil(CHUNKS_PER_PIECE));
+            Some(pieces::fold(leaves.get(index(start)?..index(end)?)?))
+        });
+        let path = path.collect::<Option<_>>()?;
+        let chunk = content(&(u64::from(chunk)..u64::from(chunk) + 1))?.to_vec();
+        Some(Self { bytes, chunk, path })
+    }
+
+    /// Returns whether this proves that chunk of a file of that hash and size.
+    pub fn verify(&self, file: &FileId, bytes: u64, chunk: u32) -> bool {
+        let Some(siblings) = siblings(bytes, chunk) else { return false };
+        let chunk = u64::from(chunk);
+        let length = (bytes - chunk * CHUNK_BYTES).min(CHUNK_BYTES);
+        if self.bytes != bytes
+            || index(length) != Some(self.chunk.len())
+            || siblings.len() != self.path.len()
+        {
+            return false;
+        }
+        let mut steps = siblings.iter().zip(&self.path);
+        let Some(top) = steps.next() else {
+            return blake3::hash(&self.chunk).as_bytes() == file.as_bytes();
+        };
+        let ordered = |own: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
+            if chunks.start < chunk { (*hash, own) } else { (own, *hash) }
+        };
+        let below = steps.rev().fold(subtree(chunk, &self.chunk), |own, step| {
+            let (left, right) = ordered(own, step);
+            merge_subtrees_non_root(&left, &right, Mode::Hash)
+        });
+        let (left, right) = ordered(below, top);
+        merge_subtrees_root(&left, &right, Mode::Hash).as_bytes() == file.as_bytes()
+    }
+}
+
+/// Returns the chunks of each sibling subtree on the way from the root to a chunk.
+fn siblings(bytes: u64, chunk: u32) -> Option<Vec<Range<u64>>> {
+    let (mut tree, chunk) = (0..bytes.div_ceil(CHUNK_BYTES).max(1), u64::from(chunk));
+    if !tree.contains(&chunk) {
+        return None;
+    }
+    let mut siblings = Vec::new();
+    while tree.end - tree.start > 1 {
+        let middle = tree.start + (tree.end - tree.start).next_power_of_two() / 2;
+        let (left, right) = (tree.start..middle, middle..tree.end);
+        let (own, sibling) = if chunk < middle { (left, right) } else { (right, left) };
+        siblings.push(sibling);
+        tree = own;
+    }
+    Some(siblings)
+}
+
+/// Hashes a non-empty subtree that starts at a chunk.
+fn subtree(chunk: u64, content: &[u8]) -> ChainingValue {
+    let mut hasher = blake3::Hasher::new();
+    hasher.set_input_offset(chunk * CHUNK_BYTES).update(content).finalize_non_root()
+}
+
+fn index(number: u64) -> Option<usize> {
+    usize::try_from(number).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn content(bytes: usize) -> (Vec<u8>, FileId, Leaves) {
+        let mut content = vec![0; bytes];
+        blake3::Hasher::new().finalize_xof().fill(&mut content);
+        let mut leaves = Leaves::default();
+        content.chunks(1 << 20).for_each(|piece| leaves.push(piece));
+        let file = FileId::from_bytes(*blake3::hash(&content).as_bytes());
+        (content, file, leaves)
+    }
+
+    fn prove(content: &[u8], leaves: &Leaves, chunk: u32) -> Option<Proof> {
+        let piece = content.chunks(1 << 20).nth(Proof::piece_of(chunk) as usize);
+        Proof::build(leaves, content.len() as u64, chunk, piece.unwrap_or_default())
+    }
+
+    #[test]
+    fn chunks_of_files_of_every_shape_are_proved() {
+        for bytes in [0, 1, 1024, 1025, 5_000, 1 << 20, (1 << 20) + 1, (5 << 20) + 70_000] {
+            let (content, file, leaves) = content(bytes);
+            let count = Proof::chunks(bytes as u64);
+            for chunk in [0, count / 3, count / 2, count.saturating_sub(2), count - 1] {
+                let proof = prove(&content, &leaves, chunk).unwrap();
+                assert!(proof.verify(&file, bytes as u64, chunk), "chunk {chunk} of {bytes} bytes");
+                assert!(!proof.verify(&file, bytes as u64, chunk + 1));
+                assert!(!proof.verify(&file, bytes as u64 + 1, chunk));
+            }
+            assert_eq!(prove(&content, &leaves, count), None);
+        }
+    }
+
+    #[test]
+    fn damage_anywhere_in_the_piece_fails_the_proof() {
+        let (mut content, file, leaves) = content(3 << 20);
+        content[(1 << 20) + 900_000] ^= 1;
+        let passes = |chunk| prove(&content, &leaves, chunk).unwrap().verify(&file, 3 << 20, chunk);
+        assert!(passes(1_023) && !passes(1_024) && !passes(2_047) && passes(2_048));
+    }
+
+    #[test]
+    fn a_truncated_piece_gives_no_proof() {
+        let (content, _, leaves) = content(5_000);
+        assert_eq!(Proof::build(&leaves, 5_000, 0, &content[..4_999]), None);
+    }
+}
