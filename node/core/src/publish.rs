@@ -39,6 +39,8 @@ use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
 
 mod editions;
+mod file_recovery;
+mod file_repair;
 mod file_upkeep;
 mod file_warnings;
 pub mod identity_numbers;

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant, SystemTime};
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::Leaves;
 
+use crate::repair::FaultObserver;
 use crate::{Contents, Files, PIECES, TABLES, with_end};
 
 /// How long a result is used for serving. This bounds how long corruption that leaves the
@@ -51,6 +52,7 @@ pub(crate) struct Verdicts {
     hashing: Mutex<()>,
     /// The same for large files, so that small ones do not wait for them.
     hashing_large: Mutex<()>,
+    pub(crate) observer: FaultObserver,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -107,7 +109,11 @@ impl Files {
     /// Returns the state of a file that is about to be served. May read the whole file.
     pub fn condition(&self, file: &FileId) -> Condition {
         let longer = Duration::from_secs(self.length(file) / BYTES_PER_SECOND_SERVED);
-        self.condition_within(file, SERVED_FOR + longer)
+        let condition = self.condition_within(file, SERVED_FOR + longer);
+        if condition != Condition::Intact {
+            self.verdicts.observer.notify(file);
+        }
+        condition
     }
 
     fn length(&self, file: &FileId) -> u64 {

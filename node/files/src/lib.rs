@@ -24,6 +24,7 @@ mod contents;
 mod eviction;
 mod exports;
 mod integrity;
+mod repair;
 mod schema;
 mod tables;
 

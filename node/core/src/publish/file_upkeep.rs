@@ -1,22 +1,18 @@
-//! Background maintenance of the agency's own files: moves unreferenced files to the trash,
-//! withdraws the files of restricted datasets, and repairs lost or damaged files from copies on
-//! this disk.
+//! Background maintenance of the agency's own files: rebuilds manifests, moves unreferenced files
+//! to the trash, and withdraws the files of restricted datasets.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use dela_protocol::edition::Edition;
-use dela_protocol::id::EntityId;
 use tokio_util::sync::CancellationToken;
 
-use super::own_files::{DatasetVisibility, Depth, FileCheck, OwnFiles, hashes};
+use super::own_files::OwnFiles;
 use super::transaction::withdraw_editions;
-use super::{PublishError, Publisher, ReadFile, blocking};
+use super::{PublishError, Publisher, blocking};
 use crate::control::status::DriverStatus;
-use crate::files::cache::DatasetRef;
-use crate::files::tables::instructions;
+use crate::files::cache::FileCache;
 
-/// How often the upkeep runs. Publications update their own files at once; this finds damage.
+/// How often the upkeep runs. Publications update their own files at once.
 const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 
 /// How long to wait after the upkeep has failed.
@@ -28,15 +24,32 @@ impl Publisher {
         &self.own_files
     }
 
-    /// Looks after the agency's files until `stop` is cancelled: at the start, whenever its
-    /// catalogue has come back from peers or a backup, and every hour.
+    /// Like [`Self::tidy_with`], but repairs files only from copies on this disk.
     pub async fn tidy(self, stop: CancellationToken) {
+        self.maintain(None, &stop).await;
+    }
+
+    /// Maintains the agency's files until `stop` is cancelled. Missing and damaged editions are
+    /// repaired from this disk, or fetched from other nodes through `cache`.
+    pub async fn tidy_with(self, cache: FileCache, stop: CancellationToken) {
+        self.maintain(Some(&cache), &stop).await;
+    }
+
+    async fn maintain(&self, cache: Option<&FileCache>, stop: &CancellationToken) {
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = Box::pin(self.run_upkeep()) => {}
+            () = Box::pin(self.run_recovery(cache)) => {}
+        }
+    }
+
+    /// Runs the upkeep at the start, whenever the agency's catalogue has come back from peers or a
+    /// backup, and every hour. Returns when the driver has stopped.
+    async fn run_upkeep(&self) {
         let mut live = self.index.live();
-        let is_whole =
-            |live: &DriverStatus| live.recovery.is_none() && live.lacks_its_own().is_none();
         loop {
             let was_whole = is_whole(&live.borrow_and_update());
-            let Some(done) = stop.run_until_cancelled(self.upkeep(was_whole)).await else { return };
+            let done = self.upkeep(was_whole).await;
             let pause = done.map_or_else(
                 |error| {
                     tracing::warn!(%error, "maintenance of the agency's files failed");
@@ -45,7 +58,6 @@ impl Publisher {
                 |()| UPKEEP_EVERY,
             );
             tokio::select! {
-                () = stop.cancelled() => return,
                 () = tokio::time::sleep(pause) => {}
                 changed = live.wait_for(|live| is_whole(live) != was_whole) => {
                     if changed.is_err() {
@@ -76,63 +88,11 @@ impl Publisher {
             );
             turn.send(withdrawals).await?;
         }
-        drop(turn);
-        for bad in self.check_all().await?.bad {
-            if !self.repair(bad.dataset, &bad.name, &bad.edition).await? {
-                tracing::error!(
-                    dataset = %bad.dataset, name = bad.name, edition = %bad.edition.file,
-                    "a shared file is missing or damaged; upload it again with `dela put`"
-                );
-            }
-        }
         Ok(())
     }
+}
 
-    /// Checks all the agency's files, in steps.
-    async fn check_all(&self) -> Result<FileCheck, PublishError> {
-        let mut left = usize::MAX;
-        loop {
-            let own_files = self.own_files.clone();
-            let check = blocking(move || own_files.check(Depth::Step)).await?;
-            if check.unchecked == 0 || check.unchecked >= left {
-                return Ok(check);
-            }
-            left = check.unchecked;
-        }
-    }
-
-    /// Repairs one of the agency's editions from the trash or a cached copy. Returns whether
-    /// the right bytes were found.
-    pub async fn repair(
-        &self,
-        dataset: EntityId,
-        name: &str,
-        edition: &Edition,
-    ) -> Result<bool, PublishError> {
-        let (own_files, files, hash) = (self.own_files.clone(), self.files.clone(), edition.file);
-        let found = blocking(move || {
-            let places = own_files.spare_copies(&hash).map_err(PublishError::Disk)?;
-            let mut copies = places.iter().filter_map(|path| files.receive_from(path).ok());
-            Ok(copies.find(|copy| copy.file == hash))
-        });
-        let Some(received) = found.await? else { return Ok(false) };
-        let named = DatasetRef { agency: self.index.own(), dataset };
-        let how = instructions(&self.index, named, name, edition)?;
-        let read = self.read_stored(received, name, edition.media_type.clone(), &how).await?;
-        // The lock, without a turn: this signs nothing, so it may happen during a recovery.
-        let lock = Arc::clone(&self.turn).lock_owned().await;
-        let (own_files, files) = (self.own_files.clone(), self.files.clone());
-        blocking(move || {
-            let _lock = lock;
-            let ReadFile { received, tables, name, .. } = read;
-            let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
-            if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&hash)) {
-                return Ok(false);
-            }
-            files.keep(&received, &tables).map_err(PublishError::Disk)?;
-            tracing::info!(%dataset, name, edition = %hash, "repaired a shared file");
-            own_files.drop_recovered(&dataset).map(|()| true)
-        })
-        .await
-    }
+/// Returns whether the agency's catalogue is complete, and confirmed to be the newest.
+pub(super) fn is_whole(live: &DriverStatus) -> bool {
+    live.recovery.is_none() && live.lacks_its_own().is_none()
 }

@@ -25,10 +25,12 @@ use super::PublishError;
 use crate::query::{Index, IndexError};
 
 mod check;
+mod damage;
 mod manifest;
 mod trash;
 
 pub use check::{BadFile, Depth, FileCheck};
+pub(crate) use damage::{DamageWatch, RecoveryFailure, RecoveryState};
 use manifest::{Manifest, Manifests};
 pub(crate) use trash::{Trash, TrashEntry, TrashOrigin, TrashReason};
 
@@ -63,11 +65,15 @@ pub struct OwnFiles {
     trash: Trash,
     copies: PathBuf,
     last_check: Arc<Mutex<Option<FileCheck>>>,
+    damage: Arc<DamageWatch>,
 }
 
 impl OwnFiles {
     pub(crate) fn new(index: Index, files: Files) -> Self {
         let data = atomic_file::folder_of(files.folder()).to_owned();
+        let damage = Arc::new(DamageWatch::default());
+        let observer = Arc::clone(&damage);
+        files.on_fault(move |file| observer.report(file));
         Self {
             index,
             files,
@@ -75,11 +81,16 @@ impl OwnFiles {
             trash: Trash(data.join(data_folder::TRASH)),
             copies: data.join(data_folder::COPIES),
             last_check: Arc::default(),
+            damage,
         }
     }
 
     pub(crate) const fn trash(&self) -> &Trash {
         &self.trash
+    }
+
+    pub(crate) fn damage(&self) -> &DamageWatch {
+        &self.damage
     }
 
     /// Returns the state of one of the agency's datasets.
@@ -180,6 +191,7 @@ impl OwnFiles {
             self.trash_lost(dataset, &before, &after, &intent.released, reason)?;
             if after != stored {
                 self.manifests.write(dataset, &after)?;
+                self.damage.track(hashes(&after.files));
             }
             Ok(&hashes(&before.files) - &hashes(&after.files))
         };
@@ -211,7 +223,9 @@ impl OwnFiles {
         if lost.is_empty() {
             return Ok(());
         }
-        self.files.remove(&(lost - &self.in_use()?)).map_err(PublishError::Disk)
+        let unused = lost - &self.in_use()?;
+        self.damage.untrack(&unused);
+        self.files.remove(&unused).map_err(PublishError::Disk)
     }
 
     /// Returns the editions that a public dataset or a manifest names.

@@ -6,9 +6,9 @@ use dela_protocol::api::{HealthCheck, HealthState};
 
 use super::Localiser;
 use crate::publish::PublishError;
-use crate::publish::own_files::{BadFile, FileCheck};
+use crate::publish::own_files::{BadFile, FileCheck, RecoveryFailure, RecoveryState};
 
-/// How many bad files a message names. The log has them all.
+/// How many bad files a message names. The debug log has them all.
 const NAMED_MAX: usize = 10;
 
 /// Returns the checks of the agency's own files and of the trash.
@@ -44,13 +44,8 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck 
             format!("Delade filer som saknas eller är skadade: {bad} av {all}. {names}."),
             format!("Shared files that are missing or damaged: {bad} of {all}. {names}."),
         );
-        let hint = say.of(
-            "Ladda upp filen igen med `dela put FIL --dataset ID`. En tidigare utgåva som inte \
-             finns kvar tar du bort med `dela put --remove NAMN --edition HASH --dataset ID`.",
-            "Upload the file again with `dela put FILE --dataset ID`. If an earlier edition is \
-             permanently lost, remove it with `dela put --remove NAME --edition HASH --dataset \
-             ID`.",
-        );
+        let (recovery, hint) = recovery(&check.bad, is_recovering, say);
+        let text = format!("{text}{recovery}");
         let is_urgent = check.bad.iter().any(|it| it.is_newest);
         let state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
         return result(state, text, Some(hint));
@@ -78,6 +73,63 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> HealthCheck 
         )
     };
     result(HealthState::Good, text, None)
+}
+
+/// Returns the sentences about the recovery of these files, each after a space, and the hint.
+fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, String) {
+    let count = |state: RecoveryState| bad.iter().filter(|it| it.recovery == state).count();
+    let fetched = count(RecoveryState::InProgress);
+    let nowhere = count(RecoveryState::Failed(RecoveryFailure::NoSource));
+    let hidden = count(RecoveryState::Failed(RecoveryFailure::Hidden));
+    let error = bad.iter().find_map(|it| match &it.recovery {
+        RecoveryState::Failed(RecoveryFailure::Local(error)) => Some(error),
+        _ => None,
+    });
+    let mut text = String::new();
+    if fetched > 0 && is_recovering {
+        text += &say.of(
+            " De hämtas från andra noder när katalogen har kommit tillbaka.",
+            " They will be fetched from other nodes once the catalogue has been recovered.",
+        );
+    } else if fetched > 0 {
+        text += &say.of(
+            format!(" Återställning från andra noder pågår: {fetched} kvar."),
+            format!(" Recovery from other nodes is in progress: {fetched} left."),
+        );
+    }
+    if nowhere > 0 {
+        text += &say.of(
+            format!(" Ingen nåbar nod har en kopia av {nowhere} av dem. Noden försöker igen."),
+            format!(" No reachable node has a copy of {nowhere} of them; the node keeps trying."),
+        );
+    }
+    if hidden > 0 {
+        text += &say.of(
+            format!(" Filer i dolda datamängder hämtas inte: {hidden}."),
+            format!(" Files of hidden datasets are not fetched: {hidden}."),
+        );
+    }
+    if let Some(error) = error {
+        text += &say.of(
+            format!(" En återställning misslyckades: {error}."),
+            format!(" A recovery failed: {error}."),
+        );
+    }
+    let hint = if fetched == bad.len() {
+        say.of(
+            "Vänta, och kör `dela doctor` igen. Du kan också ladda upp filen igen med `dela put`.",
+            "Wait, and run `dela doctor` again. You can also upload the file again with `dela put`.",
+        )
+    } else {
+        say.of(
+            "Ladda upp filen igen med `dela put FIL --dataset ID`. En tidigare utgåva som inte \
+             finns kvar tar du bort med `dela put --remove NAMN --edition HASH --dataset ID`.",
+            "Upload the file again with `dela put FILE --dataset ID`. If an earlier edition is \
+             permanently lost, remove it with `dela put --remove NAME --edition HASH --dataset \
+             ID`.",
+        )
+    };
+    (text, hint)
 }
 
 fn name(bad: &BadFile, say: Localiser) -> String {

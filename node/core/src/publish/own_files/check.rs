@@ -7,7 +7,7 @@ use dela_files::Condition;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::EntityId;
 
-use super::{DatasetVisibility, OwnFiles, TrashEntry};
+use super::{DatasetVisibility, OwnFiles, RecoveryState, TrashEntry};
 use crate::publish::PublishError;
 
 /// How long a hash counts for a file whose metadata are unchanged. Every file is therefore read
@@ -36,6 +36,7 @@ pub struct BadFile {
     pub(crate) edition: Edition,
     pub(crate) is_newest: bool,
     pub(crate) condition: Condition,
+    pub(crate) recovery: RecoveryState,
 }
 
 /// The result of a check.
@@ -62,7 +63,7 @@ impl OwnFiles {
         *self.last_check() = None;
     }
 
-    /// Checks the agency's files. Changes nothing.
+    /// Checks the agency's files. Newly found damage starts a recovery.
     pub fn check(&self, depth: Depth) -> Result<FileCheck, PublishError> {
         let recent = self.last_check().clone().filter(|last| last.at.elapsed() < REUSED_FOR);
         let hashing_max = match (depth, recent) {
@@ -94,8 +95,10 @@ impl OwnFiles {
                     };
                     match condition {
                         None => check.unchecked += 1,
-                        Some(Condition::Intact) => {}
+                        Some(Condition::Intact) => self.damage.record(edition.file, None),
                         Some(condition) => {
+                            self.damage.report(&edition.file);
+                            let recovery = self.damage.recovery_of(&edition.file);
                             let (name, is_newest) = (file.name.clone(), age == 0);
                             check.bad.push(BadFile {
                                 dataset,
@@ -103,6 +106,7 @@ impl OwnFiles {
                                 edition,
                                 is_newest,
                                 condition,
+                                recovery,
                             });
                         }
                     }

@@ -1,0 +1,170 @@
+//! Repairs one of the agency's editions, from a copy on this disk or from other nodes.
+//!
+//! Invariant: a repair signs nothing, and stores only bytes that a public dataset still names.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+
+use dela_files::{Condition, Draft, Received};
+use dela_protocol::edition::Edition;
+use dela_protocol::id::{EntityId, FileId};
+
+use super::own_files::{BadFile, DatasetVisibility, RecoveryFailure, hashes};
+use super::{PublishError, Publisher, ReadFile, blocking};
+use crate::files::cache::{CacheError, DatasetRef, FileCache};
+use crate::files::tables::instructions;
+
+impl From<PublishError> for RecoveryFailure {
+    fn from(error: PublishError) -> Self {
+        Self::Local(error.to_string())
+    }
+}
+
+impl Publisher {
+    /// Repairs one of the agency's editions from the trash or a cached copy. Returns whether it is
+    /// intact afterwards.
+    pub async fn repair(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: &Edition,
+    ) -> Result<bool, PublishError> {
+        let (own_files, files, hash) = (self.own_files.clone(), self.files.clone(), edition.file);
+        let found = blocking(move || {
+            if files.condition(&hash) == Condition::Intact {
+                return Ok(None);
+            }
+            let places = own_files.spare_copies(&hash).map_err(PublishError::Disk)?;
+            let mut copies = places.iter().filter_map(|path| files.receive_from(path).ok());
+            Ok(copies.find(|copy| copy.file == hash))
+        });
+        // A concurrent repair may have taken the cached copy.
+        let Some(received) = found.await? else { return self.is_intact(hash).await };
+        let named = DatasetRef { agency: self.index.own(), dataset };
+        let how = instructions(&self.index, named, name, edition)?;
+        let read = self.read_stored(received, name, edition.media_type.clone(), &how).await?;
+        let ReadFile { received, tables, .. } = read;
+        let is_stored = self.store_repaired(dataset, received, tables).await?;
+        if is_stored {
+            tracing::info!(%dataset, name, edition = %hash, "repaired a shared file");
+        }
+        Ok(is_stored)
+    }
+
+    /// Repairs an edition from this disk, or else from other nodes.
+    pub(super) async fn recover_edition(
+        &self,
+        bad: &BadFile,
+        cache: Option<&FileCache>,
+    ) -> Result<(), RecoveryFailure> {
+        let BadFile { dataset, name, edition, .. } = bad;
+        let is_repaired = self.repair(*dataset, name, edition).await?;
+        let Some(cache) = cache else {
+            return if is_repaired { Ok(()) } else { Err(RecoveryFailure::NoSource) };
+        };
+        if is_repaired {
+            return Ok(remove_cached(cache, edition.file).await?);
+        }
+        if self.index.hidden().hides(dataset) {
+            return Err(RecoveryFailure::Hidden);
+        }
+        let (copies, hash) = (cache.files().clone(), edition.file);
+        // A cached copy can be a hard link to the damaged file, and would prevent the download.
+        blocking(move || match copies.condition(&hash) {
+            Condition::Intact | Condition::Missing => Ok(()),
+            Condition::Incomplete | Condition::Damaged => {
+                copies.remove(&BTreeSet::from([hash])).map_err(PublishError::Disk)
+            }
+        })
+        .await?;
+        let named = DatasetRef { agency: self.index.own(), dataset: *dataset };
+        loop {
+            match cache.fetch(named, name, edition).await {
+                Ok(()) => return Ok(self.take_from_cache(*dataset, hash, cache).await?),
+                // The download goes on, within its own time limit.
+                Err(CacheError::Coming) => {}
+                Err(CacheError::Nowhere(_)) => return Err(RecoveryFailure::NoSource),
+                // The next check no longer lists it.
+                Err(CacheError::TakenBack) if !self.is_signed(*dataset, hash).await? => {
+                    return Ok(());
+                }
+                Err(error) => return Err(RecoveryFailure::Local(error.to_string())),
+            }
+        }
+    }
+
+    /// Moves a downloaded edition and its tables from the cache to the agency's files.
+    async fn take_from_cache(
+        &self,
+        dataset: EntityId,
+        hash: FileId,
+        cache: &FileCache,
+    ) -> Result<(), PublishError> {
+        let (files, copies) = (self.files.clone(), cache.files().clone());
+        let taken = blocking(move || {
+            let take = || -> io::Result<(Received, Draft)> {
+                let path = copies.find(&hash).ok_or(io::ErrorKind::NotFound)?;
+                let received = files.receive_from(&path)?;
+                if received.file != hash {
+                    return Err(io::Error::other("the downloaded copy was damaged on the disk"));
+                }
+                Ok((received, files.tables_from(&copies, &hash)?))
+            };
+            take().map_err(PublishError::Disk)
+        });
+        match taken.await {
+            Ok((received, tables)) => {
+                self.store_repaired(dataset, received, tables).await?;
+                remove_cached(cache, hash).await
+            }
+            // Another dataset has the same bytes, and its repair has taken them.
+            Err(_) if self.is_intact(hash).await? => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Stores an edition unless it was withdrawn meanwhile. Returns whether it was stored.
+    async fn store_repaired(
+        &self,
+        dataset: EntityId,
+        received: Received,
+        tables: Draft,
+    ) -> Result<bool, PublishError> {
+        // The lock, without a turn: this signs nothing, so it may happen during a recovery.
+        let lock = Arc::clone(&self.turn).lock_owned().await;
+        let (own_files, files) = (self.own_files.clone(), self.files.clone());
+        blocking(move || {
+            let _lock = lock;
+            let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));
+            if !(is_public && hashes(&own_files.signed(&dataset)?).contains(&received.file)) {
+                return Ok(false);
+            }
+            files.keep(&received, &tables).map_err(PublishError::Disk)?;
+            own_files.drop_recovered(&dataset)?;
+            // A disk that corrupts every write must cause a backoff, not a loop of repairs.
+            if files.condition(&received.file) != Condition::Intact {
+                let error = io::Error::other("the repaired file cannot be read back");
+                return Err(PublishError::Disk(error));
+            }
+            own_files.damage().record(received.file, None);
+            Ok(true)
+        })
+        .await
+    }
+
+    async fn is_intact(&self, hash: FileId) -> Result<bool, PublishError> {
+        let files = self.files.clone();
+        blocking(move || Ok(files.condition(&hash) == Condition::Intact)).await
+    }
+
+    async fn is_signed(&self, dataset: EntityId, hash: FileId) -> Result<bool, PublishError> {
+        let own_files = self.own_files.clone();
+        blocking(move || Ok(hashes(&own_files.signed(&dataset)?).contains(&hash))).await
+    }
+}
+
+async fn remove_cached(cache: &FileCache, hash: FileId) -> Result<(), PublishError> {
+    let copies = cache.files().clone();
+    blocking(move || copies.remove(&BTreeSet::from([hash])).map_err(PublishError::Disk)).await
+}

@@ -1,0 +1,142 @@
+//! Connects the places that notice a missing or damaged file with the task that recovers it.
+//!
+//! Invariant: a file raises the alarm once, and again only after it was found intact or its dataset
+//! was published. Requests for a lost or unknown file therefore cause no work.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use dela_protocol::id::FileId;
+use tokio::sync::Notify;
+
+/// Why an edition was not recovered.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum RecoveryFailure {
+    /// No reachable node has it.
+    NoSource,
+    /// Its dataset is hidden on this node, which therefore does not fetch its files.
+    Hidden,
+    /// This node could not read or store it.
+    Local(String),
+}
+
+/// The state of the automatic recovery of one edition.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum RecoveryState {
+    /// This node does not fetch files from others.
+    Off,
+    /// It is being fetched, or is waiting for its turn.
+    InProgress,
+    /// The last attempt failed, and it will be tried again.
+    Failed(RecoveryFailure),
+}
+
+/// The editions that are expected on the disk, and the failures to recover those that are not.
+#[derive(Debug, Default)]
+pub(crate) struct DamageWatch {
+    state: Mutex<WatchState>,
+    alarm: Notify,
+}
+
+#[derive(Debug, Default)]
+struct WatchState {
+    expected: BTreeSet<FileId>,
+    /// `None` unless files are fetched from other nodes.
+    failures: Option<BTreeMap<FileId, RecoveryFailure>>,
+}
+
+impl DamageWatch {
+    fn state(&self) -> MutexGuard<'_, WatchState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Notes that these editions are signed, and should be intact.
+    pub(crate) fn track(&self, files: impl IntoIterator<Item = FileId>) {
+        self.state().expected.extend(files);
+    }
+
+    /// Forgets editions that are no longer signed.
+    pub(crate) fn untrack(&self, files: &BTreeSet<FileId>) {
+        let mut state = self.state();
+        for file in files {
+            state.expected.remove(file);
+        }
+    }
+
+    /// Reports that a file is not intact. Raises the alarm if it was expected to be.
+    pub(crate) fn report(&self, file: &FileId) {
+        if self.state().expected.remove(file) {
+            self.alarm.notify_one();
+        }
+    }
+
+    /// Waits for the alarm. One that was raised while nobody waited counts too.
+    pub(crate) async fn alarm(&self) {
+        self.alarm.notified().await;
+    }
+
+    /// Notes that files are fetched from other nodes, and forgets all earlier failures.
+    pub(crate) fn start_recovery(&self) {
+        self.state().failures = Some(BTreeMap::new());
+    }
+
+    /// Records the result of an attempt to recover a file.
+    pub(crate) fn record(&self, file: FileId, failure: Option<RecoveryFailure>) {
+        let mut state = self.state();
+        if failure.is_none() {
+            state.expected.insert(file);
+        }
+        let Some(failures) = &mut state.failures else { return };
+        match failure {
+            Some(failure) => failures.insert(file, failure),
+            None => failures.remove(&file),
+        };
+    }
+
+    /// Returns the state of the recovery of a file that is not intact.
+    pub(crate) fn recovery_of(&self, file: &FileId) -> RecoveryState {
+        match self.state().failures.as_ref().map(|failures| failures.get(file)) {
+            None => RecoveryState::Off,
+            Some(None) => RecoveryState::InProgress,
+            Some(Some(failure)) => RecoveryState::Failed(failure.clone()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn only_an_expected_file_raises_the_alarm_and_only_once() {
+        let watch = DamageWatch::default();
+        let [own, foreign] = [1, 2].map(|byte| FileId::from_bytes([byte; 32]));
+        let raises = |file: &FileId| {
+            watch.report(file);
+            watch.alarm().now_or_never().is_some()
+        };
+        watch.track([own]);
+        assert!(!raises(&foreign));
+        assert!(raises(&own));
+        assert!(!raises(&own));
+        watch.record(own, None);
+        assert!(raises(&own), "it was recovered, and is damaged again");
+        watch.track([own]);
+        watch.untrack(&BTreeSet::from([own]));
+        assert!(!raises(&own));
+    }
+
+    #[test]
+    fn a_recovery_is_in_progress_until_an_attempt_fails() {
+        let (watch, file) = (DamageWatch::default(), FileId::from_bytes([1; 32]));
+        assert_eq!(watch.recovery_of(&file), RecoveryState::Off);
+        watch.start_recovery();
+        assert_eq!(watch.recovery_of(&file), RecoveryState::InProgress);
+        watch.record(file, Some(RecoveryFailure::NoSource));
+        assert_eq!(watch.recovery_of(&file), RecoveryState::Failed(RecoveryFailure::NoSource));
+        watch.start_recovery();
+        assert_eq!(watch.recovery_of(&file), RecoveryState::InProgress);
+    }
+}
