@@ -270,7 +270,7 @@ impl AddressBook {
         entry.record = Some(SignedRecord::new(record, addresses));
     }
 
-    /// Remembers a place of a node that multicast told.
+    /// Remembers an unverified address of a node: from multicast, or where another was expected.
     pub(crate) fn saw(&mut self, peer: PeerId, place: Multiaddr, now: Timestamp) {
         let known = self.entries.contains_key(&peer);
         if self.is_usable(&peer, &place)

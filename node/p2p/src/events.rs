@@ -148,6 +148,10 @@ impl Network {
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
             tracing::debug!(%peer, %error, "cannot reach a node in the address book");
             self.book.failed(&peer, &mut self.chance, now);
+            if let DialError::WrongPeerId { obtained, address: place } = error {
+                // The node may have lost its data folder, and with it its key and its peers.
+                self.book.saw(*obtained, address::split(place.clone()).0, now.wall);
+            }
             self.seek();
             return;
         }
