@@ -8,7 +8,7 @@ use dela_core::config::Config;
 use dela_core::federation::council;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::membership;
-use dela_core::membership::{Invitation, Membership, MembershipError, moving};
+use dela_core::membership::{CurrentFederation, Invitation, Membership, MembershipError, moving};
 use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_protocol::api::NewFederation;
@@ -118,9 +118,19 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Offline
 pub(super) fn join(config: &Config, invitation: &str) -> Result<String, OfflineCommandError> {
     let invitation = Invitation::parse(invitation)?;
     let _held = hold(config)?;
+    let has_only_keys = Identity::exists(&config.data)
+        && !high_water(config).exists()
+        && CurrentFederation::of(&config.data)?.is_none();
     moving::ask(&config.data, config.federation.as_deref(), &invitation.home)?;
     let Invitation { name, home } = invitation;
     let name = if name.is_empty() { home.federation.to_string() } else { name };
+    if has_only_keys {
+        return Ok(format!(
+            "the data folder has the agency's keys but not its data\nstart the node to fetch the \
+             catalogue and files from the other nodes of {name}\nthen run `dela status` and `dela \
+             doctor` to see the progress\n"
+        ));
+    }
     Ok(format!(
         "start the node to move it to {name} and apply for membership\nthen run `dela federation` \
          to see the status of the application\n"
