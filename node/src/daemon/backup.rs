@@ -46,14 +46,15 @@ const CATALOGUE: &str = "catalogue.ttl";
 /// Where what is restored lies until it is whole.
 const RESTORING: &str = "restoring";
 
-/// What others give back, what is made anew, and what would be untrue when it is restored.
-const LEFT_OUT: [&str; 14] = [
+/// Data that peers return, that is rebuilt, or that would be outdated after a restore.
+const LEFT_OUT: [&str; 15] = [
     data_folder::RELOAD_FAILED,
     data_folder::HTTP_ADDRESS,
     data_folder::STORE,
     data_folder::SEARCH,
     data_folder::HIGH_WATER,
     data_folder::COPIES,
+    data_folder::REPLICAS,
     data_folder::EXPORTS,
     data_folder::ELSEWHERE,
     data_folder::RESERVE,
@@ -76,8 +77,8 @@ const TRIES_MAX: usize = 100;
 ///
 /// Works whether or not the node is running. The backup contains the agency's signed records
 /// (datasets, editions, notes and its name), its files and trash, and its keys, membership, sources
-/// and settings. It omits other agencies' records, which are fetched from peers again after a
-/// restore.
+/// and settings. It omits other agencies' records and the replicas of their files, which are
+/// fetched from peers again after a restore.
 #[derive(Debug, Args)]
 pub(super) struct BackupArgs {
     /// The archive to write, or `-` for stdout; an earlier backup with this name is replaced
@@ -542,6 +543,28 @@ mod tests {
         assert_eq!(after.agency, before.agency);
         assert_eq!(after.node.public(), before.node.public());
         assert_ne!(after.token, before.token);
+    }
+
+    #[test]
+    fn replicas_are_left_out_but_their_rules_and_the_removals_are_kept() {
+        let machine = Machine::new();
+        let (data, new) = (machine.path("data"), machine.path("new"));
+        for folder in [data_folder::REPLICAS, data_folder::COPIES] {
+            fs::remove_file(data.join(folder)).unwrap();
+            fs::create_dir(data.join(folder)).unwrap();
+            fs::write(data.join(folder).join("file"), "of another agency").unwrap();
+        }
+        let kept = [data_folder::REPLICA_RULES, data_folder::REMOVALS];
+        for name in kept {
+            fs::write(data.join(name), name).unwrap();
+        }
+        machine.back_up(None).unwrap();
+        machine.restore("new").unwrap();
+        assert!(!new.join(data_folder::REPLICAS).exists());
+        assert!(!new.join(data_folder::COPIES).exists());
+        for name in kept {
+            assert_eq!(fs::read_to_string(new.join(name)).unwrap(), name);
+        }
     }
 
     #[test]
