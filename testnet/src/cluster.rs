@@ -46,15 +46,21 @@ impl Cluster {
         folder: Option<&Path>,
     ) -> anyhow::Result<Self> {
         let mut cluster = Self::prepare(program, samples, folder)?;
-        cluster.start_all()?;
-        for index in 0..cluster.members.len() {
-            cluster.wait_for_peers(index)?;
+        cluster.start_connected()?;
+        Ok(cluster)
+    }
+
+    /// Starts all nodes, and waits until each has a peer and may publish.
+    pub fn start_connected(&mut self) -> anyhow::Result<()> {
+        self.start_all()?;
+        for index in 0..self.members.len() {
+            self.wait_for_peers(index)?;
             // A node with data from an earlier run needs a peer's confirmation first.
-            cluster.wait_for(index, "a node to be allowed to publish", |status| {
+            self.wait_for(index, "a node to be allowed to publish", |status| {
                 status.recovery.is_none()
             })?;
         }
-        Ok(cluster)
+        Ok(())
     }
 
     /// Sets up a node for each agency, as [`Cluster::start`] does, and starts

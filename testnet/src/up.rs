@@ -52,7 +52,13 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     crate::say(&format!("starting {count} nodes ..."));
     let begun = Instant::now();
     let program = std::env::current_exe()?;
-    let mut cluster = Cluster::start(&program, sample::agencies(count), arguments.data.as_deref())?;
+    let folder = arguments.data.as_deref();
+    let mut cluster = Cluster::prepare(&program, sample::agencies(count), folder)?;
+    for member in &mut cluster.members {
+        // The federation is open, where a node holds no replicas by default.
+        member.replica_settings = vec!["everyone = true".to_owned()];
+    }
+    cluster.start_connected()?;
     crate::say(&format!(
         "all nodes are up after {:.1} s; publishing the sample catalogues ...",
         begun.elapsed().as_secs_f64()

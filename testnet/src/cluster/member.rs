@@ -55,6 +55,8 @@ pub struct Member {
     pub discover: bool,
     /// The proxy of HTTP through which it reaches nodes that are behind a web server.
     pub proxy: Option<String>,
+    /// The lines of the `[replicas]` table in its settings, from its next start on.
+    pub replica_settings: Vec<String>,
     /// The program, with its arguments, that runs its process; none runs it
     /// directly.
     pub wrapper: Vec<String>,
@@ -81,6 +83,7 @@ impl Member {
             federation: Some(OPEN.to_owned()),
             discover: true,
             proxy: None,
+            replica_settings: Vec::new(),
             wrapper: Vec::new(),
             http_at,
             process: None,
@@ -133,16 +136,19 @@ impl Member {
             self.peers.iter().take(PEERS_MAX).map(|peer| format!("\"{peer}\"")).collect();
         let federation = self.federation.as_ref().map(|name| format!("federation = \"{name}\"\n"));
         let proxy = self.proxy.as_ref().map(|proxy| format!("proxy = \"{proxy}\"\n"));
+        let replicas = (!self.replica_settings.is_empty())
+            .then(|| format!("\n[replicas]\n{}\n", self.replica_settings.join("\n")));
         format!(
             "# Written by dela-testnet.\n{}{}agency = \"{}\"\nhttp = \"{}\"\nlisten = [\"{}\"]\n\
-             peers = [{}]\ndiscover = {}\n",
+             peers = [{}]\ndiscover = {}\n{}",
             federation.unwrap_or_default(),
             proxy.unwrap_or_default(),
             self.sample.name,
             self.http_at,
             self.p2p,
             peers.join(", "),
-            self.discover
+            self.discover,
+            replicas.unwrap_or_default()
         )
     }
 
