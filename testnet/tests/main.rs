@@ -19,6 +19,7 @@ mod proxied;
 mod questions;
 mod recovering;
 mod references;
+mod replicas;
 mod scenarios;
 mod schemas;
 mod smoke;
