@@ -21,6 +21,7 @@ pub mod council;
 mod disk;
 mod driver;
 mod faults;
+pub mod file_replicas;
 mod liar;
 mod loot;
 mod network;

@@ -10,6 +10,8 @@ mod convergence;
 #[cfg(feature = "sim")]
 mod council;
 mod federation;
+#[cfg(feature = "sim")]
+mod file_replicas;
 #[cfg(feature = "fuzz")]
 mod fuzz;
 mod golden;

@@ -1,6 +1,8 @@
 //! `dela-testnet sim`: the command line of the deterministic simulator. It runs many seeds, or
 //! replays one seed with its trace.
 
+mod files;
+
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -36,6 +38,10 @@ pub struct Arguments {
     /// Simulate only councils, each with a dishonest minority; the fault options are ignored
     #[arg(long, conflicts_with_all = ["charter", "jobs"])]
     council: bool,
+    /// Simulate the file replicas of 100 agencies, a third of them dishonest; the fault options are
+    /// ignored
+    #[arg(long, conflicts_with_all = ["charter", "council"])]
+    files: bool,
     #[command(flatten)]
     faults: FaultArguments,
 }
@@ -107,39 +113,23 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.council {
         return run_councils(arguments);
     }
+    if arguments.files {
+        return files::run(arguments);
+    }
     let faults = arguments.faults.faults();
     if let Some(seed) = arguments.seed {
         return replay(seed, arguments.simulation(seed, &faults), arguments.quiet);
     }
-    if arguments.seeds == 0 {
-        bail!("no seeds to run: --seeds must be at least 1");
-    }
-    let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let jobs = arguments.jobs.map_or_else(cores, usize::from);
     let begun = Instant::now();
     let summary = Mutex::new(Summary::default());
-    let next = AtomicU64::new(0);
-    std::thread::scope(|scope| {
-        for _ in 0..jobs {
-            scope.spawn(|| {
-                loop {
-                    let number = next.fetch_add(1, Ordering::Relaxed);
-                    if number >= arguments.seeds {
-                        break;
-                    }
-                    let seed = arguments.from.saturating_add(number);
-                    let result = arguments.simulation(seed, &faults).run();
-                    let line = line(seed, &result);
-                    if !arguments.quiet || result.is_err() {
-                        crate::print(&line);
-                    }
-                    let mut summary =
-                        summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-                    summary.add(result);
-                }
-            });
+    arguments.for_each_seed(|seed| {
+        let result = arguments.simulation(seed, &faults).run();
+        let line = line(seed, &result);
+        if !arguments.quiet || result.is_err() {
+            crate::print(&line);
         }
-    });
+        summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(result);
+    })?;
     let summary = summary.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     summary.print(begun.elapsed());
     match summary.broken.values().sum::<u64>() {
@@ -149,6 +139,29 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
 }
 
 impl Arguments {
+    /// Calls `run` with each seed, on several threads.
+    fn for_each_seed(&self, run: impl Fn(u64) + Sync) -> anyhow::Result<()> {
+        if self.seeds == 0 {
+            bail!("no seeds to run: --seeds must be at least 1");
+        }
+        let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+        let next = AtomicU64::new(0);
+        std::thread::scope(|scope| {
+            for _ in 0..self.jobs.map_or_else(cores, usize::from) {
+                scope.spawn(|| {
+                    loop {
+                        let number = next.fetch_add(1, Ordering::Relaxed);
+                        if number >= self.seeds {
+                            break;
+                        }
+                        run(self.from.saturating_add(number));
+                    }
+                });
+            }
+        });
+        Ok(())
+    }
+
     fn simulation(&self, seed: u64, faults: &Faults) -> Simulation {
         let prepare = if self.charter { Simulation::chartered } else { Simulation::new };
         prepare(seed, faults.clone())

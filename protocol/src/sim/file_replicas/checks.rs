@@ -1,0 +1,237 @@
+//! The oracle for the invariants that hold at every step. `healing` has those that hold at the end.
+//!
+//! It reads the simulated disks, views and messages. The planner's counts are only ever compared
+//! with these, and its rules for room are restated here from the documentation.
+
+use std::collections::BTreeSet;
+
+use super::downloads::Download;
+use super::node::Node;
+use super::{Run, Simulation, Violation};
+use crate::file_replicas::{Deletion, FileKey, Role, Scope};
+use crate::id::FileId;
+use crate::limits::REPLICAS_TARGET;
+
+const BLOCK_BYTES: u64 = 4096;
+
+/// An operator's decision about the files of one dataset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ruling {
+    Excluded,
+    Pinned,
+    Accepted,
+    NotOffered,
+}
+
+impl Node {
+    /// Returns the ruling on each dataset that lists a file in this node's view.
+    pub(super) fn rulings(&self, key: FileKey) -> impl Iterator<Item = Ruling> {
+        let rule = |scope| {
+            let excluded = self.rules.exclusions.contains(&scope).then_some(Ruling::Excluded);
+            excluded.or(self.rules.pins.contains(&scope).then_some(Ruling::Pinned))
+        };
+        let default =
+            if self.rules.is_for_everyone { Ruling::Accepted } else { Ruling::NotOffered };
+        self.view.listing(key).map(move |dataset| {
+            rule(Scope::Dataset(dataset.id)).or(rule(Scope::Agency(key.agency))).unwrap_or(default)
+        })
+    }
+
+    /// Returns whether the node knows a dataset that lists a file and is not excluded.
+    fn may_keep(&self, key: FileKey) -> bool {
+        self.rulings(key).any(|ruling| ruling != Ruling::Excluded)
+    }
+
+    /// Returns whether the node knows a file to be listed, and has excluded it under no dataset.
+    pub(super) fn must_serve(&self, key: FileKey) -> bool {
+        self.view.listing(key).next().is_some()
+            && (key.agency == self.agency || self.rulings(key).all(|it| it != Ruling::Excluded))
+    }
+}
+
+impl Simulation {
+    /// Returns the disk space of copies: whole blocks, and two more for the hashes and the note.
+    pub(super) fn space_of<'a>(&self, keys: impl IntoIterator<Item = &'a FileKey>) -> u64 {
+        let blocks = |key: &FileKey| self.contents[&key.file].length().div_ceil(BLOCK_BYTES) + 2;
+        keys.into_iter().map(blocks).sum::<u64>() * BLOCK_BYTES
+    }
+
+    /// Invariant 1: a download fails only if no honest node could have served it throughout.
+    pub(super) fn check_failed_download(&self, download: &Download) -> Run {
+        let Download { node, key, started_at, .. } = *download;
+        let witness = download.roster.members.iter().find(|index| {
+            let other = &self.nodes[**index];
+            **index != node
+                && other.is_sound()
+                && other.intact(&key.file).is_some_and(|stored| stored.at < started_at)
+                && other.changed_at < started_at
+                && other.must_serve(key)
+                && self.is_reachable(node, **index)
+                && !download.unreached.contains(index)
+        });
+        witness.map_or(Ok(()), |witness| {
+            let what =
+                format!("node {node} failed to download {key:?}, which node {witness} holds");
+            Err(self.broken(Violation::Unavailable, what))
+        })
+    }
+
+    /// Invariant 1: a stored copy is deleted only for a true reason, and never as the last one.
+    pub(super) fn check_deletion(
+        &self,
+        index: usize,
+        key: FileKey,
+        reason: Deletion,
+        is_last: bool,
+    ) -> Run {
+        let node = &self.nodes[index];
+        if is_last && node.copies.keys().any(|other| other.file == key.file && *other != key) {
+            let what = format!("node {index} deleted the bytes of {key:?}, which others share");
+            return Err(self.broken(Violation::DeletedWrongly, what));
+        }
+        if !node.copies.contains_key(&key) || node.abandoned.contains(&key) {
+            return Ok(());
+        }
+        let is_true = match reason {
+            Deletion::Removed => self.has_removal(index, key),
+            Deletion::Excluded => {
+                node.rulings(key).any(|ruling| ruling == Ruling::Excluded)
+                    || node.rules.exclusions.contains(&Scope::Agency(key.agency))
+            }
+            Deletion::Released => {
+                return if is_last { self.check_release(index, key) } else { Ok(()) };
+            }
+        };
+        let what = || format!("node {index} deleted {key:?} as {reason:?}, which it is not");
+        if is_true { Ok(()) } else { Err(self.broken(Violation::DeletedWrongly, what())) }
+    }
+
+    fn check_release(&self, index: usize, key: FileKey) -> Run {
+        let node = &self.nodes[index];
+        let is_protected = node.is_sound()
+            && node.intact(&key.file).is_some()
+            && self.nodes[self.by_agency[&key.agency]].is_honest()
+            && self.catalogue.listing(key).next().is_some();
+        let has_other = node.own.contains_key(&key.file) || self.holders(&key.file).count() > 1;
+        // A node over its room must let go some time, and can do no better than audit others.
+        let passed = node.passed.iter().filter(|(audited, _)| *audited == key).count();
+        let is_forced =
+            self.space_of(node.copies.keys()) > node.rules.room_bytes && passed >= REPLICAS_TARGET;
+        if is_protected && !has_other && !is_forced {
+            let what = format!("node {index} released {key:?}, which no other honest node has");
+            return Err(self.broken(Violation::LastCopyReleased, what));
+        }
+        Ok(())
+    }
+
+    /// Returns the honest members with an undamaged copy of a file, including its publishers.
+    pub(super) fn holders(&self, file: &FileId) -> impl Iterator<Item = usize> {
+        let holds = |node: &Node| node.is_sound() && node.intact(file).is_some();
+        (0..self.nodes.len()).filter(move |index| holds(&self.nodes[*index]))
+    }
+
+    /// Invariant 2: every counted holder passed its last audit, and answered the last question.
+    pub(super) fn check_count(&self, index: usize, key: FileKey) -> Run {
+        let node = &self.nodes[index];
+        let status = node.planner.as_ref().and_then(|planner| planner.status(&key));
+        let mut seen = BTreeSet::new();
+        for (agency, _) in status.iter().flat_map(|status| &status.holders) {
+            let holder = self.by_agency[agency];
+            let problem = if *agency == key.agency || !seen.insert(holder) {
+                "is the publisher or is counted twice"
+            } else if holder == index {
+                if node.copies.contains_key(&key) {
+                    continue;
+                }
+                "has no copy"
+            } else if !node.passed.contains(&(key, *agency)) {
+                "has not passed its last audit"
+            } else if node.unanswered.contains(agency) {
+                "did not answer the last question"
+            } else if node.view.roster.expelled.contains(&holder) {
+                "is expelled"
+            } else {
+                continue;
+            };
+            let what = format!("node {index} counts node {holder} for {key:?}, which {problem}");
+            return Err(self.broken(Violation::Miscounted, what));
+        }
+        Ok(())
+    }
+
+    fn has_removal(&self, index: usize, key: FileKey) -> bool {
+        let view = &self.nodes[index].view;
+        view.listing(key).next().is_none() && view.is_complete(&key.agency, &self.catalogue)
+    }
+
+    /// Invariant 3: a proof is only of a file that its publisher still lists.
+    pub(super) fn check_served_proof(&self, index: usize, key: FileKey) -> Run {
+        let node = &self.nodes[index];
+        if node.may_keep(key) || node.must_serve(key) {
+            return Ok(());
+        }
+        let what = format!("node {index} proved {key:?}, which is removed or excluded there");
+        Err(self.broken(Violation::RemovalIgnored, what))
+    }
+
+    /// Invariant 3: a piece is only of a file that some agency still lists.
+    pub(super) fn check_served_piece(&self, index: usize, file: &FileId) -> Run {
+        let node = &self.nodes[index];
+        let mut keys = node.view.served().map(|one| FileKey { file: *file, agency: one.agency });
+        if node.own.contains_key(file) || keys.any(|key| node.may_keep(key) || node.must_serve(key))
+        {
+            return Ok(());
+        }
+        let what = format!("node {index} served {file:?}, which is removed or excluded there");
+        Err(self.broken(Violation::RemovalIgnored, what))
+    }
+
+    /// Invariant 3: after a step, a node has no copy and no bytes of a removed or excluded file.
+    pub(super) fn check_deletions(&self, index: usize) -> Run {
+        let node = &self.nodes[index];
+        let is_gone = |key: &FileKey| {
+            !node.may_keep(*key)
+                && (self.has_removal(index, *key) || node.view.listing(*key).next().is_some())
+        };
+        let is_unclaimed = |file: &&FileId| {
+            let mut keys =
+                node.view.served().map(|one| FileKey { file: **file, agency: one.agency });
+            !node.copies.keys().any(|key| key.file == **file) && !keys.any(|key| node.may_keep(key))
+        };
+        let kept = node.copies.keys().find(|key| is_gone(key)).map(|key| &key.file);
+        kept.or_else(|| node.replicas.keys().find(is_unclaimed)).map_or(Ok(()), |file| {
+            let what = format!("node {index} keeps {file:?}, which is removed or excluded there");
+            Err(self.broken(Violation::RemovalIgnored, what))
+        })
+    }
+
+    /// Invariant 4: a download that starts is allowed, and fits beside everything on the disk.
+    pub(super) fn check_room(&self, index: usize, key: FileKey, role: Role) -> Run {
+        let node = &self.nodes[index];
+        let room = node.rules.room_bytes;
+        let all = node.copies.keys().chain(node.fetching.keys());
+        let all: BTreeSet<&FileKey> = all.filter(|key| !node.abandoned.contains(key)).collect();
+        let is_pinned = |key: FileKey| node.rulings(key).any(|ruling| ruling == Ruling::Pinned);
+        let of_agency = all.iter().filter(|one| one.agency == key.agency && !is_pinned(***one));
+        let small = node.copies.iter().filter(|(one, it)| **it == Role::SmallCopy && **one != key);
+        let small = small.map(|(key, _)| key).chain([&key]);
+        // Half of the room is reserved in equal parts, and an agency can take half of the rest.
+        let others = u64::try_from(node.view.roster.members.len()).unwrap_or(0).saturating_sub(1);
+        let share = if others < 2 { room } else { room / 2 / others + room / 4 + others };
+        let problem =
+            if !node.rulings(key).any(|it| matches!(it, Ruling::Pinned | Ruling::Accepted)) {
+                "its rules"
+            } else if self.space_of(all.iter().copied()) > room {
+                "its room"
+            } else if !is_pinned(key) && self.space_of(of_agency.copied()) > share {
+                "the agency's share"
+            } else if role == Role::SmallCopy && self.space_of(small) > room / 10 {
+                "the tenth for small copies"
+            } else {
+                return Ok(());
+            };
+        let what =
+            format!("node {index} fetches {key:?} beyond {problem}; it has {:?}", node.copies);
+        Err(self.broken(Violation::Overfilled, what))
+    }
+}

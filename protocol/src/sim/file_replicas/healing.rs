@@ -1,0 +1,137 @@
+//! The healing phase and its invariant: once faults have stopped, a day comes on which every
+//! surviving file is at its target, as far as room allows, and honest nodes do only routine work.
+
+use core::time::Duration;
+use std::collections::BTreeMap;
+
+use super::checks::Ruling;
+use super::downloads::Purpose;
+use super::node::Node;
+use super::{DAY, HOUR, Run, Simulation, Violation};
+use crate::file_replicas::{FileKey, Role};
+use crate::limits::REPLICAS_TARGET;
+
+/// The most days that healing may take. Surplus copies are kept for some days before release.
+const DAYS_MAX: u64 = 14;
+
+/// The most questions from one node to another on a quiet day: an hourly probe, and as many again
+/// for audits.
+const QUESTIONS_PER_DAY_MAX: u64 = 48;
+
+/// The most attempts of one node on a quiet day to fetch a file that nobody serves.
+const FAILED_FETCHES_PER_DAY_MAX: u64 = 2;
+
+/// The work of honest nodes on the current day.
+#[derive(Debug, Default)]
+pub(super) struct Activity {
+    last_change: Option<(usize, FileKey)>,
+    questions: BTreeMap<(usize, usize), u64>,
+    failed_fetches: BTreeMap<(usize, FileKey), u64>,
+}
+
+impl Activity {
+    /// Records that a node stored, reassigned or deleted a file.
+    pub(super) const fn changed(&mut self, node: usize, key: FileKey) {
+        self.last_change = Some((node, key));
+    }
+
+    pub(super) fn asked(&mut self, from: usize, to: usize) {
+        *self.questions.entry((from, to)).or_default() += 1;
+    }
+
+    pub(super) fn failed_fetch(&mut self, node: usize, key: FileKey) {
+        *self.failed_fetches.entry((node, key)).or_default() += 1;
+    }
+
+    /// Describes work beyond the routine.
+    fn unrest(&self) -> Option<String> {
+        let asking = self.questions.iter().find(|(_, count)| **count > QUESTIONS_PER_DAY_MAX);
+        let fetching = self.failed_fetches.iter().find(|(_, it)| **it > FAILED_FETCHES_PER_DAY_MAX);
+        (self.last_change.map(|(node, key)| format!("node {node} stored or deleted {key:?}")))
+            .or(asking.map(|((from, to), count)| format!("node {from} asked {to} {count} times")))
+            .or(fetching.map(|((at, key), count)| format!("node {at} tried {key:?} {count} times")))
+    }
+}
+
+impl Simulation {
+    /// Runs until a quiet day, and returns the time until that day began.
+    pub(super) fn heal(&mut self) -> Run<Duration> {
+        let mut days = 0;
+        loop {
+            self.activity = Activity::default();
+            self.run_for(DAY)?;
+            let is_anyone_away = self.nodes.iter().any(|node| node.is_sound() && !node.is_up);
+            let shortfall = self.listed_files().into_iter().find_map(|key| self.shortfall(key));
+            let problem = (shortfall.map(|what| (Violation::BelowTarget, what)))
+                .or_else(|| self.activity.unrest().map(|what| (Violation::Restless, what)));
+            match problem {
+                None if !is_anyone_away => break,
+                Some((violation, what)) if days == DAYS_MAX => {
+                    let what = format!("{DAYS_MAX} days after the last fault, {what}");
+                    return Err(self.broken(violation, what));
+                }
+                None | Some(_) => days += 1,
+            }
+        }
+        for key in self.listed_files() {
+            if let Some(node) = self.pick_node(Node::is_sound) {
+                self.download(node, key, Purpose::Visit);
+            }
+        }
+        self.run_for(HOUR)?;
+        if let Some(download) = self.downloads.values().find(|it| it.purpose == Purpose::Visit) {
+            let what =
+                format!("node {}'s download of {:?} never ends", download.node, download.key);
+            return Err(self.broken(Violation::Unavailable, what));
+        }
+        Ok(Duration::from_millis(days * DAY))
+    }
+
+    /// Describes a copy that a surviving file should have and lacks.
+    fn shortfall(&self, key: FileKey) -> Option<String> {
+        let publisher = self.by_agency[&key.agency];
+        let holds = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
+        let holders: Vec<usize> = self.holders(&key.file).collect();
+        // Bytes that are held only for another publisher are no copy of this one's file.
+        let is_watched = |at: &usize| *at == publisher || self.nodes[*at].copies.contains_key(&key);
+        if !holders.iter().any(is_watched) {
+            return None;
+        }
+        if self.nodes[publisher].is_sound() && !holders.contains(&publisher) {
+            return Some(format!("node {publisher} has not recovered its own {key:?}"));
+        }
+        let others = (0..self.nodes.len()).filter(|index| *index != publisher);
+        let counts = |index: &usize| {
+            let node = &self.nodes[*index];
+            (node.is_sound() && holds(node))
+                || (node.is_up && !node.is_expelled && self.passes_audits(*index, &key.file))
+        };
+        let counted: Vec<usize> = others.clone().filter(counts).collect();
+        let is_short = counted.len() < REPLICAS_TARGET;
+        let free = others.into_iter().find(|index| {
+            let node = &self.nodes[*index];
+            node.is_sound() && !holds(node) && self.should_take(node, key, is_short)
+        })?;
+        Some(format!("{key:?} is held by {counted:?}, and not by node {free}, which has room"))
+    }
+
+    /// Returns whether a node has the room for a file, and has pinned it or is needed for it.
+    fn should_take(&self, node: &Node, key: FileKey, is_short: bool) -> bool {
+        let (room, needed) = (node.rules.room_bytes, self.space_of([&key]));
+        if !node.must_serve(key) || self.space_of(node.copies.keys()) + needed > room {
+            return false;
+        }
+        if node.rulings(key).any(|ruling| ruling == Ruling::Pinned) {
+            return true;
+        }
+        // Nine tenths are for replicas. Half of that is a pool, of which an agency can take half.
+        let pool = (room - room / 10) / 2;
+        let replicas = node.copies.iter().filter(|(_, role)| **role == Role::Replica);
+        let replicas = replicas.map(|(key, _)| key);
+        let of_agency = replicas.clone().filter(|other| other.agency == key.agency);
+        is_short
+            && node.rules.is_for_everyone
+            && self.space_of(replicas) + needed <= pool
+            && self.space_of(of_agency) + needed <= pool / 2
+    }
+}
