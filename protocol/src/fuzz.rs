@@ -24,6 +24,7 @@ use crate::counts::Counts;
 use crate::dcat::{Agent, Resource};
 use crate::description::Description;
 use crate::edition::{Editions, is_file_name};
+use crate::file_replicas::{Offer, wire as replica_wire};
 use crate::head::Head;
 use crate::id::{AgencyId, Digest, EntityId, FederationId, FileId, HeadId, NodeId, RecordId};
 use crate::key::SecretKey;
@@ -57,6 +58,7 @@ pub const TARGETS: &[Target] = &[
     ("counts", counts),
     ("description", description),
     ("editions", editions),
+    ("file_replicas", file_replicas),
     ("head", head),
     ("id", id),
     ("pieces", pieces),
@@ -152,6 +154,24 @@ pub fn pieces(data: &[u8]) {
     let pieces = u64::try_from(data.len() / 32).unwrap_or(u64::MAX);
     let read = Leaves::read(data, &FileId::from_bytes([7; 32]), pieces * PIECE_BYTES);
     assert!(read.is_none_or(|_| pieces <= 1), "leaves of a file that is none");
+}
+
+/// Offers and messages about replicas have one encoding, and no proof holds for a random hash.
+pub fn file_replicas(data: &[u8]) {
+    if let Ok(offer) = Offer::decode(data) {
+        one_form(data, &offer.encode(), RECORD_BYTES_MAX);
+    }
+    if let Ok(question) = replica_wire::Question::decode(data) {
+        one_form(data, &question.encode(), replica_wire::QUESTION_BYTES_MAX);
+    }
+    let Ok(answer) = replica_wire::Answer::decode(data) else { return };
+    one_form(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);
+    for reply in answer.replies {
+        let replica_wire::Reply::Proof(proof) = reply else { continue };
+        for (bytes, chunk) in [(0, 0), (1, 0), (1_025, 1), (u64::MAX, u32::MAX)] {
+            assert!(!proof.verify(&FileId::from_bytes([7; 32]), bytes, chunk), "a forged proof");
+        }
+    }
 }
 
 /// What a node says of itself.

@@ -213,9 +213,8 @@ impl Planner {
         self.now = now;
         let timing = self.timing;
         for agency in self.agencies_of(node) {
-            if let Some(peer) = self.peers.get_mut(&agency) {
-                peer.disconnected(now, &timing);
-            }
+            // Even if no file depends on it yet: this node may soon be asked to replace it.
+            self.peer(agency).disconnected(now, &timing);
         }
     }
 

@@ -1,1 +1,345 @@
-//! Tests of the planner.
+//! Tests of a few planners that exchange their messages at once. The simulator has the faults.
+
+use super::*;
+use crate::file_replicas::wire::{Answer, Reply};
+use crate::file_replicas::{FileStatus, HolderState, Proof, Scope, Shortfall};
+use crate::limits::{LISTED_FILES_PER_AGENCY_MAX, SMALL_FILE_BYTES_MAX};
+use crate::pieces::Leaves;
+
+const DATASET: EntityId = EntityId::from_bytes([9; EntityId::BYTES]);
+const START: Timestamp = Timestamp::from_millis(1_800_000_000_000);
+const SECOND: Duration = Duration::from_secs(1);
+
+fn agency(number: usize) -> AgencyId {
+    AgencyId::from_bytes(*blake3::hash(&number.to_be_bytes()).as_bytes().first_chunk().unwrap())
+}
+
+fn node(number: usize) -> NodeId {
+    NodeId::from_bytes([u8::try_from(number).unwrap(); 32])
+}
+
+fn rules(room_bytes: u64) -> Rules {
+    Rules { room_bytes, is_for_everyone: true, ..Rules::default() }
+}
+
+struct Member {
+    planner: Planner,
+    is_up: bool,
+    has_file: bool,
+    /// What its disk has in place of the file.
+    forgery: Option<Vec<u8>>,
+}
+
+/// Agency 0 publishes one file.
+struct Federation {
+    members: Vec<Member>,
+    content: Vec<u8>,
+    key: FileKey,
+    now: Timestamp,
+    fetches: usize,
+}
+
+impl Federation {
+    fn new(count: usize, is_small: bool) -> Self {
+        let content = vec![7; 5_000];
+        let file = FileId::from_bytes(*blake3::hash(&content).as_bytes());
+        let member = |number| Member {
+            planner: Planner::new(
+                agency(number),
+                rules(1 << 30),
+                Timing::default(),
+                [1; 32],
+                START,
+            ),
+            is_up: true,
+            has_file: number == 0,
+            forgery: None,
+        };
+        let (members, key) =
+            ((0..count).map(member).collect(), FileKey { file, agency: agency(0) });
+        let mut federation = Self { members, content, key, now: START, fetches: 0 };
+        federation.publish_offers();
+        // Only the newest edition has small copies.
+        federation.list(&[ListedFile { file, bytes: 5_000, is_newest: is_small }]);
+        federation
+    }
+
+    fn list(&mut self, files: &[ListedFile]) {
+        for member in &mut self.members {
+            member.planner.list(agency(0), DATASET, files, self.now);
+        }
+    }
+
+    fn publish_offers(&mut self) {
+        let offer =
+            |(it, member): (usize, &Member)| (agency(it), member.planner.rules().offer(node(it)));
+        let offers: Arc<Offers> = Arc::new(self.members.iter().enumerate().map(offer).collect());
+        for member in &mut self.members {
+            member.planner.set_offers(Arc::clone(&offers), self.now);
+        }
+    }
+
+    /// Returns the members in the file's placement order.
+    fn order(&self) -> Vec<usize> {
+        let number = |id| (0..self.members.len()).find(|it| agency(*it) == id).unwrap();
+        self.members[0].planner.offers.order(&self.key).into_iter().map(number).collect()
+    }
+
+    fn set_up(&mut self, number: usize, is_up: bool) {
+        self.members[number].is_up = is_up;
+        let tell = if is_up { Planner::peer_joined } else { Planner::peer_left };
+        for member in &mut self.members {
+            tell(&mut member.planner, &node(number), self.now);
+        }
+    }
+
+    /// Returns the members with a copy on their disk, in placement order.
+    fn holders(&self) -> Vec<usize> {
+        self.order().into_iter().filter(|it| self.members[*it].has_file).collect()
+    }
+
+    fn status(&self, number: usize) -> FileStatus {
+        self.members[number].planner.status(&self.key).unwrap()
+    }
+
+    fn run(&mut self, time: Duration) {
+        let end = self.now.after(time);
+        for _ in 0..100_000 {
+            let mut is_busy = false;
+            for number in 0..self.members.len() {
+                if self.members[number].is_up {
+                    for action in self.members[number].planner.step(self.now, |_| true) {
+                        is_busy = true;
+                        self.carry_out(number, action);
+                    }
+                }
+            }
+            let wakes =
+                self.members.iter().filter(|it| it.is_up).filter_map(|it| it.planner.next_wake());
+            if !is_busy {
+                if self.now == end {
+                    return;
+                }
+                self.now = wakes.min().unwrap().clamp(self.now, end);
+            }
+        }
+        panic!("the planners never came to rest");
+    }
+
+    fn carry_out(&mut self, number: usize, action: Action) {
+        let now = self.now;
+        match action {
+            Action::Ask { agency, node, challenges } => {
+                let answer = self.answer(number, usize::from(node.as_bytes()[0]), &challenges);
+                self.members[number].planner.answered(&agency, answer.as_ref(), now);
+            }
+            Action::Fetch { key, .. } => {
+                let found = self.members.iter().any(|it| it.is_up && it.has_file);
+                let outcome = if found { FetchOutcome::Stored } else { FetchOutcome::NoSource };
+                self.fetches += usize::from(found);
+                self.members[number].has_file = found;
+                self.members[number].planner.fetched(&key, outcome, now);
+            }
+            Action::Delete { .. } => self.members[number].has_file = false,
+            Action::Reassign { .. } => {}
+        }
+    }
+
+    fn answer(&mut self, from: usize, to: usize, challenges: &[Challenge]) -> Option<Answer> {
+        let member = Some(&mut self.members[to]).filter(|member| member.is_up)?;
+        let replies = challenges.iter().map(|challenge| {
+            member.planner.reply(&node(from), challenge, self.now).unwrap_or_else(|| {
+                let content = member.forgery.as_ref().unwrap_or(&self.content);
+                let proof = Proof::build(
+                    &Leaves::default(),
+                    content.len() as u64,
+                    challenge.chunk,
+                    content,
+                );
+                proof.filter(|_| member.has_file).map_or(Reply::Absent, Reply::Proof)
+            })
+        });
+        Some(Answer { agency: agency(to), replies: replies.collect() })
+    }
+}
+
+#[test]
+fn a_new_file_goes_to_the_first_three_within_seconds_and_stays_there() {
+    let mut federation = Federation::new(7, false);
+    federation.run(2 * SECOND);
+    assert_eq!(federation.holders(), federation.order()[..3]);
+    let status = federation.status(0);
+    assert_eq!((status.holders.len(), status.shortfall, status.is_exhaustive), (3, None, false));
+    federation.run(10 * DAY);
+    assert_eq!(federation.fetches, 3);
+    assert!(federation.now.since(federation.status(0).checked_at.unwrap()) <= DAY);
+}
+
+#[test]
+fn a_small_file_goes_to_every_node() {
+    let mut federation = Federation::new(7, true);
+    federation.run(2 * SECOND);
+    assert_eq!(federation.holders().len(), 6);
+    assert_eq!((federation.status(0).holders.len(), federation.status(0).is_exhaustive), (6, true));
+    // A new edition leaves this one only its three replicas.
+    federation.list(&[ListedFile { file: federation.key.file, bytes: 5_000, is_newest: false }]);
+    federation.run(MINUTE);
+    assert_eq!(federation.holders(), federation.order()[..3]);
+}
+
+#[test]
+fn one_absent_holder_is_not_counted_and_is_replaced_after_a_day() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    federation.set_up(order[1], false);
+    federation.run(23 * HOUR);
+    let status = federation.status(0);
+    assert_eq!((status.holders.len(), status.shortfall), (2, Some(Shortfall::Unreachable)));
+    assert_eq!(federation.holders(), order[..3]);
+    federation.run(HOUR + MINUTE);
+    assert_eq!(
+        (federation.holders(), federation.status(0).holders.len()),
+        (order[..4].to_vec(), 3)
+    );
+    federation.set_up(order[1], true);
+    federation.run(4 * DAY);
+    assert_eq!(federation.holders(), order[..3]);
+}
+
+#[test]
+fn the_last_holder_repairs_within_minutes_without_the_publisher() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    for number in [0, order[0], order[2]] {
+        federation.set_up(number, false);
+    }
+    federation.run(3 * MINUTE);
+    assert_eq!(federation.holders(), order[..5]);
+    assert_eq!(federation.status(order[1]).holders.len(), 3);
+    // Without the publisher, the surplus is kept.
+    federation.set_up(order[0], true);
+    federation.set_up(order[2], true);
+    federation.run(10 * DAY);
+    assert_eq!(federation.holders(), order[..5]);
+}
+
+#[test]
+fn a_holder_with_a_wrong_proof_is_not_counted_and_is_replaced() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    federation.members[order[0]].forgery = Some(vec![8; 5_000]);
+    federation.run(DAY + MINUTE);
+    let status = federation.status(0);
+    assert_eq!(status.others, [(agency(order[0]), HolderState::FailedAudit)]);
+    assert_eq!((status.holders.len(), federation.holders()), (3, order[..4].to_vec()));
+}
+
+#[test]
+fn a_publisher_that_signs_another_size_cannot_discredit_a_holder() {
+    let mut federation = Federation::new(4, false);
+    federation.run(HOUR);
+    let listed = ListedFile { file: federation.key.file, bytes: 4_999, is_newest: false };
+    federation.members[0].planner.list(agency(0), DATASET, &[listed], federation.now);
+    federation.run(DAY);
+    let others = federation.status(0).others;
+    assert_eq!(others.iter().map(|it| it.1).collect::<Vec<_>>(), [HolderState::Absent; 3]);
+}
+
+#[test]
+fn a_request_from_another_member_does_not_add_a_needless_copy() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    let challenge = Challenge { key: federation.key, chunk: 0, is_wanted: true };
+    let ask = |it: &mut Federation| it.answer(order[4], order[5], &[challenge]).unwrap().replies;
+    assert_eq!(ask(&mut federation), [Reply::Fetching]);
+    federation.run(MINUTE);
+    assert_eq!((ask(&mut federation), federation.fetches), (vec![Reply::Absent], 3));
+}
+
+#[test]
+fn a_visitor_gets_the_count_at_a_node_without_the_file() {
+    let mut federation = Federation::new(7, false);
+    let last = federation.order()[5];
+    federation.run(HOUR);
+    assert_eq!(federation.status(last).checked_at, None);
+    federation.members[last].planner.inspect(&federation.key, federation.now);
+    assert!(federation.status(last).is_checking);
+    federation.run(Duration::ZERO);
+    let status = federation.status(last);
+    assert_eq!((status.holders.len(), status.is_exhaustive, status.is_checking), (3, true, false));
+    assert_eq!(federation.fetches, 3);
+}
+
+#[test]
+fn an_excluded_copy_goes_at_once_and_the_next_agency_takes_it() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    let excluding = Rules { exclusions: [Scope::Dataset(DATASET)].into(), ..rules(1 << 30) };
+    federation.members[order[0]].planner.set_rules(excluding);
+    assert!(!federation.members[order[0]].planner.may_serve(&federation.key.file));
+    federation.run(Duration::ZERO);
+    assert_eq!(federation.holders(), order[1..3]);
+    federation.run(DAY + MINUTE);
+    assert_eq!(federation.holders(), order[1..4]);
+}
+
+#[test]
+fn a_node_that_withdraws_its_room_keeps_the_only_copy_until_the_publisher_is_back() {
+    let mut federation = Federation::new(2, false);
+    federation.run(HOUR);
+    assert_eq!(federation.status(0).shortfall, Some(Shortfall::TooFewOffers));
+    federation.set_up(0, false);
+    federation.members[1].planner.set_rules(rules(0));
+    federation.publish_offers();
+    federation.run(10 * DAY);
+    assert!(federation.members[1].planner.copies().any(|copy| copy.is_leaving));
+    federation.set_up(0, true);
+    federation.run(2 * HOUR);
+    assert!(!federation.members[1].has_file);
+    assert_eq!(federation.members[1].planner.usage().used_bytes, 0);
+}
+
+#[test]
+fn a_pin_is_held_and_counted_outside_the_placement() {
+    let mut federation = Federation::new(7, false);
+    let last = federation.order()[5];
+    let pins = [Scope::Dataset(DATASET)].into();
+    federation.members[last].planner.set_rules(Rules {
+        room_bytes: 1 << 20,
+        pins,
+        ..Rules::default()
+    });
+    federation.publish_offers();
+    federation.run(5 * DAY);
+    assert_eq!(federation.members[last].planner.copies().next().unwrap().role, Role::Pinned);
+    assert_eq!(federation.status(0).holders.len(), 4);
+}
+
+#[test]
+fn a_restored_copy_is_deleted_only_once_its_catalogue_is_known_to_lack_it() {
+    let key = FileKey { file: FileId::from_bytes([1; 32]), agency: agency(0) };
+    let mut planner = Planner::new(agency(1), rules(1 << 30), Timing::default(), [1; 32], START);
+    planner.restore(key, SMALL_FILE_BYTES_MAX, Role::Replica);
+    assert_eq!(planner.step(START.after(DAY), |_| false), []);
+    assert!(!planner.may_serve(&key.file));
+    let deletion = Action::Delete { key, reason: Deletion::Removed, is_last: true };
+    assert_eq!(planner.step(START.after(DAY), |_| true), [deletion]);
+}
+
+#[test]
+fn files_beyond_an_agencys_limit_are_not_listed() {
+    let file = |number: usize| {
+        let mut hash = [0; 32];
+        hash[..8].copy_from_slice(&(number as u64).to_be_bytes());
+        ListedFile { file: FileId::from_bytes(hash), bytes: 1, is_newest: true }
+    };
+    let files: Vec<_> = (0..=LISTED_FILES_PER_AGENCY_MAX).map(file).collect();
+    let mut listings = Listings::default();
+    assert_eq!(listings.replace(agency(0), DATASET, &files, |_| false).len(), files.len() - 1);
+    assert_eq!(listings.replace(agency(0), DATASET, &files, |_| true).len(), 1);
+}

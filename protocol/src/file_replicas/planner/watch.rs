@@ -64,7 +64,7 @@ impl Check {
             Outcome::Passed => audit_round(agency, self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
             Outcome::Fetching | Outcome::Unlisted => {
-                after((waited / 2).max(Duration::from_millis(500)), timing.probe_every)
+                after((waited / 4).max(Duration::from_millis(500)), timing.probe_every)
             }
             Outcome::Refused(_) => after(waited.max(timing.short_grace()), timing.audit_every),
         };
