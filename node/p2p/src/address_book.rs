@@ -455,6 +455,11 @@ impl AddressBook {
         ))
     }
 
+    /// Returns the addresses at which a node can be dialled, regardless of its backoff.
+    pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
+        self.entries.get(peer).map(Entry::addresses).unwrap_or_default()
+    }
+
     /// Returns the networks in which these nodes are.
     pub(crate) fn groups<'a>(&self, peers: impl Iterator<Item = &'a PeerId>) -> BTreeSet<Group> {
         peers.filter_map(|peer| self.entries.get(peer)?.group.clone()).collect()

@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
 use dela_protocol::wire::{PROTOCOL, TOPIC};
-use dela_protocol::{node_wire, pieces, presence};
+use dela_protocol::{file_replicas, node_wire, pieces, presence};
 use libp2p::gossipsub::{self, IdentTopic, MessageId, TopicHash, WhitelistSubscriptionFilter};
 use libp2p::request_response::{self, ProtocolSupport};
 use libp2p::swarm::NetworkBehaviour;
@@ -18,7 +18,8 @@ use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::{StreamProtocol, allow_block_list, connection_limits, identify, identity, mdns, ping};
 
 use crate::codec::{PeersCodec, PresenceCodec, SyncCodec};
-use crate::files::FilesCodec;
+use crate::files::{self, FilesCodec};
+use crate::replicas::{self, ReplicasCodec};
 use crate::{Limits, NetworkConfig, NetworkError, TransportKind};
 
 /// Gossip that only knows the one topic of its federation.
@@ -38,6 +39,7 @@ pub(crate) struct Behaviour {
     pub(crate) peers: request_response::Behaviour<PeersCodec>,
     pub(crate) presence: request_response::Behaviour<PresenceCodec>,
     pub(crate) files: request_response::Behaviour<FilesCodec>,
+    pub(crate) replicas: request_response::Behaviour<ReplicasCodec>,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
 }
 
@@ -82,6 +84,8 @@ impl Behaviour {
             .with_request_timeout(Duration::from_secs(30))
             .with_max_concurrent_streams(4);
         let peers_name = protocol(format!("{}/{federation}", node_wire::PROTOCOL))?;
+        let files_name = protocol(format!("{}/{federation}", pieces::PROTOCOL))?;
+        let replicas_name = protocol(format!("{}/{federation}", file_replicas::wire::PROTOCOL))?;
         // Addresses are exchanged by our own protocol, which minds how far they reach.
         let identify = identify::Config::new("/dela/1".to_owned(), key.public())
             .with_agent_version(format!("dela/{}", dela_os::VERSION))
@@ -115,16 +119,25 @@ impl Behaviour {
                     .with_request_timeout(REQUEST_TIMEOUT)
                     .with_max_concurrent_streams(2),
             ),
-            files: request_response::Behaviour::with_codec(
-                FilesCodec::new(config.shelves.clone()),
-                [(protocol(format!("{}/{federation}", pieces::PROTOCOL))?, ProtocolSupport::Full)],
-                request_response::Config::default()
-                    .with_request_timeout(REQUEST_TIMEOUT)
-                    .with_max_concurrent_streams(8),
-            ),
+            files: file_protocol(FilesCodec, files_name, files::STREAMS_MAX),
+            replicas: file_protocol(ReplicasCodec, replicas_name, replicas::STREAMS_MAX),
             mdns: mdns(config, key)?.into(),
         })
     }
+}
+
+fn file_protocol<C>(
+    codec: C,
+    name: StreamProtocol,
+    streams_max: usize,
+) -> request_response::Behaviour<C>
+where
+    C: request_response::Codec<Protocol = StreamProtocol> + Clone + Send + 'static,
+{
+    let config = request_response::Config::default()
+        .with_request_timeout(REQUEST_TIMEOUT)
+        .with_max_concurrent_streams(streams_max);
+    request_response::Behaviour::with_codec(codec, [(name, ProtocolSupport::Full)], config)
 }
 
 fn mdns(

@@ -5,8 +5,9 @@
 //! tasks, so neither compression nor CBOR blocks the driver.
 //!
 //! Invariants: a frame never takes more memory than the bytes received plus its allowed
-//! decompressed size. A frame that exceeds its limits is reported as [`Malformed`], which counts
-//! against the sender, and never as an I/O error, which can happen to any peer.
+//! decompressed size. Only a piece that this node requested is allocated before it arrives. A frame
+//! that exceeds its limits is reported as [`Malformed`], which counts against the sender, and never
+//! as an I/O error, which can happen to any peer.
 
 use core::fmt::Display;
 use core::marker::PhantomData;
@@ -62,74 +63,159 @@ pub(crate) fn blame(error: &io::Error) -> Option<&Malformed> {
     error.get_ref()?.downcast_ref()
 }
 
-/// Writes `payload` as a frame, compressed where that is worth it.
+/// The start of a frame.
+#[derive(Debug, Clone, Copy)]
+struct Header {
+    kind: u8,
+    body_bytes: usize,
+    payload_bytes: usize,
+}
+
+impl Header {
+    /// Returns the header for a payload, and for its compressed form if there is one.
+    fn new(payload_bytes: usize, packed: Option<&[u8]>) -> Self {
+        let (kind, body_bytes) = packed.map_or((PLAIN, payload_bytes), |body| (ZSTD, body.len()));
+        Self { kind, body_bytes, payload_bytes }
+    }
+
+    fn encode(self) -> Vec<u8> {
+        let length = |bytes: usize| u32::try_from(bytes).unwrap_or(u32::MAX).to_be_bytes();
+        let mut header = vec![self.kind];
+        header.extend(length(self.body_bytes));
+        header.extend(length(self.payload_bytes));
+        header
+    }
+
+    /// Reads a header, and checks both of its lengths against `bytes_max`.
+    async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, bytes_max: usize) -> io::Result<Self> {
+        let mut header = [0; HEADER_BYTES];
+        io.read_exact(&mut header).await?;
+        let [kind, lengths @ ..] = header;
+        let lengths = u64::from_be_bytes(lengths);
+        let within = |length: u64| {
+            let bytes = usize::try_from(length).unwrap_or(usize::MAX);
+            if bytes > bytes_max {
+                Err(Malformed::TooLarge { bytes, bytes_max })
+            } else {
+                Ok(bytes)
+            }
+        };
+        let body_bytes = within(lengths >> 32)?;
+        let payload_bytes = within(lengths & u64::from(u32::MAX))?;
+        if kind > ZSTD {
+            return Err(Malformed::Kind(kind).into());
+        }
+        Ok(Self { kind, body_bytes, payload_bytes })
+    }
+
+    /// Reads the rest of the frame, and returns its payload.
+    async fn read_payload<T: AsyncRead + Unpin + Send>(self, io: &mut T) -> io::Result<Vec<u8>> {
+        let Self { kind, body_bytes, payload_bytes } = self;
+        // The buffer grows with the data, so that a header alone reserves no memory.
+        let mut body = Vec::new();
+        let count = u64::try_from(body_bytes).unwrap_or(u64::MAX);
+        io.take(count).read_to_end(&mut body).await?;
+        if body.len() < body_bytes {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        let payload = if kind == PLAIN {
+            body
+        } else {
+            zstd::bulk::decompress(&body, payload_bytes)
+                .map_err(|_| Malformed::Unpack(payload_bytes))?
+        };
+        if payload.len() != payload_bytes {
+            return Err(Malformed::Unpack(payload_bytes).into());
+        }
+        Ok(payload)
+    }
+}
+
+fn check_length(bytes: usize, bytes_max: usize) -> io::Result<()> {
+    if bytes > bytes_max {
+        let problem = format!("a message of {bytes} bytes is too long to send");
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, problem));
+    }
+    Ok(())
+}
+
+/// Returns the compressed payload, if compression is worthwhile.
+fn pack(payload: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    if payload.len() < COMPRESS_FROM {
+        return Ok(None);
+    }
+    let packed = zstd::bulk::compress(payload, COMPRESSION_LEVEL)?;
+    Ok((packed.len() < payload.len()).then_some(packed))
+}
+
+/// Writes `payload` as a frame, compressed if that is worthwhile.
 pub(crate) async fn write_frame<T: AsyncWrite + Unpin + Send>(
     io: &mut T,
     payload: &[u8],
     bytes_max: usize,
 ) -> io::Result<()> {
-    if payload.len() > bytes_max {
-        let problem = format!("a message of {} bytes is too long to send", payload.len());
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, problem));
-    }
-    let packed = if payload.len() < COMPRESS_FROM {
-        None
-    } else {
-        let packed = zstd::bulk::compress(payload, COMPRESSION_LEVEL)?;
-        Some(packed).filter(|packed| packed.len() < payload.len())
-    };
-    let (kind, body) = packed.as_deref().map_or((PLAIN, payload), |packed| (ZSTD, packed));
-    let mut header = [kind; HEADER_BYTES];
-    for (to, from) in header.iter_mut().skip(1).zip(length(body).into_iter().chain(length(payload)))
-    {
-        *to = from;
-    }
-    io.write_all(&header).await?;
-    io.write_all(body).await?;
+    check_length(payload.len(), bytes_max)?;
+    let packed = pack(payload)?;
+    io.write_all(&Header::new(payload.len(), packed.as_deref()).encode()).await?;
+    io.write_all(packed.as_deref().unwrap_or(payload)).await?;
     io.flush().await
 }
 
-fn length(bytes: &[u8]) -> [u8; 4] {
-    u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_be_bytes()
-}
-
-/// Reads a frame whose payload has at most `bytes_max` bytes, packed and
-/// unpacked.
+/// Reads a frame whose payload has at most `bytes_max` bytes, compressed or not.
 pub(crate) async fn read_frame<T: AsyncRead + Unpin + Send>(
     io: &mut T,
     bytes_max: usize,
 ) -> io::Result<Vec<u8>> {
-    let mut header = [0; HEADER_BYTES];
-    io.read_exact(&mut header).await?;
-    let [kind, lengths @ ..] = header;
-    let lengths = u64::from_be_bytes(lengths);
-    let within = |length: u64| {
-        let bytes = usize::try_from(length).unwrap_or(usize::MAX);
-        if bytes > bytes_max { Err(Malformed::TooLarge { bytes, bytes_max }) } else { Ok(bytes) }
-    };
-    let body_bytes = within(lengths >> 32)?;
-    let payload_bytes = within(lengths & u64::from(u32::MAX))?;
-    if kind > ZSTD {
-        return Err(Malformed::Kind(kind).into());
+    let header = Header::read(io, bytes_max).await?;
+    header.read_payload(io).await
+}
+
+/// A frame whose payload is the byte 1 followed by data, or the byte 0 alone. Uncompressed data is
+/// written and read without being copied.
+#[derive(Debug)]
+pub(crate) struct OptionalFrame {
+    head: Vec<u8>,
+    rest: Vec<u8>,
+}
+
+impl OptionalFrame {
+    /// Encodes a frame. With `compress`, it takes a few milliseconds per MiB.
+    pub(crate) fn new(data: Option<Vec<u8>>, compress: bool, bytes_max: usize) -> io::Result<Self> {
+        let flag = u8::from(data.is_some());
+        let data = data.unwrap_or_default();
+        let payload_bytes = data.len() + 1;
+        check_length(payload_bytes, bytes_max)?;
+        let packed = if compress { pack(&[&[flag], data.as_slice()].concat())? } else { None };
+        let mut head = Header::new(payload_bytes, packed.as_deref()).encode();
+        if packed.is_none() {
+            head.push(flag);
+        }
+        Ok(Self { head, rest: packed.unwrap_or(data) })
     }
 
-    // Grows with what arrives: a promise alone reserves nothing.
-    let mut body = Vec::new();
-    let count = u64::try_from(body_bytes).unwrap_or(u64::MAX);
-    io.take(count).read_to_end(&mut body).await?;
-    if body.len() < body_bytes {
-        return Err(io::ErrorKind::UnexpectedEof.into());
+    pub(crate) async fn write<T: AsyncWrite + Unpin + Send>(&self, io: &mut T) -> io::Result<()> {
+        io.write_all(&self.head).await?;
+        io.write_all(&self.rest).await?;
+        io.flush().await
     }
-    let payload = if kind == PLAIN {
-        body
-    } else {
-        zstd::bulk::decompress(&body, payload_bytes)
-            .map_err(|_| Malformed::Unpack(payload_bytes))?
-    };
-    if payload.len() != payload_bytes {
-        return Err(Malformed::Unpack(payload_bytes).into());
+
+    /// Reads a frame that this node has requested, and returns its data.
+    pub(crate) async fn read<T: AsyncRead + Unpin + Send>(
+        io: &mut T,
+        bytes_max: usize,
+    ) -> io::Result<Option<Vec<u8>>> {
+        let header = Header::read(io, bytes_max).await?;
+        let Header { kind, body_bytes, payload_bytes } = header;
+        if kind == PLAIN && body_bytes == payload_bytes && payload_bytes > 0 {
+            let (mut flag, mut data) = ([0_u8], vec![0; payload_bytes - 1]);
+            io.read_exact(&mut flag).await?;
+            io.read_exact(&mut data).await?;
+            return Ok((flag == [1]).then_some(data));
+        }
+        let mut payload = header.read_payload(io).await?;
+        let has_data = !payload.is_empty() && payload.remove(0) == 1;
+        Ok(has_data.then_some(payload))
     }
-    Ok(payload)
 }
 
 /// What travels as one frame.
@@ -310,6 +396,29 @@ mod tests {
             assert_eq!(read(&frame).unwrap(), payload);
             assert_eq!(frame.len() < length, length >= COMPRESS_FROM, "{length} bytes");
         }
+    }
+
+    #[test]
+    fn an_optional_frame_is_an_ordinary_frame_with_a_flag() {
+        let read_optional = |frame: &[u8]| {
+            block_on(OptionalFrame::read(&mut Cursor::new(frame), MESSAGE_BYTES_MAX))
+        };
+        for data in [None, Some(Vec::new()), Some(vec![7]), Some(vec![7; 100_000])] {
+            let mut payload = vec![u8::from(data.is_some())];
+            payload.extend(data.iter().flatten());
+            assert_eq!(read_optional(&written(&payload)).unwrap(), data);
+            for compress in [false, true] {
+                let mut io = Cursor::new(Vec::new());
+                let frame = OptionalFrame::new(data.clone(), compress, MESSAGE_BYTES_MAX).unwrap();
+                block_on(frame.write(&mut io)).unwrap();
+                let frame: Vec<u8> = io.into_inner();
+                assert_eq!(read(&frame).unwrap(), payload);
+                assert_eq!(read_optional(&frame).unwrap(), data);
+                assert!(read_optional(frame.split_last().unwrap().1).is_err());
+                assert_eq!(frame.len() < payload.len(), compress && payload.len() > COMPRESS_FROM);
+            }
+        }
+        assert_eq!(read_optional(&header(PLAIN, 0, 0)).unwrap(), None);
     }
 
     #[test]

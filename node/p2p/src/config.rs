@@ -27,7 +27,7 @@ pub enum TransportKind {
 pub struct Limits {
     /// Connections to one peer: two, because both sides may dial at once.
     pub per_peer: u32,
-    /// Connections that others made; each takes some 50 KB of memory.
+    /// Connections that others made; each takes up to 250 KB of memory.
     pub inbound: u32,
     /// Connections that we made.
     pub outbound: u32,
@@ -99,7 +99,7 @@ pub struct NetworkConfig {
     pub mdns: bool,
     /// Whether to find nodes by asking peers, and to dial them.
     pub discover: bool,
-    /// Where files lie that others may have.
+    /// The files that peers may download, until [`crate::Network::serve_files`] is called.
     pub shelves: Vec<Files>,
     /// Bounds on connections.
     pub limits: Limits,

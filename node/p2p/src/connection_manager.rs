@@ -6,6 +6,7 @@
 //!   attacks. It chooses some connections itself, from different networks if possible.
 //! - A working connection is closed only once it has a replacement, or to leave room for new peers.
 //!   Connections to seed peers are never closed.
+//! - The counts here leave out the connections of [`crate::on_demand`].
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -136,11 +137,17 @@ impl Network {
 
     /// Whether we have all the connections that we want.
     pub(crate) fn is_content(&self) -> bool {
-        self.links.len() >= CONNECTIONS_WANTED && self.outbound() >= OUTBOUND_WANTED
+        self.ordinary() >= CONNECTIONS_WANTED && self.chosen() >= OUTBOUND_WANTED
     }
 
-    fn outbound(&self) -> usize {
-        self.links.values().filter(|link| link.outbound).count()
+    /// Returns the number of connected peers, except those that were dialled on demand.
+    pub(crate) fn ordinary(&self) -> usize {
+        self.links.values().filter(|link| link.on_demand.is_none()).count()
+    }
+
+    /// Returns the number of connected peers that this node or its operator chose.
+    pub(crate) fn chosen(&self) -> usize {
+        self.links.values().filter(|link| link.is_chosen()).count()
     }
 
     pub(crate) fn on_tick(&mut self) {
@@ -163,6 +170,9 @@ impl Network {
         self.seek();
         self.rotate(now.instant);
         self.make_room(now.instant);
+        if self.ordinary() >= CONNECTIONS_WANTED {
+            self.close_idle_on_demand(now.instant);
+        }
         self.compare_nodes_due();
         self.show_due();
         self.book_file.save(&self.book, self.pace.save, now.instant);
@@ -207,8 +217,8 @@ impl Network {
             && self.dials_in_tick < BOOK_DIALS_MAX
         {
             let dials = self.book_dials.len();
-            let lacks_choice = self.outbound() + dials < OUTBOUND_WANTED;
-            if !(lacks_choice || self.links.len() + dials < CONNECTIONS_ENOUGH)
+            let lacks_choice = self.chosen() + dials < OUTBOUND_WANTED;
+            if !(lacks_choice || self.ordinary() + dials < CONNECTIONS_ENOUGH)
                 || !self.dial_known(None)
             {
                 return;
@@ -221,11 +231,21 @@ impl Network {
     fn dial_known(&mut self, replaces: Option<PeerId>) -> bool {
         let now = self.now();
         let dialled: Vec<PeerId> = self.book_dials.values().map(|dial| dial.peer).collect();
-        let chosen = self.links.iter().filter(|(_, link)| link.outbound).map(|(peer, _)| peer);
+        let chosen = self.links.iter().filter(|(_, link)| link.is_chosen()).map(|(peer, _)| peer);
         let near = self.book.groups(chosen.chain(&dialled));
-        let taken = |peer: &PeerId| self.links.contains_key(peer) || dialled.contains(peer);
+        // Peers that were dialled on demand stay candidates, or they would bias the choice.
+        let taken = |peer: &PeerId| match self.links.get(peer) {
+            Some(link) => link.on_demand.is_none(),
+            None => dialled.contains(peer) || self.on_demand.has(peer),
+        };
         let choice = self.book.choose(taken, &near, &mut self.chance, now.instant);
         let Some((peer, places)) = choice else { return false };
+        if self.adopt_on_demand(peer) {
+            if let Some(replaced) = replaces {
+                self.swarm.disconnect_peer_id(replaced).ok();
+            }
+            return true;
+        }
         // A port of its own: reusing the one we listen on fails for a minute
         // after each closed connection.
         let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
@@ -252,14 +272,14 @@ impl Network {
             .links
             .iter()
             .filter(|(peer, link)| {
-                link.outbound
+                link.is_chosen()
                     && !self.dialler.wants(peer)
                     && now.duration_since(link.since) >= every / 2
             })
             .map(|(peer, _)| *peer)
             .collect();
         let Some(old) = old.get(self.chance.below(old.len())).copied() else { return };
-        if self.links.len() > CONNECTIONS_ENOUGH && self.outbound() > OUTBOUND_WANTED {
+        if self.ordinary() > CONNECTIONS_ENOUGH && self.chosen() > OUTBOUND_WANTED {
             // There are more than we want: nobody need take its place.
             self.swarm.disconnect_peer_id(old).ok();
         } else {

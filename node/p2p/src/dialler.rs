@@ -163,6 +163,19 @@ impl Dialler {
         self.targets.len()
     }
 
+    /// Returns the configured addresses of a peer.
+    pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
+        let targets = self.targets.iter().filter(|target| target.known.as_ref() == Some(peer));
+        targets.map(|target| target.place.clone()).collect()
+    }
+
+    /// Returns whether a dial to this configured peer is in progress.
+    pub(crate) fn is_dialling(&self, peer: &PeerId) -> bool {
+        self.targets.iter().any(|target| {
+            target.known.as_ref() == Some(peer) && matches!(target.state, State::Dialling(_))
+        })
+    }
+
     /// Whether the operator asked for this peer.
     pub(crate) fn wants(&self, peer: &PeerId) -> bool {
         self.targets.iter().any(|target| target.known.as_ref() == Some(peer))

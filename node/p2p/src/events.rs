@@ -9,14 +9,13 @@ use dela_protocol::id::NodeId;
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::TransportError;
 use libp2p::gossipsub::{self, MessageAcceptance};
-use libp2p::request_response::{self, Message, OutboundFailure};
+use libp2p::request_response::{self, Message, OutboundFailure, OutboundRequestId};
 use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{PeerId, identify, mdns, ping};
 
 use crate::behaviour::BehaviourEvent;
 use crate::codec::{Malformed, SyncCodec};
 use crate::connection_manager::BookDial;
-use crate::files::MayRead;
 use crate::pending::{PendingAnnouncement, PushOutcome};
 use crate::{Link, Network, NetworkEvent, address, codec};
 
@@ -27,16 +26,15 @@ pub(crate) const OURSELVES: &str = "it is this node's own address and will not b
 const SOFTWARE_CHARS_MAX: usize = 64;
 
 impl Network {
-    pub(crate) fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>, may_read: &MayRead<'_>) {
+    pub(crate) fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) {
         match event {
-            SwarmEvent::Behaviour(event) => self.on_behaviour(event, may_read),
+            SwarmEvent::Behaviour(event) => self.on_behaviour(event),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 self.on_connected(peer_id, connection_id, &endpoint);
             }
-            SwarmEvent::ConnectionClosed { peer_id, num_established: 0, .. } => {
-                self.on_disconnected(peer_id);
+            SwarmEvent::ConnectionClosed { peer_id, connection_id, num_established, .. } => {
+                self.on_closed(peer_id, connection_id, num_established);
             }
-            SwarmEvent::ConnectionClosed { peer_id, .. } => self.on_fewer_connections(peer_id),
             SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
                 self.on_dial_failed(connection_id, &error);
             }
@@ -59,13 +57,14 @@ impl Network {
         }
     }
 
-    fn on_behaviour(&mut self, event: BehaviourEvent, may_read: &MayRead<'_>) {
+    fn on_behaviour(&mut self, event: BehaviourEvent) {
         match event {
             BehaviourEvent::Gossip(event) => self.on_gossip(event),
             BehaviourEvent::Sync(event) => self.on_sync(event),
             BehaviourEvent::Peers(event) => self.on_peers(event),
             BehaviourEvent::Presence(event) => self.on_presence(event),
-            BehaviourEvent::Files(event) => self.on_files(event, may_read),
+            BehaviourEvent::Files(event) => self.on_files(event),
+            BehaviourEvent::Replicas(event) => self.on_replicas(event),
             BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
                 self.on_identified(peer_id, &info);
             }
@@ -109,7 +108,9 @@ impl Network {
         if is_wanted {
             self.swarm.behaviour_mut().limits.bypass_peer_id(&peer);
         }
-        if outbound {
+        let on_demand =
+            self.on_demand.connected(&peer, connection, is_wanted).then_some(connection);
+        if outbound && on_demand.is_none() {
             self.book.reached(peer, &place, now.wall);
         }
         if self.links.contains_key(&peer) {
@@ -122,8 +123,18 @@ impl Network {
             outbound,
             network: address::network(&place).filter(|_| !is_wanted),
         });
-        let since = now.instant;
-        self.links.insert(peer, Link { node, place, outbound, since, software: None });
+        let link = Link {
+            node,
+            place,
+            outbound,
+            on_demand,
+            since: now.instant,
+            used_at: now.instant,
+            greeting: None,
+            slots: self.serving.slots_for_peer(),
+            software: None,
+        };
+        self.links.insert(peer, link);
         if self.hush.is_hushed(&peer) {
             self.swarm.behaviour_mut().gossip.set_application_score(&peer, crate::mute::SCORE);
         }
@@ -131,12 +142,29 @@ impl Network {
         self.compare_nodes(peer);
     }
 
+    fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, remaining: u32) {
+        self.on_demand.closed(&peer, connection);
+        if remaining == 0 {
+            return self.on_disconnected(peer);
+        }
+        if let Some(link) = self.links.get_mut(&peer)
+            && link.on_demand == Some(connection)
+        {
+            // The peer made the connection that remains.
+            (link.on_demand, link.outbound) = (None, false);
+        }
+        self.on_fewer_connections(peer);
+    }
+
     fn on_disconnected(&mut self, peer: PeerId) {
         let Some(link) = self.links.remove(&peer) else { return };
         let (content, now) = (self.is_content(), self.now());
         self.dialler.disconnected(&peer, content, &mut self.chance, now.instant);
-        let lasted = now.instant.duration_since(link.since);
-        self.book.ended(&peer, lasted, &mut self.chance, now);
+        if link.on_demand.is_none() {
+            let lasted = now.instant.duration_since(link.since);
+            self.book.ended(&peer, lasted, &mut self.chance, now);
+        }
+        self.outbox.disconnected(&peer, now.instant);
         self.end_rounds(&peer);
         self.presences.forget(&peer);
         self.events.push_back(NetworkEvent::Disconnected { node: link.node });
@@ -145,6 +173,10 @@ impl Network {
 
     pub(crate) fn on_dial_failed(&mut self, connection: ConnectionId, error: &DialError) {
         let now = self.now();
+        if let Some(peer) = self.on_demand.failed(connection, now.instant) {
+            tracing::debug!(%peer, %error, "cannot reach a node for a request about files");
+            return;
+        }
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
             tracing::debug!(%peer, %error, "cannot reach a node in the address book");
             self.book.failed(&peer, &mut self.chance, now);
@@ -246,15 +278,16 @@ impl Network {
                 }
             }
             request_response::Event::Message {
+                peer,
                 message: Message::Response { request_id, response },
                 ..
             } => {
-                if let Some(id) = self.requests.remove(&request_id) {
+                if let Some(id) = self.end_request(&peer, request_id) {
                     self.events.push_back(NetworkEvent::Answered { id, response });
                 }
             }
-            request_response::Event::OutboundFailure { request_id, error, .. } => {
-                if let Some(id) = self.requests.remove(&request_id) {
+            request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
+                if let Some(id) = self.end_request(&peer, request_id) {
                     let (malformed, reason) = failure(&error);
                     self.dropped.malformed += u64::from(malformed);
                     self.events.push_back(NetworkEvent::Failed { id, malformed, reason });
@@ -270,6 +303,17 @@ impl Network {
                 }
             }
         }
+    }
+
+    /// Forgets a sync request that was answered or has failed, and returns the driver's id for it.
+    fn end_request(&mut self, peer: &PeerId, sent: OutboundRequestId) -> Option<u64> {
+        let id = self.requests.remove(&sent)?;
+        if let Some(link) = self.links.get_mut(peer)
+            && link.greeting == Some(id)
+        {
+            link.greeting = None;
+        }
+        Some(id)
     }
 
     pub(crate) fn misbehaved(&mut self, peer: &PeerId, malformed: &Malformed) {

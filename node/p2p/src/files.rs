@@ -1,63 +1,95 @@
-//! File transfer between peers: requests and serves pieces of files. See [`dela_protocol::pieces`].
+//! The file transfer protocol: requests and responses for pieces. See [`dela_protocol::pieces`].
 //!
-//! Invariants: files are read in the connection task that writes the response, so a slow disk does
-//! not block the network. Each peer has a rate limit per minute. A peer that may not read records
-//! gets the same response as for a missing file.
+//! Invariant: a piece is read and compressed on a blocking thread, so neither a slow disk nor
+//! compression delays the other streams of its connection.
 
-use std::collections::{BTreeMap, HashMap};
 use std::io;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use dela_files::Files;
 use dela_protocol::id::NodeId;
 use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion, QUESTION_BYTES_MAX};
 use futures::{AsyncRead, AsyncWrite};
-use libp2p::request_response::{self, Event, Message, OutboundRequestId};
-use libp2p::{PeerId, StreamProtocol};
-use tokio::sync::{Semaphore, oneshot};
+use libp2p::StreamProtocol;
+use libp2p::request_response::{self, Event, Message};
+use tokio::sync::oneshot;
 
-use crate::codec::{Malformed, read_frame, write_frame};
+use crate::Network;
+use crate::answer_slots::PeerSlots;
+use crate::codec::{Malformed, OptionalFrame, read_frame, write_frame};
 use crate::events::EventOf;
-use crate::{Network, address};
+use crate::outbox::{Lane, Outgoing};
+use crate::serving::{Incoming, PieceSource};
 
-/// The longest answer: one byte that says whether there is anything, and a piece.
-const ANSWER_BYTES_MAX: usize = 1024 * 1024 + 1;
-const _: () = assert!(PIECE_BYTES == 1024 * 1024, "an answer has room for a piece");
+/// The size of every piece but a file's last.
+const FULL_PIECE_BYTES: usize = 1024 * 1024;
+const _: () = assert!(PIECE_BYTES == 1024 * 1024, "a response has room for a piece");
 
-/// Requests answered for one peer within [`SERVED_WITHIN`]: 2 GiB, as for records. A file of the
-/// maximum size takes 1,025 requests.
-const SERVED_MAX: u32 = 2_048;
+/// The largest response: one byte that shows whether there is any data, and a piece.
+const ANSWER_BYTES_MAX: usize = FULL_PIECE_BYTES + 1;
 
-/// See [`SERVED_MAX`].
-const SERVED_WITHIN: Duration = Duration::from_secs(60);
+/// The maximum number of concurrent streams on a connection, in both directions together: six of
+/// ours, up to eight of the peer's, and two that are closing.
+pub(crate) const STREAMS_MAX: usize = 16;
 
-/// What a node answers: nothing, where it does not have it.
+/// The time within which an uncompressed piece is written on a fast link. With six pieces in
+/// flight that is 500 Mbit/s, above which compression gains little.
+const FAST_WRITE: Duration = Duration::from_millis(100);
+
+/// The number of pieces that are compressed for each [`FAST_WRITE`] that a write took. On a slow
+/// link, fewer than a tenth of the pieces are then uncompressed.
+const COMPRESSED_PER_DELAY: u32 = 16;
+
+/// The number of pieces that are compressed before a link's speed is first measured. Most files
+/// have fewer.
+const COMPRESSED_AT_FIRST: u32 = 8;
+
+/// Decides which of a peer's pieces to compress. Compression makes a table several times faster to
+/// send over a slow link, and several times slower over a fast one.
+///
+/// Only full, uncompressed pieces are timed. Smaller ones may fit in the stream's window, and are
+/// then written at once on any link.
 #[derive(Debug)]
-pub(crate) enum PieceAnswer {
-    /// What is to be looked up when it is written.
-    Asked(PieceQuestion),
-    /// What a peer has answered.
-    Got(Option<Vec<u8>>),
+pub(crate) struct Compression {
+    pieces_left: AtomicU32,
 }
 
-/// Answers on their way to all peers together: each has a piece in memory up to three times,
-/// and peers may read slowly.
-const ANSWERS_MAX: usize = 32;
-
-/// The codec of questions about files, which knows those that are here.
-#[derive(Debug, Clone)]
-pub(crate) struct FilesCodec {
-    shelves: Vec<Files>,
-    turns: Arc<Semaphore>,
-}
-
-impl FilesCodec {
-    /// Answers with the files that lie on these shelves.
-    pub(crate) fn new(shelves: Vec<Files>) -> Self {
-        Self { shelves, turns: Arc::new(Semaphore::new(ANSWERS_MAX)) }
+impl Default for Compression {
+    fn default() -> Self {
+        Self { pieces_left: AtomicU32::new(COMPRESSED_AT_FIRST) }
     }
 }
+
+impl Compression {
+    /// Returns whether to compress the next response, which has so many bytes.
+    fn applies_to(&self, bytes: usize) -> bool {
+        let count_down = |left: u32| left.checked_sub(1);
+        bytes < FULL_PIECE_BYTES
+            || self
+                .pieces_left
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, count_down)
+                .is_ok()
+    }
+
+    /// Records how long an uncompressed piece took to write.
+    fn observe(&self, took: Duration) {
+        let delays = u32::try_from(took.as_millis() / FAST_WRITE.as_millis()).unwrap_or(u32::MAX);
+        self.pieces_left.fetch_max(delays.saturating_mul(COMPRESSED_PER_DELAY), Ordering::Relaxed);
+    }
+}
+
+/// The response to a request for a piece.
+#[derive(Debug)]
+pub(crate) enum PieceAnswer {
+    /// The piece is looked up when the response is written.
+    Deferred { question: PieceQuestion, source: PieceSource, slots: PeerSlots },
+    /// The data, or `None` for a missing file.
+    Ready(Option<Vec<u8>>),
+}
+
+/// The codec of the file transfer protocol.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FilesCodec;
 
 impl request_response::Codec for FilesCodec {
     type Protocol = StreamProtocol;
@@ -76,9 +108,7 @@ impl request_response::Codec for FilesCodec {
     where
         T: AsyncRead + Unpin + Send,
     {
-        let mut bytes = read_frame(io, ANSWER_BYTES_MAX).await?;
-        let is_there = bytes.first() == Some(&1);
-        Ok(PieceAnswer::Got(is_there.then(|| bytes.split_off(1))))
+        OptionalFrame::read(io, ANSWER_BYTES_MAX).await.map(PieceAnswer::Ready)
     }
 
     async fn write_request<T>(
@@ -102,77 +132,60 @@ impl request_response::Codec for FilesCodec {
     where
         T: AsyncWrite + Unpin + Send,
     {
-        let _turn = self.turns.clone().acquire_owned().await.map_err(io::Error::other)?;
-        let found = match answer {
-            PieceAnswer::Got(found) => found,
-            PieceAnswer::Asked(question) => {
-                let shelves = self.shelves.clone();
-                let look = move || shelves.iter().find_map(|shelf| shelf.answer(&question));
-                tokio::task::spawn_blocking(look).await.map_err(io::Error::other)?
+        let (question, source, slots) = match answer {
+            PieceAnswer::Deferred { question, source, slots } => (question, source, slots),
+            PieceAnswer::Ready(data) => {
+                let frame = OptionalFrame::new(data, false, ANSWER_BYTES_MAX)?;
+                return frame.write(io).await;
             }
         };
-        let answer = found.map_or_else(|| vec![0], |found| [&[1], found.as_slice()].concat());
-        write_frame(io, &answer, ANSWER_BYTES_MAX).await
+        // The thread holds the slot, because it keeps running if the stream times out.
+        let slot = slots.for_piece().await?;
+        let compression = slots.compression();
+        let (frame, is_timed, _slot) = tokio::task::spawn_blocking(move || {
+            let data = source.piece(&question);
+            let compress = compression.applies_to(data.as_ref().map_or(0, Vec::len));
+            (OptionalFrame::new(data, compress, ANSWER_BYTES_MAX), !compress, slot)
+        })
+        .await
+        .map_err(io::Error::other)?;
+        let (frame, begun) = (frame?, Instant::now());
+        frame.write(io).await?;
+        if is_timed {
+            slots.compression().observe(begun.elapsed());
+        }
+        Ok(())
     }
 }
 
-/// Decides whether a peer may download files.
-pub(crate) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
-
-/// Where a piece is waited for.
-type PieceReply = oneshot::Sender<Option<Vec<u8>>>;
-
-/// What is going on with files.
-#[derive(Debug, Default)]
-pub(crate) struct Pieces {
-    asked: HashMap<OutboundRequestId, PieceReply>,
-    served: BTreeMap<PeerId, (Instant, u32)>,
-}
-
-impl Pieces {
-    /// Whether a peer may be answered once more.
-    fn serves(&mut self, peer: PeerId, now: Instant) -> bool {
-        self.served.retain(|_, (since, _)| now.duration_since(*since) < SERVED_WITHIN);
-        let (_, count) = self.served.entry(peer).or_insert((now, 0));
-        *count += 1;
-        *count <= SERVED_MAX
-    }
-}
+/// Receives a piece, or `None` if the node does not have it.
+pub(crate) type PieceReply = oneshot::Sender<Option<Vec<u8>>>;
 
 impl Network {
-    /// Asks a node about a file. Who waits is told nothing where the node does not have it,
-    /// is gone, or is of a version that shares no files.
+    /// Requests a piece or the piece hashes from a node, and dials the node if necessary. The
+    /// reply is `None` if the node does not have the file, and is dropped if there is no response.
     pub fn ask_piece(&mut self, node: NodeId, question: PieceQuestion, reply: PieceReply) {
-        let peer = address::peer_of(&node).filter(|peer| self.links.contains_key(peer));
-        if let Some(peer) = peer {
-            let id = self.swarm.behaviour_mut().files.send_request(&peer, question);
-            self.pieces.asked.insert(id, reply);
-        }
+        self.outbox.push(&node, Outgoing::Piece(question, reply), Instant::now());
     }
 
-    pub(crate) fn on_files(&mut self, event: EventOf<FilesCodec>, may_read: &MayRead<'_>) {
+    pub(crate) fn on_files(&mut self, event: EventOf<FilesCodec>) {
         match event {
             Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
-                if self.pieces.serves(peer, Instant::now()) {
-                    let answer = if address::node_of(&peer).is_some_and(|node| may_read(&node)) {
-                        PieceAnswer::Asked(request)
-                    } else {
-                        PieceAnswer::Got(None)
-                    };
-                    // Fails where the peer has gone already.
-                    self.swarm.behaviour_mut().files.send_response(channel, answer).ok();
-                }
+                self.serving.push(peer, Incoming::Piece(request, channel), Instant::now());
             }
-            Event::Message { message: Message::Response { request_id, response }, .. } => {
-                if let (Some(reply), PieceAnswer::Got(piece)) =
-                    (self.pieces.asked.remove(&request_id), response)
+            Event::Message {
+                peer, message: Message::Response { request_id, response }, ..
+            } => {
+                self.mark_used(&peer);
+                if let (Some(Outgoing::Piece(_, reply)), PieceAnswer::Ready(piece)) =
+                    (self.outbox.answered(Lane::Pieces, request_id), response)
                 {
-                    // Who asked may have given up.
+                    // The caller may have given up.
                     reply.send(piece).ok();
                 }
             }
-            Event::OutboundFailure { request_id, .. } => {
-                self.pieces.asked.remove(&request_id);
+            Event::OutboundFailure { request_id, error, .. } => {
+                self.outbox.failed(Lane::Pieces, request_id, &error, Instant::now());
             }
             Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}
         }
@@ -183,16 +196,24 @@ impl Network {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_peer_gets_so_much_in_a_minute() {
-        let mut pieces = Pieces::default();
-        let (peer, now) = (PeerId::random(), Instant::now());
-        for _ in 0..SERVED_MAX {
-            assert!(pieces.serves(peer, now));
+    /// Returns how many full pieces are compressed before the next one is timed.
+    fn compressed(compression: &Compression) -> u32 {
+        let mut count = 0;
+        while compression.applies_to(FULL_PIECE_BYTES) {
+            count += 1;
         }
-        assert!(!pieces.serves(peer, now));
-        assert!(pieces.serves(PeerId::random(), now));
-        assert!(pieces.serves(peer, now + SERVED_WITHIN));
-        assert_eq!(pieces.served.len(), 1, "nobody is remembered for ever");
+        count
+    }
+
+    #[test]
+    fn pieces_are_compressed_while_the_link_is_slow() {
+        let compression = Compression::default();
+        assert_eq!(compressed(&compression), COMPRESSED_AT_FIRST);
+        compression.observe(FAST_WRITE / 2);
+        assert_eq!(compressed(&compression), 0);
+        assert!(compression.applies_to(FULL_PIECE_BYTES - 1), "small files always are");
+        compression.observe(FAST_WRITE * 5);
+        compression.observe(Duration::ZERO);
+        assert_eq!(compressed(&compression), 5 * COMPRESSED_PER_DELAY);
     }
 }

@@ -17,7 +17,9 @@
 
 mod address;
 mod address_book;
+mod answer_slots;
 mod behaviour;
+mod buffered;
 mod codec;
 mod config;
 mod connection_manager;
@@ -30,10 +32,14 @@ mod handshakes;
 mod http_proxy;
 mod known_nodes;
 mod mute;
+mod on_demand;
+mod outbox;
 mod peer_exchange;
 mod pending;
 mod presence;
+mod replicas;
 mod rng;
+mod serving;
 mod tls;
 mod traffic;
 mod transport;
@@ -47,6 +53,7 @@ use std::time::{Duration, Instant};
 use address::Purpose;
 pub use address::{check_peer_address, stays_on_this_machine, widest_first};
 use address_book::AddressBook;
+use answer_slots::PeerSlots;
 use behaviour::Behaviour;
 pub use config::{Limits, NetworkConfig, NetworkError, Pace, TransportKind};
 use connection_manager::{BookDial, BookFile, ClockJumpDetector};
@@ -54,9 +61,8 @@ use dela_outbound::{Policy, Proxy};
 use dela_protocol::id::{AgencyId, FederationId, NodeId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::replica::Verdict;
-use dela_protocol::wire::{Request, Response};
+use dela_protocol::wire::{Request, Response, membership};
 use dialler::Dialler;
-use files::Pieces;
 use futures::StreamExt as _;
 use known_nodes::KnownNodesPublisher;
 use libp2p::core::transport::ListenerId;
@@ -64,11 +70,16 @@ use libp2p::gossipsub::{IdentTopic, MessageAcceptance};
 use libp2p::swarm::{ConnectionId, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, identity};
 use mute::MutedPeers;
+use on_demand::OnDemand;
+use outbox::Outbox;
 use peer_exchange::Exchange;
 use pending::{Announcements, BlockList, PendingRequests};
 use presence::Presences;
 pub use presence::Reflection;
+pub use replicas::ReplicaRequest;
 use rng::Rng;
+pub use serving::FileService;
+use serving::Serving;
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 pub use traffic::Bytes;
@@ -78,6 +89,9 @@ use crate::ws_inbound::Call;
 
 /// How long [`Network::shutdown`] waits for connections to close.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The capacity of the channel for questions about replicas: twice what a node asks at once.
+const REPLICA_REQUESTS_MAX: usize = 16;
 
 /// What happened on the network.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -225,8 +239,23 @@ struct Link {
     node: NodeId,
     place: Multiaddr,
     outbound: bool,
+    /// The connection, if it was made for a request and not by this node's own choice.
+    on_demand: Option<ConnectionId>,
     since: Instant,
+    /// When a request for a piece or a question about replicas last passed, in either direction.
+    used_at: Instant,
+    /// Our greeting, while it has no response. The greeting and its response carry the two nodes'
+    /// proofs of membership.
+    greeting: Option<u64>,
+    slots: PeerSlots,
     software: Option<String>,
+}
+
+impl Link {
+    /// Returns whether this node or its operator chose the peer.
+    const fn is_chosen(&self) -> bool {
+        self.outbound && self.on_demand.is_none()
+    }
 }
 
 /// The network of one node.
@@ -259,7 +288,10 @@ pub struct Network {
     book_file: BookFile,
     exchange: Exchange,
     presences: Presences,
-    pieces: Pieces,
+    serving: Serving,
+    outbox: Outbox,
+    on_demand: OnDemand,
+    replica_requests: (mpsc::Sender<ReplicaRequest>, mpsc::Receiver<ReplicaRequest>),
     shown: KnownNodesPublisher,
     pulse: ClockJumpDetector,
     rotate_at: Option<Instant>,
@@ -403,7 +435,10 @@ impl Network {
             book_file,
             exchange: Exchange::default(),
             presences: Presences::begin(),
-            pieces: Pieces::default(),
+            serving: Serving::new(&config.shelves),
+            outbox: Outbox::default(),
+            on_demand: OnDemand::default(),
+            replica_requests: mpsc::channel(REPLICA_REQUESTS_MAX),
             shown: KnownNodesPublisher::default(),
             pulse: ClockJumpDetector::default(),
             rotate_at: None,
@@ -432,8 +467,11 @@ impl Network {
             if let Some(event) = self.events.pop_front() {
                 return event;
             }
+            self.answer_waiting(&may_read);
+            self.send_waiting(Instant::now());
             tokio::select! {
-                event = self.swarm.select_next_some() => self.on_swarm(event, &may_read),
+                event = self.swarm.select_next_some() => self.on_swarm(event),
+                Some(request) = self.replica_requests.1.recv() => self.ask_replicas(request),
                 _ = self.tick.tick() => self.on_tick(),
             }
         }
@@ -475,6 +513,11 @@ impl Network {
     pub fn request(&mut self, to: NodeId, id: u64, request: Request) {
         let peer = address::peer_of(&to).filter(|peer| self.links.contains_key(peer));
         if let Some(peer) = peer {
+            if matches!(request, Request::Membership(membership::Question::Hello(_)))
+                && let Some(link) = self.links.get_mut(&peer)
+            {
+                link.greeting = Some(id);
+            }
             let sent = self.swarm.behaviour_mut().sync.send_request(&peer, Ok(request));
             self.requests.insert(sent, id);
         } else {

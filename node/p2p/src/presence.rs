@@ -1,8 +1,8 @@
 //! Detects clock skew and duplicate node identities by exchanging presence messages with peers. See
 //! [`dela_protocol::presence`].
 //!
-//! Only outbound peers are trusted, because inbound peers may be one attacker with many identities.
-//! A node with no outbound peers requires reports from three.
+//! Only peers that this node chose are trusted, because the others may be one attacker with many
+//! identities. A node with no chosen peers requires reports from three.
 //!
 //! Two nodes with the same identity appear as two connections to one peer. When a peer's life (its
 //! process instance) changes, both connections are probed and both are notified of the result. A
@@ -20,7 +20,7 @@ use libp2p::request_response::{Message, OutboundRequestId};
 use crate::address_book::Now;
 use crate::codec::PresenceCodec;
 use crate::events::EventOf;
-use crate::{Network, NetworkEvent, address};
+use crate::{Link, Network, NetworkEvent, address};
 
 /// So many of those that connected to us are heard together, and no fewer.
 const HEARD_MIN: usize = 3;
@@ -87,7 +87,7 @@ impl Network {
     /// Returns how peers see this node.
     pub fn reflection(&self) -> Reflection {
         let said = self.presences.said.iter().filter(|(_, said)| said.of_us.clock.is_some());
-        let is_chosen = |peer| self.links.get(peer).is_some_and(|link| link.outbound);
+        let is_chosen = |peer| self.links.get(peer).is_some_and(Link::is_chosen);
         let (chosen, others): (Vec<_>, Vec<_>) =
             said.map(|(peer, said)| (is_chosen(peer), said.of_us)).partition(|(chosen, _)| *chosen);
         let heard = match (chosen.len(), others.len()) {

@@ -11,6 +11,7 @@ use libp2p::{PeerId, Swarm, Transport, dns, identity, noise, swarm, tcp, websock
 use tokio::sync::mpsc;
 
 use crate::behaviour::Behaviour;
+use crate::buffered::BufferedSocket;
 use crate::handshakes::Handshakes;
 use crate::http_proxy::Tunnel;
 use crate::traffic::Traffic;
@@ -21,8 +22,8 @@ use crate::{NetworkConfig, NetworkError, TransportKind, tls, ws_inbound};
 /// How long a connection may take to be encrypted and multiplexed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Streams at the same time on one connection: 16 questions each way, gossip,
-/// pings, and twice that to spare. Each may fill a window of 256 KiB.
+/// The maximum number of streams on one connection: 16 for sync, 16 for files, 8 for replicas, and
+/// room for the smaller protocols. Each may fill a window of 256 KiB.
 const STREAMS_MAX: usize = 64;
 
 /// How long a connection that no part uses is kept. Which connections to keep is
@@ -98,14 +99,14 @@ where
 fn over_tcp(key: &identity::Keypair, traffic: &Traffic) -> Result<Connections, NetworkError> {
     let tcp = || tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
     match dns::tokio::Transport::system(tcp()) {
-        Ok(named) => secured(named, key, traffic),
+        Ok(named) => secured(named.map(|socket, _| BufferedSocket::new(socket)), key, traffic),
         Err(error) => {
             tracing::warn!(
                 %error,
                 "cannot read the DNS resolver configuration; addresses with host names will not \
                  work"
             );
-            secured(tcp(), key, traffic)
+            secured(tcp().map(|socket, _| BufferedSocket::new(socket)), key, traffic)
         }
     }
 }

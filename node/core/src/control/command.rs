@@ -50,13 +50,15 @@ pub enum Command {
         /// Where to answer: that whoever follows the changes will look.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
-    /// Ask a node about a file.
+    /// Request a piece or the piece hashes from a node, which is dialled if it is not connected.
+    /// Questions about replicas go through [`dela_p2p::Network::replica_requests`].
     Piece {
         /// The node.
         node: NodeId,
         /// What is asked.
         question: PieceQuestion,
-        /// Where to answer; nothing where the node does not have it.
+        /// Receives `None` if the node does not have the file. It is dropped if the node cannot be
+        /// reached or does not respond.
         reply: oneshot::Sender<Option<Vec<u8>>>,
     },
     /// Take in acts of the council that were signed here, and tell others.

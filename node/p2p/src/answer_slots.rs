@@ -1,0 +1,149 @@
+//! Limits on the concurrent responses of the file transfer and replica protocols.
+//!
+//! Invariant: a peer's first piece takes a slot from a pool of its own, in which no peer has more
+//! than one. A few peers that read slowly therefore cannot block the others.
+
+use std::io;
+use std::sync::Arc;
+
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::files::Compression;
+
+/// The maximum number of pieces that are being sent to one peer: as many as it keeps in flight.
+const PIECES_PER_PEER_MAX: usize = 6;
+
+/// The maximum number of peers whose first piece is being sent. Each piece takes 1 MiB of memory.
+const FIRST_PIECES_MAX: usize = 64;
+
+/// The maximum number of further pieces that are being sent: enough for six peers at full speed.
+const FURTHER_PIECES_MAX: usize = 32;
+
+/// The maximum number of questions about replicas that are being answered, at most one per peer.
+/// Each occupies a thread, and may read 64 pieces from the disk.
+const QUESTIONS_MAX: usize = 4;
+
+/// The slots that all peers share. Cloning shares them.
+#[derive(Debug, Clone)]
+pub(crate) struct SharedSlots {
+    first_pieces: Arc<Semaphore>,
+    further_pieces: Arc<Semaphore>,
+    questions: Arc<Semaphore>,
+}
+
+/// The slots of one peer. Cloning shares them.
+#[derive(Debug, Clone)]
+pub(crate) struct PeerSlots {
+    shared: SharedSlots,
+    pieces: Arc<Semaphore>,
+    first_piece: Arc<Semaphore>,
+    question: Arc<Semaphore>,
+    compression: Arc<Compression>,
+}
+
+fn pool(size: usize) -> Arc<Semaphore> {
+    Arc::new(Semaphore::new(size))
+}
+
+async fn take(pool: &Arc<Semaphore>) -> io::Result<OwnedSemaphorePermit> {
+    Arc::clone(pool).acquire_owned().await.map_err(io::Error::other)
+}
+
+impl SharedSlots {
+    pub(crate) fn new() -> Self {
+        Self {
+            first_pieces: pool(FIRST_PIECES_MAX),
+            further_pieces: pool(FURTHER_PIECES_MAX),
+            questions: pool(QUESTIONS_MAX),
+        }
+    }
+
+    /// Returns the slots for a peer that has connected.
+    pub(crate) fn for_peer(&self) -> PeerSlots {
+        PeerSlots {
+            shared: self.clone(),
+            pieces: pool(PIECES_PER_PEER_MAX),
+            first_piece: pool(1),
+            question: pool(1),
+            compression: Arc::default(),
+        }
+    }
+}
+
+impl PeerSlots {
+    /// Waits for a slot to send a piece. Dropping the permits releases it.
+    pub(crate) async fn for_piece(&self) -> io::Result<Vec<OwnedSemaphorePermit>> {
+        let mut permits = vec![take(&self.pieces).await?];
+        let first = async {
+            let of_peer = take(&self.first_piece).await?;
+            take(&self.shared.first_pieces).await.map(|shared| [of_peer, shared])
+        };
+        tokio::select! {
+            biased;
+            first = first => permits.extend(first?),
+            further = take(&self.shared.further_pieces) => permits.push(further?),
+        }
+        Ok(permits)
+    }
+
+    /// Waits for a slot to answer a question, and returns the peer's permit and the shared one.
+    pub(crate) async fn for_question(
+        &self,
+    ) -> io::Result<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {
+        let of_peer = take(&self.question).await?;
+        let shared = take(&self.shared.questions).await?;
+        Ok((of_peer, shared))
+    }
+
+    /// Returns whether a piece is being sent to the peer.
+    pub(crate) fn is_sending(&self) -> bool {
+        self.pieces.available_permits() < PIECES_PER_PEER_MAX
+    }
+
+    /// Returns the choice of compression for the peer's pieces.
+    pub(crate) fn compression(&self) -> Arc<Compression> {
+        Arc::clone(&self.compression)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    /// Takes every slot for a piece that a peer can get.
+    fn take_all(peer: &PeerSlots) -> Vec<Vec<OwnedSemaphorePermit>> {
+        std::iter::from_fn(|| peer.for_piece().now_or_never().map(Result::unwrap)).collect()
+    }
+
+    #[test]
+    fn slow_readers_leave_a_slot_for_each_other_peer() {
+        let shared = SharedSlots::new();
+        let slow: Vec<_> = (1..FIRST_PIECES_MAX).map(|_| take_all(&shared.for_peer())).collect();
+        assert_eq!(slow[0].len(), PIECES_PER_PEER_MAX);
+        let taken: usize = slow.iter().map(Vec::len).sum();
+        assert_eq!(taken, FIRST_PIECES_MAX - 1 + FURTHER_PIECES_MAX);
+
+        let peer = shared.for_peer();
+        let last = take_all(&peer);
+        assert_eq!(last.len(), 1);
+        assert!(peer.is_sending());
+        assert!(take_all(&shared.for_peer()).is_empty(), "the total is limited");
+        drop((slow, last));
+        assert!(!peer.is_sending());
+        assert_eq!(take_all(&peer).len(), PIECES_PER_PEER_MAX);
+    }
+
+    #[test]
+    fn a_peer_has_one_question_answered_at_a_time() {
+        let shared = SharedSlots::new();
+        let peers: Vec<_> = (0..=QUESTIONS_MAX).map(|_| shared.for_peer()).collect();
+        let first = peers[0].for_question().now_or_never();
+        assert!(first.is_some());
+        assert!(peers[0].for_question().now_or_never().is_none());
+        let others: Vec<_> =
+            peers.iter().filter_map(|peer| peer.for_question().now_or_never()).collect();
+        assert_eq!(others.len(), QUESTIONS_MAX - 1);
+    }
+}

@@ -1,0 +1,201 @@
+//! The queue of this node's requests for pieces and its questions about replicas.
+//!
+//! A request waits until its node is connected, has answered our greeting and has a free stream.
+//! The greeting carries our proof of membership, without which the node would report every file as
+//! missing.
+//!
+//! Invariants: the queue has limits on size and time. A request that is given up has its reply
+//! channel dropped. A request survives the loss of one connection, because either side may close a
+//! connection just as it is used.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use dela_protocol::file_replicas::wire::{Answer, Question};
+use dela_protocol::id::NodeId;
+use dela_protocol::limits::REQUEST_TIMEOUT;
+use dela_protocol::pieces::PieceQuestion;
+use libp2p::PeerId;
+use libp2p::request_response::{OutboundFailure, OutboundRequestId};
+use tokio::sync::oneshot;
+
+use crate::files::PieceReply;
+use crate::{Network, address};
+
+/// The maximum number of waiting requests for one node and protocol: ten downloads of six each.
+const WAITING_PER_PEER_MAX: usize = 64;
+
+/// The maximum number of waiting requests: six each for 170 nodes. The queue is scanned after every
+/// network event.
+const WAITING_MAX: usize = 1_024;
+
+/// How long a request waits for a connection and the greeting: the timeout of a handshake.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A protocol. Each has its own streams, so that audits do not wait behind pieces.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Lane {
+    Pieces,
+    Replicas,
+}
+
+impl Lane {
+    /// Returns the maximum number of requests in flight to one peer.
+    const fn in_flight_max(self) -> usize {
+        match self {
+            // Nodes of 7a183b7 accept eight streams, including their own.
+            Self::Pieces => 6,
+            // An audit and a question about removals.
+            Self::Replicas => 2,
+        }
+    }
+}
+
+/// A request, with the channel for its response.
+#[derive(Debug)]
+pub(crate) enum Outgoing {
+    Piece(PieceQuestion, PieceReply),
+    Replicas(Question, oneshot::Sender<Answer>),
+}
+
+impl Outgoing {
+    const fn lane(&self) -> Lane {
+        match self {
+            Self::Piece(..) => Lane::Pieces,
+            Self::Replicas(..) => Lane::Replicas,
+        }
+    }
+
+    fn is_abandoned(&self) -> bool {
+        match self {
+            Self::Piece(_, reply) => reply.is_closed(),
+            Self::Replicas(_, reply) => reply.is_closed(),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Entry {
+    peer: PeerId,
+    request: Outgoing,
+    since: Instant,
+    has_lost_connection: bool,
+}
+
+impl Entry {
+    /// Restarts the wait after a lost connection. Returns false if that has happened before.
+    fn retry(&mut self, now: Instant) -> bool {
+        self.since = now;
+        !std::mem::replace(&mut self.has_lost_connection, true)
+    }
+}
+
+/// The requests that wait or are in flight.
+#[derive(Debug, Default)]
+pub(crate) struct Outbox {
+    waiting: VecDeque<Entry>,
+    sent: HashMap<(Lane, OutboundRequestId), Entry>,
+    in_flight: BTreeMap<(PeerId, Lane), usize>,
+}
+
+impl Outbox {
+    /// Queues a request for [`Network::send_waiting`], or drops it if the queue is full.
+    pub(crate) fn push(&mut self, node: &NodeId, request: Outgoing, now: Instant) {
+        let Some(peer) = address::peer_of(node) else { return };
+        let is_alike =
+            |entry: &&Entry| entry.peer == peer && entry.request.lane() == request.lane();
+        let alike = self.waiting.iter().filter(is_alike).count();
+        if alike < WAITING_PER_PEER_MAX && self.waiting.len() < WAITING_MAX {
+            self.waiting.push_back(Entry { peer, request, since: now, has_lost_connection: false });
+        }
+    }
+
+    /// Removes and returns a request whose response has arrived.
+    pub(crate) fn answered(&mut self, lane: Lane, id: OutboundRequestId) -> Option<Outgoing> {
+        self.take_sent(lane, id).map(|entry| entry.request)
+    }
+
+    /// Drops a request that has failed, or queues it again if its connection closed.
+    pub(crate) fn failed(
+        &mut self,
+        lane: Lane,
+        id: OutboundRequestId,
+        error: &OutboundFailure,
+        now: Instant,
+    ) {
+        let Some(mut entry) = self.take_sent(lane, id) else { return };
+        if matches!(error, OutboundFailure::ConnectionClosed) && entry.retry(now) {
+            self.waiting.push_front(entry);
+        } else {
+            tracing::debug!(peer = %entry.peer, ?lane, %error, "a request about files failed");
+        }
+    }
+
+    /// Handles the end of a peer's last connection.
+    pub(crate) fn disconnected(&mut self, peer: &PeerId, now: Instant) {
+        self.waiting.retain_mut(|entry| entry.peer != *peer || entry.retry(now));
+    }
+
+    /// Returns whether a response from the peer is outstanding.
+    pub(crate) fn awaits(&self, peer: &PeerId) -> bool {
+        [Lane::Pieces, Lane::Replicas]
+            .iter()
+            .any(|lane| self.in_flight.contains_key(&(*peer, *lane)))
+    }
+
+    fn has_stream(&self, peer: PeerId, lane: Lane) -> bool {
+        self.in_flight.get(&(peer, lane)).is_none_or(|count| *count < lane.in_flight_max())
+    }
+
+    fn take_sent(&mut self, lane: Lane, id: OutboundRequestId) -> Option<Entry> {
+        let entry = self.sent.remove(&(lane, id))?;
+        let key = (entry.peer, lane);
+        if let Some(count) = self.in_flight.remove(&key).filter(|count| *count > 1) {
+            self.in_flight.insert(key, count - 1);
+        }
+        Some(entry)
+    }
+}
+
+impl Network {
+    /// Sends the requests that can be sent, dials for the others, and drops those that have
+    /// expired. The driver must have handled all events, so that it has greeted every new peer.
+    pub(crate) fn send_waiting(&mut self, now: Instant) {
+        for _ in 0..self.outbox.waiting.len() {
+            let Some(entry) = self.outbox.waiting.pop_front() else { return };
+            if entry.request.is_abandoned() {
+                continue;
+            }
+            let waited = now.duration_since(entry.since);
+            let is_greeted = self.links.get(&entry.peer).map(|link| link.greeting.is_none());
+            let may_wait = match is_greeted {
+                Some(true) if self.outbox.has_stream(entry.peer, entry.request.lane()) => {
+                    self.send(entry);
+                    continue;
+                }
+                Some(true) => waited < REQUEST_TIMEOUT,
+                Some(false) => waited < CONNECT_TIMEOUT,
+                None => waited < CONNECT_TIMEOUT && self.dial_on_demand(entry.peer, waited, now),
+            };
+            if may_wait {
+                self.outbox.waiting.push_back(entry);
+            }
+        }
+    }
+
+    fn send(&mut self, entry: Entry) {
+        let (peer, lane) = (entry.peer, entry.request.lane());
+        let behaviour = self.swarm.behaviour_mut();
+        let id = match &entry.request {
+            Outgoing::Piece(question, _) => behaviour.files.send_request(&peer, *question),
+            Outgoing::Replicas(question, _) => {
+                behaviour.replicas.send_request(&peer, question.clone())
+            }
+        };
+        self.outbox.sent.insert((lane, id), entry);
+        *self.outbox.in_flight.entry((peer, lane)).or_default() += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,189 @@
+//! Admits peers' requests for pieces and their questions about replicas.
+//!
+//! Invariants:
+//! - A peer that may not read records gets the response for a missing file, and no response to a
+//!   question about replicas.
+//! - A request is not refused while the peer's proof of membership is on its way.
+//! - Each peer has a rate limit per minute, which reconnecting does not reset.
+
+use core::fmt::Debug;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use dela_files::Files;
+use dela_protocol::file_replicas::wire::{Answer, Question};
+use dela_protocol::id::NodeId;
+use dela_protocol::pieces::PieceQuestion;
+use libp2p::PeerId;
+use libp2p::request_response::ResponseChannel;
+
+use crate::Network;
+use crate::answer_slots::{PeerSlots, SharedSlots};
+use crate::files::PieceAnswer;
+use crate::replicas::ReplicasAnswer;
+
+/// The maximum number of requests for pieces from one peer within [`RATE_WINDOW`]: 2 GiB, as for
+/// records. A file of the maximum size takes 1,025 requests.
+const PIECES_PER_WINDOW_MAX: u32 = 2_048;
+
+/// The maximum number of questions about replicas from one peer within [`RATE_WINDOW`]. A node
+/// sends one at a time, so this allows for a round trip of 15 ms.
+const QUESTIONS_PER_WINDOW_MAX: u32 = 4_096;
+
+/// The period of the rate limits.
+const RATE_WINDOW: Duration = Duration::from_secs(60);
+
+/// The maximum number of requests that wait for their peer's proof of membership: eight from each
+/// of 32 peers that have just connected.
+const HELD_MAX: usize = 256;
+
+/// Serves files and answers questions about replicas. The methods are called on blocking threads,
+/// and only for peers that may read.
+pub trait FileService: Debug + Send + Sync + 'static {
+    /// Returns a piece or the piece hashes of a file, if this node serves it.
+    fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>>;
+
+    /// Answers a node's question about replicas.
+    fn answer(&self, from: NodeId, question: Question) -> Answer;
+}
+
+/// The origin of the pieces that this node serves.
+#[derive(Debug, Clone)]
+pub(crate) enum PieceSource {
+    Shelves(Arc<[Files]>),
+    Service(Arc<dyn FileService>),
+}
+
+impl PieceSource {
+    /// Reads a piece or the piece hashes. It blocks.
+    pub(crate) fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
+        match self {
+            Self::Shelves(shelves) => shelves.iter().find_map(|shelf| shelf.answer(question)),
+            Self::Service(service) => service.piece(question),
+        }
+    }
+}
+
+/// Decides whether a peer may download files.
+pub(crate) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
+
+/// A peer's request. Dropping it closes the stream without a response.
+#[derive(Debug)]
+pub(crate) enum Incoming {
+    Piece(PieceQuestion, ResponseChannel<PieceAnswer>),
+    Replicas(Question, ResponseChannel<ReplicasAnswer>),
+}
+
+/// Counts each peer's requests within [`RATE_WINDOW`].
+#[derive(Debug, Default)]
+struct RequestCounts(BTreeMap<PeerId, (Instant, u32)>);
+
+impl RequestCounts {
+    /// Counts a request, and returns the peer's count in its current window.
+    fn add(&mut self, peer: PeerId, now: Instant) -> u32 {
+        self.0.retain(|_, (since, _)| now.duration_since(*since) < RATE_WINDOW);
+        let (_, count) = self.0.entry(peer).or_insert((now, 0));
+        *count = count.saturating_add(1);
+        *count
+    }
+}
+
+/// The state of the serving side.
+#[derive(Debug)]
+pub(crate) struct Serving {
+    source: PieceSource,
+    slots: SharedSlots,
+    pieces: RequestCounts,
+    questions: RequestCounts,
+    waiting: Vec<(PeerId, Incoming)>,
+}
+
+impl Serving {
+    pub(crate) fn new(shelves: &[Files]) -> Self {
+        Self {
+            source: PieceSource::Shelves(shelves.into()),
+            slots: SharedSlots::new(),
+            pieces: RequestCounts::default(),
+            questions: RequestCounts::default(),
+            waiting: Vec::new(),
+        }
+    }
+
+    /// Returns the slots for a peer that has connected.
+    pub(crate) fn slots_for_peer(&self) -> PeerSlots {
+        self.slots.for_peer()
+    }
+
+    /// Queues a request for [`Network::answer_waiting`], unless it exceeds the peer's rate limit.
+    pub(crate) fn push(&mut self, peer: PeerId, request: Incoming, now: Instant) {
+        let is_allowed = match request {
+            Incoming::Piece(..) => self.pieces.add(peer, now) <= PIECES_PER_WINDOW_MAX,
+            Incoming::Replicas(..) => self.questions.add(peer, now) <= QUESTIONS_PER_WINDOW_MAX,
+        };
+        if is_allowed {
+            self.waiting.push((peer, request));
+        }
+    }
+}
+
+impl Network {
+    /// Serves files through `service` in place of [`crate::NetworkConfig::shelves`], and answers
+    /// questions about replicas with it.
+    pub fn serve_files(&mut self, service: Arc<dyn FileService>) {
+        self.serving.source = PieceSource::Service(service);
+    }
+
+    /// Responds to the queued requests, except those of peers whose membership is still unknown.
+    /// The driver must have handled all events, so that `may_read` is current.
+    pub(crate) fn answer_waiting(&mut self, may_read: &MayRead<'_>) {
+        for (peer, request) in std::mem::take(&mut self.serving.waiting) {
+            let Some(link) = self.links.get(&peer) else { continue };
+            if may_read(&link.node) {
+                let (node, slots) = (link.node, link.slots.clone());
+                self.mark_used(&peer);
+                self.accept(node, slots, request);
+            } else if link.greeting.is_some() {
+                if self.serving.waiting.len() < HELD_MAX {
+                    self.serving.waiting.push((peer, request));
+                }
+            } else if let Incoming::Piece(_, channel) = request {
+                let missing = PieceAnswer::Ready(None);
+                // This fails if the peer has stopped waiting.
+                self.swarm.behaviour_mut().files.send_response(channel, missing).ok();
+            }
+        }
+    }
+
+    /// Passes a request to its connection's task, unless the peer has stopped waiting.
+    fn accept(&mut self, from: NodeId, slots: PeerSlots, request: Incoming) {
+        let behaviour = self.swarm.behaviour_mut();
+        match (request, self.serving.source.clone()) {
+            (Incoming::Piece(question, channel), source) => {
+                let answer = PieceAnswer::Deferred { question, source, slots };
+                behaviour.files.send_response(channel, answer).ok();
+            }
+            (Incoming::Replicas(question, channel), PieceSource::Service(service)) => {
+                let answer = ReplicasAnswer::Deferred { from, question, service, slots };
+                behaviour.replicas.send_response(channel, answer).ok();
+            }
+            (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_are_counted_per_peer_and_minute() {
+        let mut counts = RequestCounts::default();
+        let (peer, now) = (PeerId::random(), Instant::now());
+        assert_eq!(counts.add(peer, now), 1);
+        assert_eq!(counts.add(peer, now + RATE_WINDOW / 2), 2);
+        assert_eq!(counts.add(PeerId::random(), now), 1);
+        assert_eq!(counts.add(peer, now + RATE_WINDOW), 1);
+        assert_eq!(counts.0.len(), 1, "old windows are forgotten");
+    }
+}
