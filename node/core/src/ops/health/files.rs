@@ -118,7 +118,7 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
     let hint = if fetched == bad.len() {
         say.of(
             "Vänta, och kör `dela doctor` igen. Du kan också ladda upp filen igen med `dela put`.",
-            "Wait, and run `dela doctor` again. You can also upload the file again with `dela put`.",
+            "Wait, and run `dela doctor` again. You can also upload the file with `dela put`.",
         )
     } else {
         say.of(
