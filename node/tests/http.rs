@@ -42,6 +42,7 @@ mod mcp;
 mod notes;
 mod notices;
 mod own_files;
+mod peer_downloads;
 mod pxweb;
 mod roles;
 mod schema_pages;

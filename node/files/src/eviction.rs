@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::time::SystemTime;
 
 use dela_os::disk;
@@ -44,18 +45,33 @@ impl Files {
     /// Evicts files if the disk lacks room for a new one and its tables. Nothing is evicted if that
     /// would not be enough.
     pub fn make_room(&self, bytes: u64) -> io::Result<()> {
+        self.make_room_sparing(bytes, None)
+    }
+
+    /// Like [`Self::make_room`], for the tables of a cached file of so many bytes.
+    pub fn make_room_for_tables(&self, file: &FileId, bytes: u64) -> io::Result<()> {
+        self.make_room_sparing(bytes - bytes / 4, Some(file))
+    }
+
+    fn make_room_sparing(&self, bytes: u64, spared: Option<&FileId>) -> io::Result<()> {
         /// More than the reserve that [`Files::demand_room`] leaves free.
         const MARGIN_BYTES: u64 = 32 * 1024 * 1024;
         let Err(full) = self.demand_room(bytes) else { return Ok(()) };
         let needed = bytes.saturating_mul(4).saturating_add(MARGIN_BYTES);
-        self.shrink(self.available()?.checked_sub(needed).ok_or(full)?)?;
+        self.evict(self.available()?.checked_sub(needed).ok_or(full)?, spared)?;
         self.demand_room(bytes)
     }
 
-    /// Returns the bytes that are free or taken by this cache.
+    /// Returns the bytes that are free, or that emptying this cache would free. A file that is
+    /// linked from the replicas frees only its tables.
     fn available(&self) -> io::Result<u64> {
         let free = disk::space(&self.folder).map_or(0, |(free, _)| free);
-        Ok(self.all()?.iter().map(|file| self.bytes_of(file)).fold(free, u64::saturating_add))
+        Ok(self.all()?.iter().map(|file| self.freed_by(file)).fold(free, u64::saturating_add))
+    }
+
+    fn freed_by(&self, file: &FileId) -> u64 {
+        let linked = self.place(file).metadata().ok().filter(|metadata| metadata.nlink() > 1);
+        self.bytes_of(file).saturating_sub(linked.map_or(0, |metadata| metadata.len()))
     }
 
     fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
@@ -112,6 +128,22 @@ mod tests {
         cached(&files, 2, 100);
         files.shrink_to_budget(&large).unwrap();
         assert_eq!(files.all().unwrap(), BTreeSet::from([large]));
+    }
+
+    #[test]
+    fn a_linked_replica_frees_no_room_and_is_not_touched_by_use() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        let (file, replica) = (cached(&files, 1, 100), folder.path().join("replica"));
+        assert_eq!(files.freed_by(&file), 100);
+        std::fs::hard_link(files.place(&file), &replica).unwrap();
+        assert_eq!(files.freed_by(&file), 0);
+        let changed = || replica.metadata().map(|it| (it.ctime(), it.ctime_nsec())).unwrap();
+        let before = changed();
+        files.mark_used(&file);
+        assert_eq!(changed(), before);
+        files.shrink(0).unwrap();
+        assert!(replica.exists());
     }
 
     #[test]

@@ -20,6 +20,7 @@ use dela_protocol::id::{FileId, Sha256};
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
 use sha2::Digest as _;
 
+mod cached;
 mod contents;
 mod eviction;
 mod exports;

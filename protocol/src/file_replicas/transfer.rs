@@ -168,6 +168,16 @@ impl Transfer {
 
     /// Returns the requests to send now.
     pub fn requests(&mut self, now: Timestamp) -> Vec<(NodeId, PieceQuestion)> {
+        self.limited_requests(usize::MAX, now)
+    }
+
+    /// Like [`Self::requests`], but for at most so many pieces. The caller decides when to call
+    /// again for the others.
+    pub fn limited_requests(
+        &mut self,
+        pieces_max: usize,
+        now: Timestamp,
+    ) -> Vec<(NodeId, PieceQuestion)> {
         self.now = now;
         self.sources.iter_mut().for_each(|source| source.expire(now));
         if self.progress() != Progress::Running {
@@ -183,7 +193,7 @@ impl Transfer {
         if now < self.paused_until {
             return Vec::new();
         }
-        let mut requests = self.request_pieces();
+        let mut requests = self.request_pieces(pieces_max);
         requests.extend(self.probe());
         requests
     }
@@ -300,13 +310,16 @@ impl Transfer {
     }
 
     /// Assigns missing and overdue pieces, the earliest first, each to the least busy holder.
-    fn request_pieces(&mut self) -> Vec<(NodeId, PieceQuestion)> {
+    fn request_pieces(&mut self, pieces_max: usize) -> Vec<(NodeId, PieceQuestion)> {
         let (now, mut requests) = (self.now, Vec::new());
         let mut holders: Vec<_> =
             self.sources.iter_mut().filter(|source| source.state == State::Holder).collect();
         let needs_reserves = holders.iter().all(|it| it.is_reserve || it.rests_until > now);
         let end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
         for number in (self.first_missing..end).filter(|number| !self.ahead.contains(number)) {
+            if requests.len() == pieces_max {
+                break;
+            }
             let piece = Some(number);
             let last_sent = holders.iter().filter_map(|it| it.pending.get(&piece)).max().copied();
             let may_take = |holder: &Source| match last_sent {

@@ -3,26 +3,25 @@
 //! Invariant: a browser never renders an untrusted file as a page of this site (XSS). The file is
 //! served as an attachment, with the media type that its agency declared.
 
-use std::collections::BTreeSet;
-
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{
     AsHeaderName, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_POLICY,
-    ETAG, IF_NONE_MATCH, IF_RANGE, RANGE,
+    ETAG, IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
 };
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::shared_files::with_files_at;
 use dela_catalogue::vocabulary;
-use dela_core::files::cache::{CacheError, DatasetRef};
+use dela_core::files::availability::ensure_served;
+use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::file_schemas;
 use dela_core::files::uploads::{UploadError, UploadId};
 use dela_core::publish::NewEdition;
 use dela_core::query::{Index, IndexError};
 use dela_core::usage::UsageKind;
-use dela_files::{Condition, Files, Received};
+use dela_files::{Files, Received};
 use dela_protocol::api::{EditionReport, Extended, Problem};
 use dela_protocol::dcat::{Distribution, Resource, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
@@ -32,7 +31,6 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::note::Note;
 use futures::{Stream, StreamExt as _};
 use tokio::io::AsyncWriteExt as _;
-use tower_http::services::ServeFile;
 
 use super::check::language_of;
 use super::schemas::{FileReport, Supplied, describe};
@@ -43,7 +41,10 @@ use crate::middleware::usage::{UsageRecorder, Use};
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, Segment, Segments, blocking, media_type, not_taken, to_the_end};
 use crate::response::Accounted;
+use crate::response::conditional::lists_tag;
 use crate::url;
+
+mod content;
 
 /// Upload a file to a dataset
 ///
@@ -226,7 +227,8 @@ pub(crate) async fn remove(
 /// Download a dataset's file
 ///
 /// Returns the newest edition, or the immutable edition whose hash is given in `edition`. `Range`
-/// requests are supported.
+/// requests are supported. A node that lacks the file sends verified bytes while it fetches the
+/// rest, and closes the connection before `Content-Length` is reached if that fails.
 #[utoipa::path(
     get,
     path = "/dataset/{id}/file/{name}",
@@ -261,28 +263,27 @@ pub(crate) async fn file(
     let (finder, dataset, named) = (app.clone(), datasets::name(&id)?, name.clone());
     let find = move || edition(&finder, &dataset, Some(&named), wanted.as_ref());
     let shared = blocking(find).await?;
-    let shelf = app.shelf(&shared).await?;
-    let edition = &shared.edition;
-    let gone = || {
-        ApiError::new(
-            Kind::Unavailable,
-            "the file was just removed from this node",
-            "retry the request",
-        )
-    };
-    let path = shelf.find(&edition.file).ok_or_else(gone)?;
-    let tag = format!("\"{}\"", edition.file);
-    if names(request.headers(), &IF_NONE_MATCH, &tag) {
+    let tag = format!("\"{}\"", shared.edition.file);
+    let headers = request.headers_mut();
+    if headers.contains_key(IF_MATCH) {
+        if !lists_tag(headers, &IF_MATCH, &tag) {
+            let hint = "download it again from the start, or name an edition with ?edition=HASH";
+            let mut error = ApiError::new(Kind::BadRequest, "the file has changed", hint);
+            error.problem.status = StatusCode::PRECONDITION_FAILED.as_u16();
+            return Err(error);
+        }
+        // `ServeFile` would compare it with a tag of its own.
+        headers.remove(IF_MATCH);
+        headers.remove(IF_UNMODIFIED_SINCE);
+    }
+    if lists_tag(headers, &IF_NONE_MATCH, &tag) {
         return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
     }
-    if request.headers().contains_key(IF_RANGE) && !names(request.headers(), &IF_RANGE, &tag) {
-        // The rest of other bytes than the client has would be no file.
-        request.headers_mut().remove(RANGE);
+    if headers.get(IF_RANGE).is_some_and(|held| held != tag.as_str()) {
+        // A range of another edition would corrupt the client's copy.
+        headers.remove(RANGE);
     }
-    let media_type =
-        edition.media_type.parse().unwrap_or(mime_guess::mime::APPLICATION_OCTET_STREAM);
-    let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
-    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
+    let mut response = Box::pin(app.send_file(&shared, request)).await?;
     let headers = response.headers_mut();
     let mut set = |header, value: &str| {
         if let Ok(value) = HeaderValue::from_str(value) {
@@ -298,11 +299,6 @@ pub(crate) async fn file(
     response.extensions_mut().insert(Accounted);
     UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));
     Ok(response)
-}
-
-/// Returns whether a header names exactly this.
-fn names(headers: &HeaderMap, header: &HeaderName, tag: &str) -> bool {
-    headers.get(header).is_some_and(|held| held == tag)
 }
 
 /// Says under which name a browser saves a file (RFC 6266).
@@ -438,61 +434,6 @@ impl Shared {
     }
 }
 
-impl App {
-    /// Returns the folder that holds an intact copy of a file. A missing or damaged file is
-    /// repaired from this disk or fetched from other nodes first.
-    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, ApiError> {
-        let (own, hash) = (self.publisher.files(), shared.edition.file);
-        let copies = self.file_cache.as_ref().map(|copies| copies.files().clone());
-        let is_own = shared.named.agency == self.index.own();
-        let (own_shelf, copy_shelf) = (own.clone(), copies.clone());
-        let found = blocking(move || {
-            if own_shelf.condition(&hash) == Condition::Intact {
-                return Ok(Some(own_shelf));
-            }
-            let Some(copies) = copy_shelf else { return Ok(None) };
-            match copies.condition(&hash) {
-                Condition::Intact => {
-                    copies.mark_used(&hash);
-                    Ok(Some(copies).filter(|_| !is_own))
-                }
-                Condition::Missing => Ok(None),
-                Condition::Incomplete | Condition::Damaged => {
-                    copies.remove(&BTreeSet::from([hash])).map(|()| None).map_err(CacheError::Disk)
-                }
-            }
-        });
-        if let Some(shelf) = found.await? {
-            return Ok(shelf);
-        }
-        Box::pin(self.obtain(shared, is_own)).await
-    }
-
-    /// Fetches a file from other nodes. The agency's own file is stored among its files again.
-    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, ApiError> {
-        let Shared { named, name, edition } = shared;
-        let repair = || self.publisher.repair(named.dataset, name, edition);
-        if is_own && repair().await? {
-            return Ok(self.publisher.files().clone());
-        }
-        let fetched = match &self.file_cache {
-            Some(copies) => copies.fetch(*named, name, edition).await.map(|()| copies.files()),
-            None => Err(CacheError::Nowhere(0)),
-        };
-        match fetched {
-            Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
-            Ok(copies) => Ok(copies.clone()),
-            Err(CacheError::Nowhere(_)) if is_own => Err(ApiError::new(
-                Kind::Unavailable,
-                "the file is missing or damaged on its publisher's node, and no connected node \
-                 has a copy",
-                "the publisher can upload it again; `dela doctor` lists such files",
-            )),
-            Err(error) => Err(error.into()),
-        }
-    }
-}
-
 /// Finds an edition of a dataset's file: where none is named, of the one that had it, or the
 /// first with a table.
 pub(crate) fn edition(
@@ -504,6 +445,11 @@ pub(crate) fn edition(
     let view = app.index.dataset(dataset)?;
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
     let files = view.files;
+    if !files.is_empty() {
+        ensure_served(&app.index, &named.agency).map_err(|reason| {
+            ApiError::new(Kind::Gone, reason.to_string(), "ask the agency itself for the file")
+        })?;
+    }
     let names = || files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join(", ");
     let is_wanted = |file: &&DataFile| match (name, wanted) {
         (Some(name), _) => file.name == name,

@@ -266,3 +266,13 @@ fn only_verified_pieces_of_an_earlier_attempt_are_resumed() {
     assert_eq!(run.finish(), Progress::Complete);
     assert_eq!(run.delivered.into_keys().collect::<Vec<_>>(), [1, 3]);
 }
+
+#[test]
+fn a_limit_holds_back_pieces_but_not_probes() {
+    let (mut run, now) = (Run::new(4 * PIECE, &[Peer::Honest(10)]), Timestamp::default());
+    let (_, probe) = run.transfer.limited_requests(0, now)[0];
+    run.deliver(0, probe);
+    assert_eq!(run.transfer.limited_requests(0, now), []);
+    let first = PieceQuestion::Piece(run.transfer.verifier.file, 0);
+    assert_eq!(run.transfer.limited_requests(1, now), [(node(0), first)]);
+}

@@ -1,0 +1,83 @@
+//! Removes cached files that may no longer be served.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+use dela_protocol::edition::Editions;
+use dela_protocol::id::EntityId;
+use tokio_util::sync::CancellationToken;
+
+use super::withdrawal::{Revision, is_shared};
+use super::{DatasetRef, FileCache, notes};
+use crate::files::blocking;
+
+/// How often all copies are checked, for those whose state was unknown before.
+const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
+
+/// How long changes gather after a check: they come by the thousand when a catalogue arrives.
+const BURST: Duration = Duration::from_secs(1);
+
+/// How many changes are checked one by one. After more, all copies are checked.
+const CHANGES_MAX: usize = 1_000;
+
+impl FileCache {
+    /// Removes copies as soon as they may no longer be served, until `stop` is cancelled.
+    pub async fn tidy(self, stop: CancellationToken) {
+        let (mut live, mut since) = (self.index.live(), None);
+        loop {
+            let revision = Revision::of(&live.borrow_and_update());
+            let cache = self.clone();
+            let checked = blocking(move || cache.remove_withdrawn(since)).await;
+            let is_sure = checked.unwrap_or_else(|error| {
+                tracing::debug!(%error, "could not check the cached files for withdrawn editions");
+                false
+            });
+            let changed = async {
+                tokio::time::sleep(BURST).await;
+                let live = live.wait_for(|live| !revision.is_current(live)).await;
+                live.map(|live| revision.has_same_rules(&live))
+            };
+            since = tokio::select! {
+                () = stop.cancelled() => return,
+                () = tokio::time::sleep(TIDIED_EVERY) => None,
+                changed = changed => match changed {
+                    Ok(same_rules) => (is_sure && same_rules).then_some(revision.last_change),
+                    Err(_) => return,
+                },
+            };
+        }
+    }
+
+    /// Checks the copies whose datasets have changed after `since`, or else all. Returns whether
+    /// the state of each is known.
+    fn remove_withdrawn(&self, since: Option<u64>) -> io::Result<bool> {
+        let changes = since.map(|since| self.index.reader().changes_after(since, CHANGES_MAX));
+        let changes = changes.transpose().map_err(io::Error::other)?;
+        let changes = changes.filter(|changes| changes.len() < CHANGES_MAX);
+        let changed: Option<BTreeSet<EntityId>> =
+            changes.map(|changes| changes.into_iter().map(|change| change.entity).collect());
+        let is_unchanged = |named: &DatasetRef| {
+            let editions = EntityId::of(&named.agency, &Editions::iri(&named.dataset));
+            // A change of the dataset may have restricted its access.
+            changed
+                .as_ref()
+                .is_some_and(|it| !it.contains(&editions) && !it.contains(&named.dataset))
+        };
+        let (mut gone, mut is_sure) = (BTreeSet::new(), true);
+        for (file, note) in self.files.notes()? {
+            let datasets = notes::parse(&note);
+            if !datasets.is_empty() && datasets.iter().all(is_unchanged) {
+                continue;
+            }
+            let states: Vec<_> =
+                datasets.into_iter().map(|named| is_shared(&self.index, named, &file)).collect();
+            is_sure &= !states.contains(&None);
+            if states.iter().all(|state| *state == Some(false)) {
+                gone.insert(file);
+            }
+        }
+        self.files.remove(&gone)?;
+        Ok(is_sure)
+    }
+}

@@ -1,0 +1,86 @@
+//! Counts the responses that each peer has sent recently. A peer drops the requests beyond its rate
+//! limit, so this is the only way to stay below it, and to tell a busy peer from one that is gone.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use dela_protocol::id::NodeId;
+use tokio::time::Instant;
+
+/// The number of responses from which a peer may be at its limit. The lowest limit is that of
+/// release 0.1.0: 1,024 a minute.
+const BUSY_FROM: usize = 1_000;
+
+/// The period of a peer's rate limit.
+const PERIOD: Duration = Duration::from_secs(60);
+
+/// How long a response is remembered: a little more than the limit lasts.
+const REMEMBERED_FOR: Duration = Duration::from_secs(70);
+
+/// The responses remembered for one peer: its whole rate limit.
+const REMEMBERED_MAX: usize = 2_048;
+
+/// The times of each peer's responses, the newest first.
+#[derive(Debug, Default)]
+pub(super) struct PeerLoad(Mutex<BTreeMap<NodeId, VecDeque<Instant>>>);
+
+impl PeerLoad {
+    /// Counts a response.
+    pub(super) fn count(&self, node: NodeId, now: Instant) {
+        let mut peers = self.peers();
+        peers.retain(|_, times| times.front().is_some_and(|last| now < *last + REMEMBERED_FOR));
+        let times = peers.entry(node).or_default();
+        times.push_front(now);
+        times.truncate(REMEMBERED_MAX);
+    }
+
+    /// Returns whether a peer has served so much that its rate limit may apply.
+    pub(super) fn may_be_limited(&self, node: &NodeId, now: Instant) -> bool {
+        self.nth_newest(node, BUSY_FROM).is_some_and(|at| now < at + REMEMBERED_FOR)
+    }
+
+    /// Returns when a peer's responses within a minute will be fewer than `limit`, unless they are.
+    pub(super) fn busy_until(&self, node: &NodeId, limit: usize, now: Instant) -> Option<Instant> {
+        self.nth_newest(node, limit).map(|at| at + PERIOD).filter(|until| now < *until)
+    }
+
+    fn nth_newest(&self, node: &NodeId, nth: usize) -> Option<Instant> {
+        self.peers().get(node)?.get(nth.checked_sub(1)?).copied()
+    }
+
+    fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, VecDeque<Instant>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_peer_that_has_just_served_much_is_waited_for() {
+        let (load, node, now) = (PeerLoad::default(), NodeId::from_bytes([1; 32]), Instant::now());
+        for _ in 0..BUSY_FROM {
+            assert!(!load.may_be_limited(&node, now));
+            load.count(node, now);
+        }
+        assert!(load.may_be_limited(&node, now + Duration::from_secs(60)));
+        assert!(!load.may_be_limited(&NodeId::from_bytes([2; 32]), now));
+        let later = now + REMEMBERED_FOR;
+        assert!(!load.may_be_limited(&node, later));
+        load.count(node, later);
+        assert!(!load.may_be_limited(&node, later), "the count starts again");
+    }
+
+    #[test]
+    fn a_peer_is_busy_until_a_counted_response_is_a_minute_old() {
+        let (load, node, now) = (PeerLoad::default(), NodeId::from_bytes([1; 32]), Instant::now());
+        let later = now + Duration::from_secs(10);
+        load.count(node, now);
+        assert_eq!(load.busy_until(&node, 2, later), None);
+        load.count(node, later);
+        assert_eq!(load.busy_until(&node, 2, later), Some(now + PERIOD));
+        assert_eq!(load.busy_until(&node, 2, now + PERIOD), None);
+    }
+}

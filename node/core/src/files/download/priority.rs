@@ -1,0 +1,111 @@
+//! Slows background downloads while visitors wait for files or the catalogue is catching up.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tokio::time::{Duration, Instant};
+
+/// The rate of all background downloads together while they yield: 2 Mbit/s. It is not zero, so
+/// that a node that is always busy still gets its replicas.
+const YIELDING_BYTES_PER_SECOND: u64 = 256 * 1024;
+
+/// Catch-up counts as under way for so long after a record was stored. A node can stay behind for
+/// good, if an agency announces records that nobody delivers.
+const CATCH_UP_IDLE_AFTER: Duration = Duration::from_secs(3);
+
+/// Whom a download is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Priority {
+    Visitor,
+    Background,
+}
+
+/// How many pieces a download may request now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Allowance {
+    Unlimited,
+    OnePiece,
+    Nothing,
+}
+
+/// The state that decides when background downloads yield.
+#[derive(Debug, Default)]
+pub(super) struct Throttle(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    visits: usize,
+    /// The newest change of the store, and when it was first seen.
+    last_change: Option<(u64, Instant)>,
+    paused_until: Option<Instant>,
+}
+
+/// Counts a visitor's download until it is dropped.
+#[derive(Debug)]
+pub(super) struct Visit<'a>(&'a Throttle);
+
+impl Drop for Visit<'_> {
+    fn drop(&mut self) {
+        self.0.state().visits -= 1;
+    }
+}
+
+impl Throttle {
+    pub(super) fn visit(&self) -> Visit<'_> {
+        self.state().visits += 1;
+        Visit(self)
+    }
+
+    /// Returns the allowance of a background download, given the driver's status.
+    pub(super) fn allowance(&self, is_behind: bool, last_change: u64, now: Instant) -> Allowance {
+        let mut state = self.state();
+        let seen = state.last_change.filter(|(change, _)| *change == last_change);
+        let changed_at = seen.map_or(now, |(_, at)| at);
+        state.last_change = Some((last_change, changed_at));
+        let is_catching_up = is_behind && now < changed_at + CATCH_UP_IDLE_AFTER;
+        if state.visits == 0 && !is_catching_up {
+            Allowance::Unlimited
+        } else if state.paused_until.is_some_and(|until| now < until) {
+            Allowance::Nothing
+        } else {
+            Allowance::OnePiece
+        }
+    }
+
+    /// Accounts for a piece that was requested under [`Allowance::OnePiece`].
+    pub(super) fn charge(&self, bytes: u64, now: Instant) {
+        let pause = Duration::from_millis(bytes.saturating_mul(1_000) / YIELDING_BYTES_PER_SECOND);
+        self.state().paused_until = Some(now + pause);
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn background_downloads_trickle_while_a_visitor_waits() {
+        let (throttle, now) = (Throttle::default(), Instant::now());
+        assert_eq!(throttle.allowance(false, 1, now), Allowance::Unlimited);
+        let visit = throttle.visit();
+        assert_eq!(throttle.allowance(false, 1, now), Allowance::OnePiece);
+        throttle.charge(YIELDING_BYTES_PER_SECOND, now);
+        assert_eq!(throttle.allowance(false, 1, now), Allowance::Nothing);
+        assert_eq!(throttle.allowance(false, 1, now + Duration::from_secs(1)), Allowance::OnePiece);
+        drop(visit);
+        assert_eq!(throttle.allowance(false, 1, now), Allowance::Unlimited);
+    }
+
+    #[test]
+    fn only_catch_up_that_makes_progress_is_yielded_to() {
+        let (throttle, now) = (Throttle::default(), Instant::now());
+        let later = now + CATCH_UP_IDLE_AFTER;
+        assert_eq!(throttle.allowance(true, 1, now), Allowance::OnePiece);
+        assert_eq!(throttle.allowance(true, 1, later), Allowance::Unlimited);
+        assert_eq!(throttle.allowance(true, 2, later), Allowance::OnePiece);
+        assert_eq!(throttle.allowance(false, 3, later), Allowance::Unlimited);
+    }
+}

@@ -1,0 +1,31 @@
+//! Stores files in the cache of other agencies' files, without parsing them.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use dela_os::atomic_file;
+use dela_protocol::id::FileId;
+use dela_protocol::pieces::Leaves;
+
+use crate::{Files, NOTE, PIECES, link_or_copy, with_end};
+
+impl Files {
+    /// Stores a hard link to the file at `path`, which the caller has verified.
+    ///
+    /// The file is not synced. If a crash damages it, its hash shows that, and it is fetched again.
+    pub fn cache_from(&self, path: &Path, file: &FileId, leaves: &Leaves) -> io::Result<()> {
+        let (linked, pieces, place) = (self.draft(), self.draft(), self.place(file));
+        link_or_copy(path, linked.path())?;
+        fs::write(pieces.path(), leaves.bytes())?;
+        fs::rename(pieces.path(), with_end(&place, PIECES))?;
+        fs::rename(linked.path(), &place)?;
+        self.verdicts.forget(file);
+        atomic_file::sync_folder(&self.folder)
+    }
+
+    /// Returns the note beside a file.
+    pub fn read_note(&self, file: &FileId) -> Option<String> {
+        fs::read_to_string(with_end(&self.place(file), NOTE)).ok()
+    }
+}

@@ -1,0 +1,116 @@
+//! Finds the bytes of an edition: among the agency's own files, in the cache, among the replicas,
+//! or at other nodes.
+
+use std::path::PathBuf;
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::response::{IntoResponse as _, Response};
+use dela_core::files::cache::{CacheError, FileCache};
+use dela_files::{Condition, Files};
+use mime_guess::mime::APPLICATION_OCTET_STREAM;
+use tower_http::services::ServeFile;
+
+use super::Shared;
+use crate::app::App;
+use crate::error::{ApiError, Kind};
+use crate::request::blocking;
+use crate::response::range::Selection;
+
+impl App {
+    /// Responds with an edition or a range of it. Another agency's file is not parsed for this,
+    /// and is sent while it arrives.
+    pub(super) async fn send_file(
+        &self,
+        shared: &Shared,
+        request: Request,
+    ) -> Result<Response, ApiError> {
+        let Shared { named, edition, .. } = shared;
+        let media_type = edition.media_type.parse().unwrap_or(APPLICATION_OCTET_STREAM);
+        let cache = self.file_cache.as_ref().filter(|_| named.agency != self.index.own());
+        let path = if let Some(cache) = cache {
+            let mut path = self.local_copy(cache, shared).await?;
+            if path.is_none() {
+                let selection = Selection::of(request.headers(), edition.bytes);
+                if let Some(file) = cache.open(*named, edition, selection.start()).await? {
+                    let body = |range| Body::from_stream(file.read(range));
+                    return Ok(selection.respond(&media_type, body));
+                }
+                path = cache.files().find(&edition.file);
+            }
+            path
+        } else {
+            self.shelf(shared).await?.find(&edition.file)
+        };
+        let path = path.ok_or_else(|| {
+            let detail = "the file was just removed from this node";
+            ApiError::new(Kind::Unavailable, detail, "retry the request")
+        })?;
+        let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
+        Ok(served.map_err(|error| ApiError::internal(&error))?.into_response())
+    }
+
+    /// Returns the path of an intact copy of another agency's file, if this node has one.
+    async fn local_copy(
+        &self,
+        cache: &FileCache,
+        shared: &Shared,
+    ) -> Result<Option<PathBuf>, ApiError> {
+        let (own, cache) = (self.publisher.files().clone(), cache.clone());
+        let (named, file, bytes) = (shared.named, shared.edition.file, shared.edition.bytes);
+        blocking(move || {
+            Ok::<_, CacheError>(if own.condition(&file) == Condition::Intact {
+                own.find(&file)
+            } else if cache.has_intact(named, &file)? {
+                cache.files().find(&file)
+            } else {
+                cache.intact_replica(&file, bytes)
+            })
+        })
+        .await
+    }
+
+    /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
+    /// damaged file is repaired from this disk or fetched from other nodes first.
+    pub(crate) async fn shelf(&self, shared: &Shared) -> Result<Files, ApiError> {
+        let (own, cache) = (self.publisher.files().clone(), self.file_cache.clone());
+        let (named, file) = (shared.named, shared.edition.file);
+        let is_own = named.agency == self.index.own();
+        let found = blocking(move || {
+            if own.condition(&file) == Condition::Intact {
+                return Ok::<_, CacheError>(Some(own));
+            }
+            let Some(cache) = cache.filter(|_| !is_own) else { return Ok(None) };
+            let is_parsed = cache.files().table_bytes(&file).is_some();
+            Ok((is_parsed && cache.has_intact(named, &file)?).then(|| cache.files().clone()))
+        });
+        if let Some(shelf) = found.await? {
+            return Ok(shelf);
+        }
+        Box::pin(self.obtain(shared, is_own)).await
+    }
+
+    /// Fetches a file through the cache. The agency's own file is stored among its files again.
+    async fn obtain(&self, shared: &Shared, is_own: bool) -> Result<Files, ApiError> {
+        let Shared { named, name, edition } = shared;
+        let repair = || self.publisher.repair(named.dataset, name, edition);
+        if is_own && repair().await? {
+            return Ok(self.publisher.files().clone());
+        }
+        let fetched = match &self.file_cache {
+            Some(cache) => cache.fetch(*named, name, edition).await.map(|()| cache.files()),
+            None => Err(CacheError::Nowhere(0)),
+        };
+        match fetched {
+            Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
+            Ok(cached) => Ok(cached.clone()),
+            Err(CacheError::Nowhere(_)) if is_own => Err(ApiError::new(
+                Kind::Unavailable,
+                "the file is missing or damaged on its publisher's node, and no reachable node \
+                 has a copy",
+                "the publisher can upload it again; `dela doctor` lists such files",
+            )),
+            Err(error) => Err(error.into()),
+        }
+    }
+}

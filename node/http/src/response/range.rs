@@ -1,0 +1,91 @@
+//! Range requests for content that is not a whole file yet, and so cannot be given to `ServeFile`.
+//!
+//! Invariant: a response has a `Content-Length`, so a client can see that a body was cut short.
+
+use std::ops::Range;
+
+use axum::body::Body;
+use axum::http::header::{ACCEPT_RANGES, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, RANGE};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use mime_guess::Mime;
+
+/// The part of the content that a request selects.
+#[derive(Debug, Clone)]
+pub(crate) struct Selection {
+    /// `None` if the request has several ranges, or one that is invalid or beyond the end.
+    range: Option<Range<u64>>,
+    is_partial: bool,
+    bytes: u64,
+}
+
+impl Selection {
+    /// Reads the `Range` header of a request for content of so many bytes.
+    pub(crate) fn of(headers: &HeaderMap, bytes: u64) -> Self {
+        let header = headers.get(RANGE).and_then(|value| value.to_str().ok());
+        let range = header.map_or(Some(0..bytes), |header| parse(header, bytes));
+        Self { range, is_partial: header.is_some(), bytes }
+    }
+
+    /// Returns the offset of the first selected byte.
+    pub(crate) fn start(&self) -> u64 {
+        self.range.as_ref().map_or(0, |range| range.start)
+    }
+
+    /// Responds with the body that `body` makes of the selected range.
+    pub(crate) fn respond(
+        self,
+        media_type: &Mime,
+        body: impl FnOnce(Range<u64>) -> Body,
+    ) -> Response {
+        let Some(range) = self.range else {
+            let length = [(CONTENT_RANGE, format!("bytes */{}", self.bytes))];
+            return (StatusCode::RANGE_NOT_SATISFIABLE, length).into_response();
+        };
+        let headers = [
+            (CONTENT_TYPE, media_type.to_string()),
+            (ACCEPT_RANGES, "bytes".to_owned()),
+            (CONTENT_LENGTH, (range.end - range.start).to_string()),
+        ];
+        if !self.is_partial {
+            return (headers, body(range)).into_response();
+        }
+        let position = format!("bytes {}-{}/{}", range.start, range.end - 1, self.bytes);
+        (StatusCode::PARTIAL_CONTENT, headers, [(CONTENT_RANGE, position)], body(range))
+            .into_response()
+    }
+}
+
+/// Parses a single range that is not empty (RFC 9110, section 14.1.2).
+fn parse(header: &str, bytes: u64) -> Option<Range<u64>> {
+    let number = |text: &str| text.parse::<u64>().ok().filter(|_| !text.starts_with('+'));
+    let range = match header.strip_prefix("bytes=")?.trim().split_once('-')? {
+        ("", length) => bytes.saturating_sub(number(length)?)..bytes,
+        (first, "") => number(first)?..bytes,
+        (first, last) => number(first)?..number(last)?.saturating_add(1).min(bytes),
+    };
+    (!range.is_empty()).then_some(range)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_range_is_read_and_clamped_to_the_content() {
+        for (text, range) in [
+            ("0-0", 0..1),
+            ("2-5", 2..6),
+            ("7-", 7..10),
+            ("-3", 7..10),
+            ("-30", 0..10),
+            ("9-18446744073709551615", 9..10),
+        ] {
+            assert_eq!(parse(&format!("bytes={text}"), 10), Some(range), "{text}");
+        }
+        for text in ["10-", "5-2", "-0", "-", "", "a-b", "0-1,3-4", "+1-2", "1--2"] {
+            assert_eq!(parse(&format!("bytes={text}"), 10), None, "{text}");
+        }
+        assert_eq!(parse("rows=0-1", 10), None);
+    }
+}
