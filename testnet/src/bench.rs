@@ -5,6 +5,7 @@
 //! missed target is reported, but is not an error.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::ValueEnum;
@@ -22,6 +23,7 @@ mod pages;
 mod population;
 mod processor;
 mod propagation;
+mod replicas;
 mod round;
 mod search;
 mod table;
@@ -48,6 +50,18 @@ const TABLE_ROWS: u64 = 500_000;
 /// The same in a quick run.
 const TABLE_ROWS_QUICK: u64 = 500;
 
+/// The files in the replica benchmarks.
+const FILES: usize = 10_000;
+
+/// The same in a quick run.
+const FILES_QUICK: usize = 40;
+
+/// How long idle nodes are measured: the interval of the pings on their connections.
+const IDLE_SECONDS: u64 = 15;
+
+/// The same in a quick run.
+const IDLE_SECONDS_QUICK: u64 = 2;
+
 /// Arguments of `dela-testnet bench`.
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
@@ -68,6 +82,14 @@ pub struct Arguments {
     // Ten times the maximum is a file of nearly 1 GiB, the most that can be shared.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(500..=550_000))]
     table_rows: Option<u64>,
+    /// Use this many files in movement and replica-idle (default 10,000), and a hundred times as
+    /// many in replica-planner
+    // A hundred times the maximum is the most that a planner lists.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=20_000))]
+    files: Option<u32>,
+    /// Measure idle nodes in replica-idle for this many seconds at a time (default 15)
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(2..=3_600))]
+    idle_seconds: Option<u64>,
     /// Run the baseline of the tables benchmark with this Python, which must have `duckdb`
     #[arg(long, value_name = "PROGRAM", default_value = "python3")]
     python: PathBuf,
@@ -75,7 +97,7 @@ pub struct Arguments {
     #[arg(long)]
     large: bool,
     /// Use tiny inputs, only to check that the benchmarks run
-    #[arg(long, conflicts_with_all = ["large", "records", "table_rows"])]
+    #[arg(long, conflicts_with_all = ["large", "records", "table_rows", "files", "idle_seconds"])]
     quick: bool,
     /// Read real catalogues from this folder; fictional ones are used if it has none
     #[arg(long, value_name = "DIR", default_value = "corpus")]
@@ -116,6 +138,14 @@ enum Measurement {
     WideTables,
     /// Peak memory while ten visitors query large tables and two download
     TableVisitors,
+    /// Time to transfer a large file between two nodes, beside plain HTTP
+    Transfer,
+    /// Memory and time of the replica planner with a million files
+    ReplicaPlanner,
+    /// Bytes of replicas that move when one agency of a hundred leaves or joins
+    Movement,
+    /// Traffic, CPU time and memory of idle nodes that hold replicas, with a projection
+    ReplicaIdle,
 }
 
 /// How to measure.
@@ -124,6 +154,8 @@ struct Settings {
     repeats: usize,
     records: usize,
     table_rows: u64,
+    files: usize,
+    idle: Duration,
     large: bool,
     quick: bool,
     corpus: PathBuf,
@@ -149,6 +181,10 @@ impl Measurement {
             Self::Tables => tables::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
+            Self::Transfer => replicas::transfer::measure(settings),
+            Self::ReplicaPlanner => replicas::planner::measure(settings),
+            Self::Movement => replicas::movement::measure(settings),
+            Self::ReplicaIdle => replicas::idle::measure(settings),
         }
     }
 
@@ -168,6 +204,10 @@ impl Measurement {
             Self::Tables => tables::NAME,
             Self::WideTables => tables::wide::NAME,
             Self::TableVisitors => tables::visitors::NAME,
+            Self::Transfer => replicas::transfer::NAME,
+            Self::ReplicaPlanner => replicas::planner::NAME,
+            Self::Movement => replicas::movement::NAME,
+            Self::ReplicaIdle => replicas::idle::NAME,
         }
     }
 }
@@ -178,10 +218,14 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let repeats = arguments.repeats.unwrap_or(if quick { 1 } else { REPEATS });
     let default = if quick { RECORDS_QUICK } else { RECORDS };
     let table_rows = if quick { TABLE_ROWS_QUICK } else { TABLE_ROWS };
+    let files = if quick { FILES_QUICK } else { FILES };
+    let idle_seconds = if quick { IDLE_SECONDS_QUICK } else { IDLE_SECONDS };
     let settings = Settings {
         repeats: usize::from(repeats),
         records: arguments.records.map_or(Ok(default), usize::try_from)?,
         table_rows: arguments.table_rows.unwrap_or(table_rows),
+        files: arguments.files.map_or(Ok(files), usize::try_from)?,
+        idle: Duration::from_secs(arguments.idle_seconds.unwrap_or(idle_seconds)),
         large: arguments.large,
         quick,
         corpus: arguments.corpus.clone(),

@@ -40,6 +40,8 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("import", 1),
         ("pages", 51),
         ("tables", 0),
+        ("transfer", 2),
+        ("movement", 2),
     ];
     for (name, count) in found {
         assert_eq!(targets(name), count, "{name}: {talk}");
@@ -48,6 +50,10 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("memory"), 4, "{talk}");
         assert_eq!(targets("wide-tables"), 4, "{talk}");
         assert_eq!(targets("table-visitors"), 3, "{talk}");
+        for (name, what) in [("replica-idle", "total, traffic"), ("replica-planner", "listing")] {
+            let is_it = |row: &Value| row["what"].as_str().unwrap().contains(what);
+            assert!(rows.iter().any(|row| row["measurement"] == name && is_it(row)), "{name}");
+        }
     }
 }
 

@@ -54,7 +54,8 @@ fn question() -> Request {
     Request::Status { root: Digest::from_bytes([9; 32]) }
 }
 
-fn config(number: u8) -> NetworkConfig {
+/// Returns the settings of a network layer on loopback that discovers no peers.
+pub(super) fn config(number: u8) -> NetworkConfig {
     NetworkConfig {
         listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
         discover: false,
@@ -119,7 +120,7 @@ async fn ask(network: &mut Network, peer: NodeId, id: u64) -> anyhow::Result<()>
     }
 }
 
-fn port_of(address: &str) -> Option<u16> {
+pub(super) fn port_of(address: &str) -> Option<u16> {
     address.split('/').skip_while(|part| *part != "tcp").nth(1)?.parse().ok()
 }
 

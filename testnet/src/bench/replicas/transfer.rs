@@ -1,0 +1,217 @@
+//! Benchmark of the transfer of a large file between two real nodes, beside a plain HTTP download
+//! of the same file on loopback.
+//!
+//! Invariant: each transfer between the nodes is of a new file, so the receiver has none of it.
+//! Every result is compared with the source.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, ensure};
+use dela_cli::{PublishOptions, Upload};
+use dela_protocol::api::NewDataset;
+use dela_protocol::dcat::Text;
+use dela_protocol::id::FileId;
+
+use super::{nodes, plain_http};
+use crate::bench::table::{Row, Unit};
+use crate::bench::{Settings, talk};
+use crate::chance::Chance;
+use crate::cluster::{Cluster, PATIENCE};
+use crate::sample;
+
+/// The name of this benchmark.
+pub(in crate::bench) const NAME: &str = "transfer";
+
+const FILE_BYTES: usize = 200_000_000;
+
+/// The size in a quick run, which still has several pieces.
+const FILE_BYTES_QUICK: usize = 2_500_000;
+
+/// The target for the time of a transfer, relative to the plain download.
+const RATIO_MAX: f64 = 2.0;
+
+/// How often the receiver's folder is checked for a pinned file.
+const POLL: Duration = Duration::from_millis(1);
+
+const FILE_NAME: &str = "prov.bin";
+
+const PUBLISHER: usize = 0;
+const RECEIVER: usize = 1;
+
+/// The results of one repeat, in milliseconds.
+#[derive(Debug, Clone, Copy)]
+struct Repeat {
+    plain: f64,
+    plain_synced: f64,
+    plain_first_byte: f64,
+    visitor: f64,
+    visitor_first_byte: f64,
+    visitor_cpu: f64,
+    pinned: f64,
+}
+
+/// A file that the publisher shares.
+#[derive(Debug)]
+struct SharedFile {
+    dataset: String,
+    file: FileId,
+}
+
+/// The two nodes. They are in an open federation, where only pinned files are replicated.
+#[derive(Debug)]
+struct Pair {
+    cluster: Cluster,
+    content: Vec<u8>,
+    datasets: u64,
+    is_quick: bool,
+}
+
+pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
+    let bytes = if settings.quick { FILE_BYTES_QUICK } else { FILE_BYTES };
+    let mut pair = Pair {
+        cluster: Cluster::start(&settings.program, sample::agencies(2), None)?,
+        content: Chance::new(1).bytes(bytes),
+        datasets: 0,
+        is_quick: settings.quick,
+    };
+    let mut repeats = Vec::new();
+    for repeat in 1..=settings.repeats {
+        talk(&format!("{NAME}: repeat {repeat} of {} ...", settings.repeats));
+        repeats.push(pair.repeat()?);
+    }
+    let row = |what: &str, unit, of: fn(&Repeat) -> f64| {
+        let what = format!("{what}, {} MB", bytes / 1_000_000);
+        Row::new(NAME, what, unit, repeats.iter().map(of).collect())
+    };
+    let time = |what: &str, of: fn(&Repeat) -> f64| row(what, Unit::Milliseconds, of);
+    Ok(vec![
+        row("visitor's download / plain HTTP", Unit::Ratio, |one| one.visitor / one.plain)
+            .at_most(RATIO_MAX)
+            .note("the file passes two connections, and is written twice"),
+        row("replication after a pin / plain HTTP", Unit::Ratio, |one| one.pinned / one.plain)
+            .at_most(RATIO_MAX)
+            .note("the replica is synced to the disk, and the plain download is not"),
+        row("replication after a pin / plain HTTP and fsync", Unit::Ratio, |one| {
+            one.pinned / one.plain_synced
+        }),
+        time("plain HTTP", |one| one.plain),
+        time("plain HTTP and fsync", |one| one.plain_synced),
+        time("plain HTTP, first byte", |one| one.plain_first_byte),
+        time("visitor's download", |one| one.visitor),
+        time("visitor's download, first byte", |one| one.visitor_first_byte),
+        time("visitor's download, CPU time of both nodes", |one| one.visitor_cpu),
+        time("replication after a pin", |one| one.pinned),
+    ])
+}
+
+impl Pair {
+    fn repeat(&mut self) -> anyhow::Result<Repeat> {
+        let target = self.cluster.folder().join("download");
+        let shared = self.share()?;
+        let source = self.path(PUBLISHER, "files", &shared.file)?;
+        let plain = plain_http::serve_and_download(&source, &target)?;
+        let syncing = Instant::now();
+        File::options().write(true).open(&target)?.sync_all()?;
+        let plain_synced = plain.written + syncing.elapsed();
+        self.check(&target)?;
+        fs::remove_file(&target)?;
+
+        let receiver = &self.cluster.member(RECEIVER)?.http;
+        let url = format!("{receiver}/dataset/{}/file/{FILE_NAME}", shared.dataset);
+        let cpu_before = nodes::cpu_time(&self.cluster);
+        let visitor = plain_http::download(&url, &target)?;
+        let visitor_cpu = nodes::cpu_time(&self.cluster).saturating_sub(cpu_before);
+        self.check(&target)?;
+        fs::remove_file(&target)?;
+        self.remove(&shared)?;
+
+        let shared = self.share()?;
+        let pinned = self.pin(&shared)?;
+        self.remove(&shared)?;
+        let milliseconds = |time: Duration| time.as_secs_f64() * 1_000.0;
+        Ok(Repeat {
+            plain: milliseconds(plain.written),
+            plain_synced: milliseconds(plain_synced),
+            plain_first_byte: milliseconds(plain.first_byte),
+            visitor: milliseconds(visitor.written),
+            visitor_first_byte: milliseconds(visitor.first_byte),
+            visitor_cpu: milliseconds(visitor_cpu),
+            pinned: milliseconds(pinned),
+        })
+    }
+
+    /// Shares a new file in a new dataset, and waits until both nodes know it and are idle.
+    fn share(&mut self) -> anyhow::Result<SharedFile> {
+        self.datasets += 1;
+        for (byte, new) in self.content.iter_mut().zip(self.datasets.to_be_bytes()) {
+            *byte = new;
+        }
+        let text = |text: String| vec![Text { text, language: Some("en".to_owned()) }];
+        let dataset = NewDataset {
+            title: text(format!("Large file {}", self.datasets)),
+            description: text("Random bytes.".to_owned()),
+            ..NewDataset::default()
+        };
+        let client = self.cluster.member(PUBLISHER)?.client.clone();
+        let dataset = client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
+        let mut body = self.content.as_slice();
+        let upload = Upload {
+            bytes: u64::try_from(body.len())?,
+            body: &mut body,
+            media_type: "application/octet-stream",
+            format: None,
+            base: None,
+        };
+        client.put(&dataset, FILE_NAME, true, None, upload)?;
+        let receiver = self.cluster.member(RECEIVER)?.client.clone();
+        self.cluster.wait_for(RECEIVER, "the edition to arrive", |_| {
+            receiver.dataset(&dataset).is_ok_and(|view| !view.value.files.is_empty())
+        })?;
+        if !self.is_quick {
+            nodes::wait_until_idle(&self.cluster)?;
+        }
+        let file = FileId::from_bytes(*blake3::hash(&self.content).as_bytes());
+        for folder in ["copies", "replicas"] {
+            let path = self.path(RECEIVER, folder, &file)?;
+            ensure!(!path.exists(), "the receiver already has {}", path.display());
+        }
+        Ok(SharedFile { dataset, file })
+    }
+
+    /// Pins a dataset at the receiver, and returns the time until its file is stored there.
+    fn pin(&mut self, shared: &SharedFile) -> anyhow::Result<Duration> {
+        let path = self.path(RECEIVER, "replicas", &shared.file)?;
+        let receiver = self.cluster.member(RECEIVER)?;
+        let begun = Instant::now();
+        nodes::pin(receiver, &shared.dataset)?;
+        while !path.exists() {
+            ensure!(
+                begun.elapsed() < PATIENCE,
+                "timed out waiting for the pinned file\n{}",
+                receiver.last_words()
+            );
+            sleep(POLL);
+        }
+        let took = begun.elapsed();
+        self.check(&path)?;
+        Ok(took)
+    }
+
+    /// Removes a file from both nodes, so that the repeats do not fill the disk.
+    fn remove(&mut self, shared: &SharedFile) -> anyhow::Result<()> {
+        Ok(self.cluster.member(PUBLISHER)?.client.take_back(&shared.dataset, FILE_NAME)?)
+    }
+
+    fn check(&self, path: &Path) -> anyhow::Result<()> {
+        ensure!(fs::read(path)? == self.content, "{} differs from the source", path.display());
+        Ok(())
+    }
+
+    fn path(&self, node: usize, folder: &str, file: &FileId) -> anyhow::Result<PathBuf> {
+        let member = self.cluster.members.get(node).context("the cluster has no such node")?;
+        Ok(member.data.join(folder).join(file.to_string()))
+    }
+}
