@@ -25,6 +25,9 @@ use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
 mod log_filter;
 mod moved_modules;
+pub mod replicas;
+
+use replicas::{ReplicaFigures, ReplicaMetrics};
 
 /// The media type of [`Metrics::encode`].
 pub const METRICS_MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -183,6 +186,7 @@ pub struct Metrics {
     gauges: Gauges,
     counters: Vec<Counter>,
     sources: SourceGauges,
+    replicas: ReplicaMetrics,
 }
 
 /// Which source; there are at most [`crate::harvest::source::SOURCES_MAX`].
@@ -325,8 +329,14 @@ impl Metrics {
         let counters = counters.into();
         let sources = SourceGauges::default();
         sources.register(&mut registry);
+        let replicas = ReplicaMetrics::register(&mut registry);
         let registry = Arc::new(Mutex::new(registry));
-        Self { registry, requests, seconds, uses, gauges, counters, sources }
+        Self { registry, requests, seconds, uses, gauges, counters, sources, replicas }
+    }
+
+    /// Sets the metrics of replicas.
+    pub fn set_replicas(&self, figures: &ReplicaFigures) {
+        self.replicas.set(figures);
     }
 
     /// Sets the result of one health check.

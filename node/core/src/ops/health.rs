@@ -20,6 +20,7 @@ use crate::identity::key_file;
 
 pub mod files;
 pub(crate) mod links;
+pub mod replicas;
 
 /// After so long, what was changed since the last backup would be missed: sources, files,
 /// settings. Keys seldom change.

@@ -7,13 +7,16 @@ use dela_protocol::api::{
 };
 use dela_protocol::time::Timestamp;
 
+use super::replicas::figures;
 use crate::federation::council::Council;
 use crate::harvest::source::Scheduler;
-use crate::ops::health::{DataFolder, Examined, files, links};
+use crate::ops::health::{DataFolder, Examined, files, links, replicas};
 use crate::publish::Publisher;
 use crate::publish::inbox::{Inbox, Received};
 use crate::publish::own_files::Depth;
 use crate::query::{Index, IndexError};
+use crate::replicas::Replicas;
+use crate::telemetry::replicas::ReplicaFigures;
 
 /// The health report with all its checks.
 pub type FullHealth = Extended<HealthReport, HealthChecks>;
@@ -45,6 +48,8 @@ pub struct HealthReporter<'a> {
     pub council: Option<&'a Council>,
     /// The inbox, if the node accepts submissions from the public.
     pub inbox: Option<&'a Inbox>,
+    /// The replica service, if the node has one.
+    pub replicas: Option<&'a Replicas>,
 }
 
 impl HealthReporter<'_> {
@@ -101,6 +106,11 @@ impl HealthReporter<'_> {
         self.examine(status, language, Depth::Quick)
     }
 
+    /// Returns the state of replicas in numbers, if the node has a replica service.
+    pub fn replica_figures(&self) -> Option<ReplicaFigures> {
+        self.replicas.map(|service| figures(service, &self.index.own(), now()))
+    }
+
     fn examine(&self, status: &Status, language: Language, depth: Depth) -> FullHealth {
         let head = self.index.head_of(&self.index.own());
         let examined = Examined {
@@ -113,8 +123,14 @@ impl HealthReporter<'_> {
             asked: self.unanswered_since(SEES_SUBMISSIONS),
         };
         let is_recovering = self.index.live().borrow().is_recovering();
-        let mut checks =
-            files::checks(&self.publisher.own_files().check(depth), is_recovering, language);
+        let own_files = self.publisher.own_files().check(depth);
+        let mut checks = files::checks(&own_files, is_recovering, language);
+        if let Some(figures) = self.replica_figures() {
+            // After a start, the replica service needs a moment to read the catalogue.
+            let has_files = own_files.is_ok_and(|check| check.editions > 0);
+            let is_listed = !is_recovering && (figures.own_files > 0 || !has_files);
+            checks.extend(replicas::checks(&figures, is_listed, language));
+        }
         checks.extend(links::check(self.index.links(), language));
         Extended { base: examined.report(now(), language), more: checks.into() }
     }

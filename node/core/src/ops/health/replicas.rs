@@ -1,0 +1,275 @@
+//! The health checks `replicas` (this agency's files at other agencies), `holding` (their files on
+//! this node) and `removals`.
+//!
+//! Invariant: these checks are never urgent. `replicas` does not warn while files are being copied,
+//! or if too few agencies offer space for the target to be met, but it always states the shortfall.
+
+use dela_catalogue::language::{Language, Words, words};
+use dela_protocol::api::{HealthCheck, HealthState};
+use dela_protocol::file_replicas::Shortfall;
+use dela_protocol::limits::REPLICAS_TARGET;
+
+use super::Localiser;
+use crate::telemetry::replicas::ReplicaFigures;
+
+/// The days that other agencies have to confirm a removal. A week covers an outage over a holiday.
+pub(crate) const CONFIRMED_WITHIN_DAYS: u64 = 7;
+
+/// Returns why a file is below the target, as a sentence.
+pub const fn reason(shortfall: Shortfall) -> Words {
+    match shortfall {
+        Shortfall::InProgress => {
+            words("Kopiering eller kontroll pågår.", "Copying or checking is in progress.")
+        }
+        Shortfall::TooFewOffers => words(
+            "För få andra organisationer erbjuder utrymme för kopior.",
+            "Too few other agencies offer space for copies.",
+        ),
+        Shortfall::NoRoom => words(
+            "Andra organisationer har inte tillräckligt med ledigt utrymme.",
+            "Other agencies do not have enough free space.",
+        ),
+        Shortfall::Declined => words(
+            "Andra organisationer har valt att inte förvara någon kopia.",
+            "Other agencies have chosen not to keep a copy.",
+        ),
+        Shortfall::Unreachable => {
+            words("Några organisationer gick inte att nå.", "Some agencies could not be reached.")
+        }
+        Shortfall::FailedAudit => words(
+            "En kopia var skadad eller saknades vid kontrollen.",
+            "A copy was damaged or missing when it was checked.",
+        ),
+        Shortfall::NoSource => words(
+            "Andra organisationer kunde inte hämta innehållet.",
+            "Other agencies could not download the content.",
+        ),
+        _ => words("Orsaken är okänd.", "The cause is unknown."),
+    }
+}
+
+/// Returns what the publisher can do about a shortfall, if anything.
+pub const fn remedy(shortfall: Shortfall) -> Option<Words> {
+    Some(match shortfall {
+        Shortfall::TooFewOffers => words(
+            "Säkerhetskopiera filerna, eller be andra organisationer förvara dem med `dela \
+             replicas pin`.",
+            "Keep backups of the files, or ask other agencies to hold them with `dela replicas \
+             pin`.",
+        ),
+        Shortfall::NoRoom => words(
+            "Be andra organisationer höja `replicas.room_bytes`, eller ta bort gamla utgåvor.",
+            "Ask other agencies to raise `replicas.room_bytes`, or remove old editions.",
+        ),
+        Shortfall::Declined => words(
+            "Fråga organisationerna som avböjer varför de gör det.",
+            "Ask the agencies that decline for their reasons.",
+        ),
+        Shortfall::Unreachable => words(
+            "Kontrollera anslutningarna med `dela peers`, och kontakta dem som inte går att nå.",
+            "Check the connections with `dela peers`, and contact the agencies that are offline.",
+        ),
+        Shortfall::FailedAudit => words(
+            "Om kopian inte ersätts av sig själv: be organisationen kontrollera sin disk.",
+            "If the copy is not replaced automatically, ask its holder to check their disk.",
+        ),
+        Shortfall::NoSource => words(
+            "Kontrollera att filerna är hela på den här noden och att andra noder når den.",
+            "Check that the files are intact on this node, and that other nodes can reach it.",
+        ),
+        _ => return None,
+    })
+}
+
+/// Returns the three checks. `is_listed` is false while the agency's files are not known yet.
+pub(crate) fn checks(
+    figures: &ReplicaFigures,
+    is_listed: bool,
+    language: Language,
+) -> [HealthCheck; 3] {
+    let say = Localiser(language);
+    [own_files(figures, is_listed, say), holding(figures, say), removals(figures, say)]
+}
+
+fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> HealthCheck {
+    let result = |state, text, hint| HealthCheck::new("replicas", state, text, hint);
+    let (all, short, none) = (figures.own_files, figures.below_target(), figures.without_replica);
+    if !is_listed {
+        let text = say.of(
+            "Kopiorna av organisationens filer är inte kontrollerade än.",
+            "The copies of the agency's files have not been checked yet.",
+        );
+        return result(HealthState::Unknown, text, None);
+    }
+    if all == 0 {
+        let text = say.of("Det finns inga filer att kopiera.", "There are no files to replicate.");
+        return result(HealthState::Good, text, None);
+    }
+    if short == 0 {
+        let text = say.of(
+            format!(
+                "Varje delad fil finns hos minst {REPLICAS_TARGET} andra organisationer. Utgåvor: \
+                 {all}."
+            ),
+            format!(
+                "Every shared file is held by at least {REPLICAS_TARGET} other agencies. \
+                 Editions: {all}."
+            ),
+        );
+        return result(HealthState::Good, text, None);
+    }
+    let mut sentences = vec![say.of(
+        format!(
+            "Filer hos färre än {REPLICAS_TARGET} andra organisationer: {short} av {all}. Utan \
+             bekräftad kopia: {none}."
+        ),
+        format!(
+            "Files held by fewer than {REPLICAS_TARGET} other agencies: {short} of {all}. Without \
+             a verified copy: {none}."
+        ),
+    )];
+    for (shortfall, files) in &figures.shortfalls {
+        let sentence = reason(*shortfall).text(say.0).trim_end_matches('.');
+        let share = if *files == short { String::new() } else { format!(" ({files})") };
+        sentences.push(format!("{sentence}{share}."));
+    }
+    let reasons = || figures.shortfalls.iter().map(|(shortfall, _)| *shortfall);
+    let is_attainable = usize::try_from(figures.offers).map_or(true, |it| it >= REPLICAS_TARGET);
+    let is_expected = |it: Shortfall| matches!(it, Shortfall::InProgress | Shortfall::TooFewOffers);
+    let state = if reasons().all(|it| it == Shortfall::TooFewOffers) {
+        HealthState::Good
+    } else if !is_attainable || reasons().all(is_expected) {
+        HealthState::Unknown
+    } else {
+        HealthState::Warning
+    };
+    let mut hints: Vec<&str> = reasons().filter_map(remedy).map(|it| it.text(say.0)).collect();
+    let list = words(
+        "`dela replicas shortfalls` visar filerna.",
+        "`dela replicas shortfalls` lists the files.",
+    );
+    hints.push(list.text(say.0));
+    result(state, sentences.join(" "), Some(hints.join(" ")))
+}
+
+fn holding(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
+    let ReplicaFigures { held, waiting, leaving, .. } = *figures;
+    let megabytes = |bytes: u64| bytes.div_ceil(1_000_000);
+    let (used, room) = (megabytes(figures.used_bytes), megabytes(figures.room_bytes));
+    let mut sentences = vec![if held == 0 {
+        say.of("Noden förvarar inga kopior åt andra.", "This node holds no copies for others.")
+    } else {
+        say.of(
+            format!("Kopior åt andra organisationer: {held} ({used} av {room} MB)."),
+            format!("Copies held for other agencies: {held} ({used} of {room} MB)."),
+        )
+    }];
+    if waiting > 0 {
+        sentences.push(say.of(format!("Att hämta: {waiting}."), format!("To fetch: {waiting}.")));
+    }
+    if leaving > 0 {
+        sentences.push(say.of(
+            format!("Väntar på att andra tar över: {leaving}."),
+            format!("Waiting for other agencies to take over: {leaving}."),
+        ));
+    }
+    let hint = if figures.is_disk_full {
+        sentences.push(
+            say.of("Disken är för full för fler kopior.", "The disk is too full for more copies."),
+        );
+        Some(say.of(
+            "Gör plats på disken, eller sänk `replicas.room_bytes`.",
+            "Free up disk space, or lower `replicas.room_bytes`.",
+        ))
+    } else if figures.used_bytes > figures.room_bytes {
+        sentences.push(say.of(
+            "Kopiorna tar mer plats än noden erbjuder.",
+            "The copies use more space than the node offers.",
+        ));
+        Some(say.of(
+            "En kopia raderas när andra har tagit över den. `dela replicas exclude` raderar kopior \
+             direkt.",
+            "A copy is deleted once other agencies have taken it over. `dela replicas exclude` \
+             deletes copies immediately.",
+        ))
+    } else {
+        None
+    };
+    let state = if hint.is_some() { HealthState::Warning } else { HealthState::Good };
+    HealthCheck::new("holding", state, sentences.join(" "), hint)
+}
+
+fn removals(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
+    let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
+    if unconfirmed == 0 {
+        let text = say.of(
+            "Ingen borttagen fil väntar på bekräftelse.",
+            "No removed file is waiting for confirmation.",
+        );
+        return HealthCheck::new("removals", HealthState::Good, text, None);
+    }
+    let text = say.of(
+        format!(
+            "Borttagna filer vars radering någon organisation inte har bekräftat: {unconfirmed}. \
+             Äldre än {CONFIRMED_WITHIN_DAYS} dagar: {overdue}."
+        ),
+        format!(
+            "Removed files whose deletion some agency has not confirmed: {unconfirmed}. Older \
+             than {CONFIRMED_WITHIN_DAYS} days: {overdue}."
+        ),
+    );
+    let hint = say.of(
+        "`dela replicas removals` visar organisationerna. Kontakta dem om filen var känslig.",
+        "`dela replicas removals` names the agencies. Contact them if the file was sensitive.",
+    );
+    let state = if overdue > 0 { HealthState::Warning } else { HealthState::Unknown };
+    HealthCheck::new("removals", state, text, Some(hint))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn own(offers: u64, shortfalls: &[(Shortfall, u64)]) -> HealthCheck {
+        let shortfalls = shortfalls.to_vec();
+        let figures =
+            ReplicaFigures { offers, own_files: 9, shortfalls, ..ReplicaFigures::default() };
+        own_files(&figures, true, Localiser(Language::English))
+    }
+
+    #[test]
+    fn a_shortfall_is_a_warning_only_if_the_target_could_be_met() {
+        for shortfall in Shortfall::ALL {
+            let (small, large) = (own(2, &[(shortfall, 4)]), own(3, &[(shortfall, 4)]));
+            assert!(small.state < HealthState::Warning, "{small:?}");
+            let is_expected = matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
+            assert_eq!(large.state == HealthState::Warning, !is_expected, "{large:?}");
+            assert_eq!(remedy(shortfall).is_none(), shortfall == Shortfall::InProgress);
+            assert!(small.message.contains("4 of 9"), "{small:?}");
+            assert!(small.message.ends_with(reason(shortfall).english), "{small:?}");
+        }
+        assert_eq!(own(3, &[]).state, HealthState::Good);
+    }
+
+    #[test]
+    fn each_reason_is_counted_and_has_its_remedy() {
+        let check = own(5, &[(Shortfall::InProgress, 1), (Shortfall::NoRoom, 2)]);
+        assert_eq!(check.state, HealthState::Warning);
+        assert!(check.message.contains("progress (1). Other agencies"), "{check:?}");
+        assert!(check.message.ends_with("free space (2)."), "{check:?}");
+        assert!(check.hint.unwrap().contains("replicas.room_bytes"));
+    }
+
+    #[test]
+    fn a_full_disk_an_exceeded_limit_and_an_overdue_removal_are_warnings() {
+        use HealthState::{Good, Unknown, Warning};
+        let states = |figures| checks(&figures, true, Language::Swedish).map(|check| check.state);
+        let calm = ReplicaFigures { room_bytes: 9, leaving: 1, ..ReplicaFigures::default() };
+        assert_eq!(states(calm.clone()), [Good; 3]);
+        assert_eq!(states(ReplicaFigures { is_disk_full: true, ..calm.clone() })[1], Warning);
+        assert_eq!(states(ReplicaFigures { used_bytes: 10, ..calm.clone() })[1], Warning);
+        let recent = ReplicaFigures { unconfirmed_removals: 1, ..calm };
+        assert_eq!(states(recent.clone())[2], Unknown);
+        assert_eq!(states(ReplicaFigures { overdue_removals: 1, ..recent })[2], Warning);
+    }
+}

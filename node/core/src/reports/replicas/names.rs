@@ -1,0 +1,111 @@
+//! Looks up the names of agencies, datasets and files for one report, reading each record once.
+//!
+//! Hidden datasets are named too, because the operator manages their copies and rules.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use dela_catalogue::language::Language;
+use dela_protocol::api::ReplicaScope;
+use dela_protocol::dcat::{Resource, Text};
+use dela_protocol::file_replicas::{FileKey, Scope};
+use dela_protocol::id::{AgencyId, EntityId, FileId};
+use dela_protocol::record::{Record, RecordKind, Withdrawal};
+
+use crate::query::{Index, IndexError};
+
+/// The names that a report has read so far.
+#[derive(Debug)]
+pub(super) struct Names<'a> {
+    index: &'a Index,
+    language: Language,
+    agencies: BTreeMap<AgencyId, String>,
+    titles: BTreeMap<EntityId, String>,
+    /// For each dataset, the file name of each edition and whether it is the newest.
+    files: BTreeMap<EntityId, BTreeMap<FileId, (String, bool)>>,
+}
+
+impl<'a> Names<'a> {
+    pub(super) const fn new(index: &'a Index, language: Language) -> Self {
+        Self {
+            index,
+            language,
+            agencies: BTreeMap::new(),
+            titles: BTreeMap::new(),
+            files: BTreeMap::new(),
+        }
+    }
+
+    /// Returns an agency's name, or its short id if it has published none.
+    pub(super) fn agency(&mut self, agency: &AgencyId) -> Result<String, IndexError> {
+        Ok(match self.agencies.entry(*agency) {
+            Entry::Occupied(known) => known.get().clone(),
+            Entry::Vacant(place) => {
+                let profile = self.index.profile(agency)?;
+                let translated = Text::in_languages(&profile.names, &self.language.preferred());
+                let translated = translated.map(str::trim).filter(|name| !name.is_empty());
+                place.insert(translated.unwrap_or(&profile.name).to_owned()).clone()
+            }
+        })
+    }
+
+    /// Returns a dataset's title, or its IRI if it has none or is withdrawn. It is empty if the
+    /// dataset is unknown.
+    pub(super) fn title(&mut self, dataset: EntityId) -> Result<String, IndexError> {
+        Ok(match self.titles.entry(dataset) {
+            Entry::Occupied(known) => known.get().clone(),
+            Entry::Vacant(place) => {
+                let record = self.index.reader().newest(&dataset)?;
+                let title = record.and_then(|record| title_of(&record, self.language));
+                place.insert(title.unwrap_or_default()).clone()
+            }
+        })
+    }
+
+    /// Returns the file name of an edition, and whether it is the file's newest.
+    pub(super) fn file(
+        &mut self,
+        dataset: EntityId,
+        key: &FileKey,
+    ) -> Result<(String, bool), IndexError> {
+        let names = match self.files.entry(dataset) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(place) => {
+                let editions = self.index.signed_editions(&key.agency, &dataset)?;
+                let mut names = BTreeMap::new();
+                for file in editions.map(|editions| editions.files).unwrap_or_default() {
+                    for (age, edition) in file.editions.iter().enumerate() {
+                        // The same bytes may be the newest edition of one file and an older one
+                        // of another.
+                        if age == 0 || !names.contains_key(&edition.file) {
+                            names.insert(edition.file, (file.name.clone(), age == 0));
+                        }
+                    }
+                }
+                place.insert(names)
+            }
+        };
+        Ok(names.get(&key.file).cloned().unwrap_or_default())
+    }
+
+    /// Describes the subject of a rule.
+    pub(super) fn scope(&mut self, scope: Scope) -> Result<ReplicaScope, IndexError> {
+        let (kind, id, name) = match scope {
+            Scope::Agency(id) => ("agency", id.to_string(), self.agency(&id)?),
+            Scope::Dataset(id) => ("dataset", id.to_string(), self.title(id)?),
+        };
+        let mut described = ReplicaScope::default();
+        kind.clone_into(&mut described.scope);
+        described.id = id;
+        described.name = name;
+        Ok(described)
+    }
+}
+
+fn title_of(record: &Record, language: Language) -> Option<String> {
+    if record.kind() == RecordKind::Withdrawal {
+        return Withdrawal::decode(record.body()).ok().map(|withdrawal| withdrawal.iri);
+    }
+    let resource = Resource::of(&record.description().ok()??);
+    Some(resource.title_in(&language.preferred()).unwrap_or(&resource.iri).to_owned())
+}
