@@ -9,4 +9,5 @@ mod grouping;
 mod hostile;
 mod journey;
 mod pictures;
+mod replicas;
 mod site;

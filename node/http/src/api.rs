@@ -24,6 +24,7 @@ pub(crate) mod peers;
 pub(crate) mod publish;
 pub(crate) mod quality;
 pub(crate) mod rdf;
+pub(crate) mod replicas;
 pub(crate) mod rows;
 pub(crate) mod schemas;
 pub(crate) mod sources;

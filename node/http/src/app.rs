@@ -12,6 +12,7 @@ use dela_core::ops::webhook::Notice;
 use dela_core::publish::inbox::Inbox;
 use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::{Index, IndexError};
+use dela_core::replicas::Replicas;
 use dela_core::reports::health::HealthReporter;
 use dela_core::site::Site;
 use dela_core::telemetry::Metrics;
@@ -42,6 +43,7 @@ pub struct App {
     pub(crate) withdrawals: Option<Withdrawals>,
     pub(crate) council: Option<Council>,
     pub(crate) file_cache: Option<FileCache>,
+    pub(crate) replicas: Option<Replicas>,
     pub(crate) links: Option<Links>,
     pub(crate) inbox: Option<Inbox>,
     pub(crate) usage_counter: Option<UsageCounter>,
@@ -73,6 +75,7 @@ impl App {
             withdrawals: None,
             council: None,
             file_cache: None,
+            replicas: None,
             links: None,
             inbox: None,
             usage_counter: None,
@@ -110,6 +113,12 @@ impl App {
     #[must_use]
     pub fn with_file_cache(self, file_cache: FileCache) -> Self {
         Self { file_cache: Some(file_cache), ..self }
+    }
+
+    /// Enables the reports on replicas, and the operator's pins and exclusions.
+    #[must_use]
+    pub fn with_replicas(self, replicas: Replicas) -> Self {
+        Self { replicas: Some(replicas), ..self }
     }
 
     /// Enables the checking of this agency's links.
@@ -160,6 +169,7 @@ impl App {
             scheduler: self.scheduler.as_ref(),
             council: self.council.as_ref(),
             inbox: self.inbox.as_ref(),
+            replicas: self.replicas.as_ref(),
         }
     }
 }

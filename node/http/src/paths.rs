@@ -29,13 +29,15 @@ pub(crate) fn changes_something(path: &str) -> bool {
 /// Returns what role it takes to see a page behind the sign-in, or to send its form. What is
 /// not named here takes the most.
 pub(crate) fn required_role(method: &Method, path: &str) -> Role {
-    const SEEN: [&str; 6] = [
+    const SEEN: [&str; 8] = [
         "/share",
         "/share/datasets",
         "/share/sources",
         "/share/links",
         "/share/notes",
         "/share/health",
+        "/share/replicas",
+        "/share/replicas/copies",
     ];
     const PUBLISHING: [&str; 11] = [
         "/share/trash",
@@ -92,6 +94,8 @@ mod tests {
             (&get, "/share/dataset", Role::Publish),
             (&post, "/share/datasets", Role::Govern),
             (&get, "/share/federation", Role::Govern),
+            (&get, "/share/replicas", Role::Read),
+            (&post, "/share/replicas/rule", Role::Govern),
             (&post, "/share/access/add", Role::Govern),
             (&get, "/share/linksandmore", Role::Govern),
         ] {

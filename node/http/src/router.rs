@@ -17,8 +17,8 @@ use utoipa_axum::routes;
 use crate::api::{
     agencies, check, council, dataset_table, datasets, editions, events, federation, files, health,
     hidden, imports, inventory, links, nodes, notes, openapi, operations, own_records, peers,
-    publish, quality, rdf, rows, schemas, sources, statistics, status, tokens, trash, uploads,
-    usage,
+    publish, quality, rdf, replicas, rows, schemas, sources, statistics, status, tokens, trash,
+    uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -73,6 +73,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(peers::peers))
         .routes(routes!(nodes::nodes))
         .merge(notes::routes())
+        .merge(replicas::routes())
         .routes(routes!(events::events))
         .routes(routes!(events::latest))
         .routes(routes!(federation::federation))

@@ -8,6 +8,7 @@
 //! Invariant (XSS): content written by agencies is treated as text and is always escaped. A URL
 //! from an agency becomes a link only if it points to a web or FTP server.
 
+use core::time::Duration;
 use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, State};
@@ -20,6 +21,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
 use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
 use dela_core::reports::annual::AnnualReport;
+use dela_core::reports::replicas::Coverage;
 use dela_core::site::{Accent, OwnPage, Site};
 use dela_core::usage::UsageKind;
 use dela_os::clock::now;
@@ -92,6 +94,10 @@ const NOTES_SHOWN: usize = 5;
 
 /// How many datasets of an agency are shown on its page.
 const NEWEST_SHOWN: usize = 5;
+
+/// How long a dataset's page waits for the first check of its files' holders. Connected holders
+/// respond within this, and a visitor hardly notices it.
+const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
 /// Chooses the language by a header, whatever stands in it. See the `fuzz` module.
 #[cfg(feature = "fuzz")]
@@ -263,7 +269,9 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
     let secret = admin::csrf_token_of(&app, &visit.headers);
     let is_private = secret.is_some();
     let (loader, usage) = (app.clone(), UsageRecorder::here());
-    let table = app.table_for_page(name.clone()).await;
+    // If the check fails, the page says that the holders are not checked, or shows the error itself.
+    let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
+    let (table, _) = futures::future::join(app.table_for_page(name.clone()), holders).await;
     let make = move |index: &Index, frame: &Frame| {
         let (view, quality) = index.dataset_scored(&name, frame.language)?;
         if view.summary.kind == DatasetKind::Note {
@@ -278,11 +286,13 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
         let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
-        let tables = dataset::files::Tables::load(&loader, &view, table)?;
+        let tables = dataset::files::Tables::load(&loader, &view, table, frame.language)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, (offer.as_ref(), &known), used))
     };
-    let response = visit.show(app, make).await;
+    let mut response = visit.show(app, make).await;
+    // The number of holders, and the word "today", change without any change to the dataset.
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     if is_private { admin::mark_private(response) } else { response }
 }
 

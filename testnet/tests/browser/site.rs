@@ -121,7 +121,7 @@ impl Site {
 }
 
 /// The paths of the tasks of who is signed in.
-const TASKS: [&str; 12] = [
+const TASKS: [&str; 14] = [
     "/share",
     "/share/dataset",
     "/share/import",
@@ -131,6 +131,8 @@ const TASKS: [&str; 12] = [
     "/share/links",
     "/share/health",
     "/share/trash",
+    "/share/replicas",
+    "/share/replicas/copies",
     "/share/access",
     "/share/notes",
     "/share/note",

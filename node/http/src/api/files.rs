@@ -195,7 +195,8 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
 /// Remove a file from a dataset
 ///
 /// Withdraws all its editions, or the one named by `edition`, and deletes them immediately. Other
-/// nodes delete their cached files when they receive the withdrawal.
+/// nodes delete their copies when they receive the withdrawal, and `GET /api/v1/replicas/removals`
+/// shows which have confirmed.
 #[utoipa::path(
     delete,
     path = "/api/v1/datasets/{id}/files",

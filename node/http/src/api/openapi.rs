@@ -11,6 +11,7 @@ use dela_catalogue::import::Form;
 use dela_catalogue::language::Language;
 use dela_catalogue::quality::Rating;
 use dela_catalogue::rdf::Format;
+use dela_core::reports::replicas::rules::RULES;
 use dela_protocol::api::{AgencySort, DatasetKind, InsightSort, Problem, Sort};
 use dela_protocol::id::{AgencyId, EntityId};
 use utoipa::openapi::path::{Parameter, ParameterIn, PathItem};
@@ -151,16 +152,22 @@ fn taken(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
         ("api" | "has_table", false) => {
             Some(ObjectBuilder::new().schema_type(Type::Boolean).enum_values(Some([true])))
         }
+        ("rule", false) => words(RULES.map(|(name, _)| name).to_vec()),
         ("base", false) => format("uri"),
         ("modified_since", false) => format("date-time"),
         ("after", false) => match path {
             "/api/v1/datasets" | "/api/v1/notes" => pattern("^[A-Za-z0-9_-]+$".to_owned()),
             "/api/v1/datasets.csv" | "/catalog" => pattern(digits(EntityId::BYTES)),
             "/api/v1/events" | "/api/v1/trace" => None,
+            _ if path.starts_with("/api/v1/replicas/") => {
+                pattern("^[0-9]+(-[0-9a-f]+){3}$".to_owned())
+            }
             _ => pattern(digits(AgencyId::BYTES)),
         },
         ("id", false)
-            if path.starts_with("/api/v1/datasets/") || path.starts_with("/api/v1/notes/") =>
+            if ["/api/v1/datasets/", "/api/v1/notes/", "/api/v1/replicas/rules/datasets/"]
+                .iter()
+                .any(|prefix| path.starts_with(prefix)) =>
         {
             pattern(format!("^([0-9a-fA-F]{{8,{}}}|[a-z]+:.+)$", EntityId::BYTES * 2))
         }

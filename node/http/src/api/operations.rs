@@ -70,6 +70,9 @@ pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError
         for check in &health.more.checks {
             app.metrics.set_health(&check.part, check.state);
         }
+        if let Some(figures) = app.reporter().replica_figures() {
+            app.metrics.set_replicas(&figures);
+        }
         Ok::<_, ApiError>(app.metrics.encode(&status, &app.index.counts(), &sources, &health))
     });
     Ok(([(CONTENT_TYPE, METRICS_MEDIA_TYPE)], text.await?).into_response())

@@ -20,7 +20,7 @@ use maud::html;
 use super::PageRequest;
 use super::i18n::language::Language;
 use super::i18n::notes::desk;
-use super::i18n::{admin as say, council, files as words, links as linked};
+use super::i18n::{admin as say, council, files as words, links as linked, replicas as copies};
 use crate::app::App;
 use crate::middleware::security_headers::PrivatePage;
 use crate::session::SessionKey;
@@ -43,6 +43,7 @@ mod links;
 mod notes;
 mod placement;
 mod preview;
+mod replicas;
 mod review;
 mod sign_in;
 mod sources;
@@ -73,6 +74,8 @@ struct Workspace {
     typed: Typed,
     /// A token that was just made, until it was shown once.
     made: Option<tokens::NewTokenView>,
+    /// The result of changing a pin or an exclusion, until it was shown once.
+    replica_rule: replicas::rules::Outcome,
 }
 
 impl Workspace {
@@ -150,6 +153,9 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/sources/accept", post(sources::accept))
         .route("/share/sources/change", post(sources::change))
         .route("/share/sources/remove", post(sources::remove))
+        .route(replicas::PATH, get(replicas::page))
+        .route(replicas::COPIES_PATH, get(replicas::copies))
+        .route(replicas::rules::RULE_PATH, post(replicas::rules::change))
         .route("/share/health", get(health::page))
         .route(tokens::PATH, get(tokens::page).post(tokens::add))
         .route("/share/access/revoke", post(tokens::revoke))
@@ -215,6 +221,7 @@ fn overview(sheet: &FormPage<'_>, awaiting: usize, asked: usize, lacks_file: boo
         ("/share/sources", say::SOURCES, say::SOURCES_TEXT),
         (links::PATH, linked::LINKS, linked::LINKS_TEXT),
         (trash::PATH, trash::NAME, trash::TEXT),
+        (replicas::PATH, copies::NAME, copies::TEXT),
         (notes::PATH, desk::NAME, desk::NAME_TEXT),
         ("/share/federation", council::GOVERN, council::GOVERN_TASK),
         ("/share/health", health::NAME, health::TEXT),

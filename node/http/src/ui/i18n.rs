@@ -14,6 +14,7 @@ pub(super) mod links;
 pub(super) mod notes;
 pub(super) mod picture;
 pub(super) mod reading;
+pub(super) mod replicas;
 pub(super) mod review;
 pub(super) mod start;
 pub(super) mod uses;

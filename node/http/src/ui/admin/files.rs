@@ -27,7 +27,7 @@ use crate::session::Secret;
 use crate::ui::App;
 use crate::ui::components::layout::Frame;
 use crate::ui::i18n::language::{Language, Localised as _};
-use crate::ui::i18n::{admin, files as say, review as correct};
+use crate::ui::i18n::{admin, files as say, replicas, review as correct};
 use crate::ui::public::dataset::files::{self, rows};
 
 pub(super) const PATH: &str = "/share/files";
@@ -136,6 +136,9 @@ fn shown(
         h1 { (sheet.text(say::FILES)) }
         @if let Some(told) = told {
             p.done role="status" { "✓ " (sheet.text(told)) " " a href=(address) { (sheet.text(admin::VIEW)) } }
+        }
+        @if matches!(done, "taken-back" | "edition-deleted") {
+            p { a href={ (sheet.path(super::replicas::PATH)) "#removals" } { (sheet.text(replicas::FOLLOW_REMOVAL)) } }
         }
         @for file in &view.files {
             @for edition in earlier_with_findings(publisher.files(), file) {

@@ -10,6 +10,7 @@ use maud::{Markup, html};
 use super::FormPage;
 use super::auth::SignedIn;
 use crate::ui::App;
+use crate::ui::i18n::replicas;
 
 pub(super) const NAME: Words = words("Hur noden mår", "Node health");
 pub(super) const TEXT: Words = words(
@@ -70,6 +71,9 @@ fn title<'a>(sheet: &FormPage<'_>, check: &'a str) -> &'a str {
         None if check == "files" => sheet.text(words("Delade filer", "Shared files")),
         None if check == "trash" => sheet.text(super::trash::NAME),
         None if check == "links" => sheet.text(crate::ui::i18n::links::LINKS),
+        None if check == "replicas" => sheet.text(replicas::OURS),
+        None if check == "holding" => sheet.text(replicas::THEIRS),
+        None if check == "removals" => sheet.text(replicas::REMOVALS),
         None => check,
     }
 }

@@ -140,9 +140,14 @@ pub(crate) const LOOK_FIRST: Words =
     words("Titta på det här innan filen delas", "Check this before you share the file");
 pub(crate) const SHARE_ANYWAY: Words = words("Ja, det ska delas", "Yes, I want to share this");
 pub(crate) const TAKE_BACK_TEXT: Words = words(
-    "Filen och alla dess utgåvor raderas direkt. Ladda ner den först om ni saknar en egen kopia.",
-    "The file and all its editions will be deleted immediately. Download it first if you do not \
-     have another copy.",
+    "Filen och alla dess utgåvor raderas direkt här. Ladda ner den först om ni saknar en egen \
+     kopia. Andra organisationer raderar sina kopior när de får veta det, och under Kopior av filer \
+     ser du vilka som har bekräftat. Noder med version 0.1.0 kan inte bekräfta, och det som någon \
+     redan har laddat ner går inte att ta tillbaka.",
+    "The file and all its editions will be deleted from this node immediately. Download it first if \
+     you do not have another copy. Other agencies delete their copies when they learn of the \
+     removal, and Copies of files shows who has confirmed. Nodes of version 0.1.0 cannot confirm, \
+     and copies that people have already downloaded cannot be recalled.",
 );
 pub(crate) const TAKE_BACK_FOR_GOOD: Words =
     words("Ja, ta tillbaka och radera", "Yes, remove and delete");

@@ -22,6 +22,7 @@ mod code_samples;
 pub(crate) mod decimals;
 mod distributions;
 pub(crate) mod files;
+pub(crate) mod holders;
 mod origin;
 pub(crate) mod reading;
 mod relations;

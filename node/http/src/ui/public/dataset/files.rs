@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use dela_catalogue::language::Words;
+use dela_catalogue::language::{Language, Words};
 use dela_catalogue::links::Link;
-use dela_core::query::IndexError;
+use dela_core::reports::replicas::Coverage;
 use dela_files::EditionSchema;
-use dela_protocol::api::DatasetView;
+use dela_protocol::api::{DatasetView, FileReplicas};
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
@@ -22,9 +22,10 @@ use super::code_samples::examples;
 use super::decimals::Decimals;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
-use super::{changes, date, reading, url};
+use super::{changes, date, holders, reading, url};
 use crate::api::tables::citation;
 use crate::app::App;
+use crate::error::ApiError;
 use crate::ui::components::layout::Frame;
 use crate::ui::components::{map, visualisation};
 use crate::ui::i18n::files as say;
@@ -66,12 +67,15 @@ pub(crate) fn first_table(view: &DatasetView) -> Option<FileId> {
     editions.find(|edition| !edition.tables.is_empty()).map(|edition| edition.file)
 }
 
-/// The signed schemas of the files on a dataset's page, and its main table if that is loaded.
+/// The signed schemas and the holders of the files on a dataset's page, and its main table if that
+/// is loaded.
 #[derive(Debug)]
 pub(crate) struct Tables {
     /// The schemas by file name: of the files whose rows are shown, and of those without a table.
     schemas: BTreeMap<String, EditionSchema>,
     main: Option<Arc<Table>>,
+    /// The holders of each file's newest edition. Empty if the node has no replica service.
+    holders: Vec<FileReplicas>,
 }
 
 impl Tables {
@@ -80,7 +84,8 @@ impl Tables {
         app: &App,
         view: &DatasetView,
         main: Option<Arc<Table>>,
-    ) -> Result<Self, IndexError> {
+        language: Language,
+    ) -> Result<Self, ApiError> {
         let (agency, dataset, mut schemas) =
             (view.summary.agency, view.summary.id, BTreeMap::new());
         for (file, edition, has_rows) in listed(view) {
@@ -89,7 +94,11 @@ impl Tables {
                 schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
             }
         }
-        Ok(Self { schemas, main })
+        let holders = match app.replica_reporter(language) {
+            Ok(mut reporter) => reporter.dataset(view, Coverage::Newest)?.files,
+            Err(_) => Vec::new(),
+        };
+        Ok(Self { schemas, main, holders })
     }
 }
 
@@ -196,7 +205,8 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Marku
             chart: chart.filter(|_| is_main),
             table: tables.main.as_deref().filter(|_| is_main),
         };
-        shared(frame, view, (file, edition), (origins.of_file(&file.name), schema), &glance)
+        let held = tables.holders.iter().find(|held| held.edition == edition.file);
+        shared(frame, view, (file, edition, held), (origins.of_file(&file.name), schema), &glance)
     };
     html! {
         @if !view.files.is_empty() {
@@ -235,7 +245,7 @@ fn news(
 fn shared(
     frame: &Frame,
     view: &DatasetView,
-    (file, edition): (&DataFile, &Edition),
+    (file, edition, held): (&DataFile, &Edition, Option<&FileReplicas>),
     (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
     glance: &Glance<'_>,
 ) -> Markup {
@@ -275,6 +285,10 @@ fn shared(
                 a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
                     (frame.text(say::DOWNLOAD)) span.hidden { ": " (file.name) }
                 }
+            }
+            @if let Some(held) = held {
+                p.quiet.holders { (holders::summary(frame.language, held)) }
+                (holders::names(frame.language, held))
             }
             (sheets(frame, view, &file.name, edition))
             @if let Some(table) = shown { (meanings(frame, &table.columns)) }

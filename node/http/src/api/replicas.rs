@@ -1,0 +1,445 @@
+//! API endpoints for replicas: the holders of a dataset's files, the copies that this node holds,
+//! removals, and the operator's pins and exclusions.
+//!
+//! Invariant: the responses have no validator and must not be cached, because holders come and go
+//! without any change to the catalogue.
+
+use core::time::Duration;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::CACHE_CONTROL;
+use axum::http::{HeaderMap, HeaderName};
+use axum::{Extension, Json};
+use dela_catalogue::language::Language;
+use dela_core::query::DatasetName;
+use dela_core::replicas::{Replicas, ReplicasError};
+use dela_core::reports::replicas::rules::{RULES, RuleChange, RuleError, SubjectName};
+use dela_core::reports::replicas::{Coverage, PageRequest, RemovalFilter, ReplicaReporter};
+use dela_os::clock::now;
+use dela_protocol::api::{
+    DatasetReplicas, NewReplicaRule, RemovalList, ReplicaCopyList, ReplicaOverview,
+    ReplicaRuleReport, ShortfallList,
+};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::check::language_of;
+use super::datasets;
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, Segment, blocking, sent, shown, to_the_end};
+
+/// How long a request waits for the first check of a file. A reachable holder responds well within
+/// this, even if it has to be dialled first.
+const FIRST_CHECK_WAIT: Duration = Duration::from_secs(3);
+
+/// The default and the maximum number of items on a page.
+const LIMIT_DEFAULT: usize = 50;
+const LIMIT_MAX: usize = 100;
+
+/// A JSON response that no cache may store.
+type Fresh<T> = ([(HeaderName, &'static str); 1], Json<T>);
+
+fn fresh<T>(body: T) -> Fresh<T> {
+    ([(CACHE_CONTROL, "no-store")], Json(body))
+}
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(dataset_replicas))
+        .routes(routes!(replica_overview))
+        .routes(routes!(list_copies))
+        .routes(routes!(list_shortfalls))
+        .routes(routes!(list_removals))
+        .routes(routes!(set_agency_rule, remove_agency_rule))
+        .routes(routes!(set_dataset_rule, remove_dataset_rule))
+}
+
+impl App {
+    fn replica_service(&self) -> Result<&Replicas, ApiError> {
+        self.replicas.as_ref().ok_or_else(|| {
+            let hint = "this node was started without one; `delad` always has one";
+            ApiError::new(Kind::Unavailable, "this node has no replica service", hint)
+        })
+    }
+
+    /// Returns a reporter for one request. Its methods block.
+    pub(crate) fn replica_reporter(
+        &self,
+        language: Language,
+    ) -> Result<ReplicaReporter<'_>, ApiError> {
+        Ok(ReplicaReporter::new(&self.index, self.replica_service()?, language))
+    }
+
+    /// Starts the checks of a dataset's holders that are due, and waits at most `wait` for holders
+    /// that have not responded before.
+    pub(crate) async fn check_holders(
+        &self,
+        dataset: DatasetName,
+        coverage: Coverage,
+        wait: Duration,
+    ) -> Result<(), ApiError> {
+        let (replicas, index) = (self.replica_service()?, self.index.clone());
+        let keys = blocking(move || {
+            let record = index.record(&dataset)?;
+            let files = index.public_files(&record.agency(), &record.entity())?;
+            Ok::<_, ApiError>(coverage.keys(record.agency(), &files))
+        });
+        let keys = keys.await?;
+        if !keys.is_empty() {
+            replicas.inspect(&keys, wait).await;
+        }
+        Ok(())
+    }
+
+    /// Changes a pin or an exclusion. The change completes even if the client disconnects.
+    pub(crate) async fn change_replica_rule(
+        &self,
+        subject: SubjectName,
+        change: RuleChange,
+        language: Language,
+    ) -> Result<ReplicaRuleReport, ApiError> {
+        let (app, replicas) = (self.clone(), self.replica_service()?.clone());
+        let plan = blocking(move || {
+            Ok::<_, ApiError>(app.replica_reporter(language)?.plan(&subject, change)?)
+        });
+        let plan = plan.await?;
+        to_the_end(async move { plan.apply(&replicas).await }).await
+    }
+}
+
+/// List the agencies that hold a dataset's files
+///
+/// Returns each edition with the other agencies that have proved to this node that they hold it,
+/// and the reason if there are fewer than the target. The first request for a dataset starts the
+/// checks and waits up to three seconds for them; while `is_checking` is true, the count may grow.
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/replicas",
+    operation_id = "dataset_replicas",
+    tag = "datasets",
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("language" = Option<String>, Query,
+            description = "The language of names and reasons: sv or en"),
+    ),
+    responses((status = 200, body = DatasetReplicas, description = "The holders"), Problems)
+)]
+async fn dataset_replicas(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Fresh<DatasetReplicas>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let name = datasets::name(&id)?;
+    app.check_holders(name.clone(), Coverage::All, FIRST_CHECK_WAIT).await?;
+    let report = blocking(move || {
+        let view = app.index.dataset(&name)?;
+        Ok::<_, ApiError>(app.replica_reporter(language)?.dataset(&view, Coverage::All)?)
+    });
+    report.await.map(fresh)
+}
+
+/// Summarise this node's replicas
+///
+/// Returns the space that this node offers, the copies that it holds for each agency, its pins and
+/// exclusions, and the number of its own agency's files that are below the target.
+#[utoipa::path(
+    get,
+    path = "/api/v1/replicas",
+    operation_id = "replica_overview",
+    tag = "node",
+    security(("token" = ["read"])),
+    params(("language" = Option<String>, Query, description = "The language of names: sv or en")),
+    responses((status = 200, body = ReplicaOverview, description = "The summary"), Problems)
+)]
+async fn replica_overview(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Fresh<ReplicaOverview>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let report =
+        blocking(move || Ok::<_, ApiError>(app.replica_reporter(language)?.overview(now())?));
+    report.await.map(fresh)
+}
+
+/// The parameters that all lists accept.
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "the fields are there to be described")]
+struct ListParameters {
+    /// The number of items on a page (default: 50)
+    #[param(required = false, minimum = 1, maximum = 100)]
+    limit: u64,
+    /// The `next` value from the previous page
+    #[param(required = false)]
+    after: String,
+    /// The language of names and reasons: sv or en
+    #[param(required = false)]
+    language: String,
+}
+
+/// Reads the [`ListParameters`], and rejects any parameter that is left.
+fn list_request(
+    mut parameters: Parameters,
+    headers: &HeaderMap,
+) -> Result<(PageRequest, Language), ApiError> {
+    let request = PageRequest {
+        limit: parameters.limit(LIMIT_DEFAULT, LIMIT_MAX)?,
+        after: parameters.parsed("after", "the `next` value from the previous page")?,
+    };
+    let language = language_of(&mut parameters, headers)?;
+    parameters.finish()?;
+    Ok((request, language))
+}
+
+/// List the copies that this node holds for other agencies
+#[utoipa::path(
+    get,
+    path = "/api/v1/replicas/copies",
+    operation_id = "list_replica_copies",
+    tag = "node",
+    security(("token" = ["read"])),
+    params(
+        ("agency" = Option<String>, Query,
+            description = "Only this publisher's files: its id, id prefix, name or organisation \
+            number"),
+        ListParameters,
+    ),
+    responses((status = 200, body = ReplicaCopyList, description = "A page of copies"), Problems)
+)]
+async fn list_copies(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Fresh<ReplicaCopyList>, ApiError> {
+    let agency = parameters.one("agency")?;
+    let (request, language) = list_request(parameters, &headers)?;
+    let list = blocking(move || {
+        let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
+        Ok::<_, ApiError>(app.replica_reporter(language)?.copies(agency, &request)?)
+    });
+    list.await.map(fresh)
+}
+
+/// List this agency's files that are below the target
+///
+/// Each edition is listed with its holders, the other agencies that were asked, and the reason.
+#[utoipa::path(
+    get,
+    path = "/api/v1/replicas/shortfalls",
+    operation_id = "list_replica_shortfalls",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(ListParameters),
+    responses((status = 200, body = ShortfallList, description = "A page of files"), Problems)
+)]
+async fn list_shortfalls(
+    State(app): State<App>,
+    headers: HeaderMap,
+    parameters: Parameters,
+) -> Result<Fresh<ShortfallList>, ApiError> {
+    let (request, language) = list_request(parameters, &headers)?;
+    let list =
+        blocking(move || Ok::<_, ApiError>(app.replica_reporter(language)?.shortfalls(&request)?));
+    list.await.map(fresh)
+}
+
+/// List this agency's removed files and their confirmations
+///
+/// A confirmation is the other agency's own statement. Nodes of release 0.1.0, and people who have
+/// downloaded the file, cannot confirm and are not listed.
+#[utoipa::path(
+    get,
+    path = "/api/v1/replicas/removals",
+    operation_id = "list_replica_removals",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(
+        ("dataset" = Option<String>, Query,
+            description = "Only this dataset's files: its id, id prefix or IRI"),
+        ("unconfirmed" = Option<bool>, Query,
+            description = "Only removals that some agency has not confirmed"),
+        ListParameters,
+    ),
+    responses((status = 200, body = RemovalList, description = "A page of removals"), Problems)
+)]
+async fn list_removals(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Fresh<RemovalList>, ApiError> {
+    let dataset = parameters.one("dataset")?.map(|name| datasets::name(&name)).transpose()?;
+    let is_unconfirmed = parameters.flag("unconfirmed")?;
+    let (request, language) = list_request(parameters, &headers)?;
+    let list = blocking(move || {
+        let mut reporter = app.replica_reporter(language)?;
+        let dataset = dataset.map(|name| reporter.find_dataset(&app.index.own_first(name)?, false));
+        let filter = RemovalFilter { dataset: dataset.transpose()?, is_unconfirmed };
+        Ok::<_, ApiError>(reporter.removals(filter, &request)?)
+    });
+    list.await.map(fresh)
+}
+
+/// Reads the rule in the body of a request, and records it in the audit log.
+async fn rule_to_set(
+    parameters: Parameters,
+    headers: &HeaderMap,
+    stream: Body,
+    about: &About,
+) -> Result<RuleChange, ApiError> {
+    let new: NewReplicaRule = sent(parameters, headers, stream).await?;
+    let Some((word, rule)) = RULES.into_iter().find(|(word, _)| *word == new.rule) else {
+        let detail = format!("\"{}\" is not a rule", shown(&new.rule));
+        return Err(ApiError::new(Kind::BadContent, detail, "expected \"pin\" or \"exclude\""));
+    };
+    about.is(word);
+    Ok(RuleChange::Set(rule))
+}
+
+fn rule_to_remove(mut parameters: Parameters) -> Result<RuleChange, ApiError> {
+    let only = parameters.word("rule", &RULES)?;
+    parameters.finish()?;
+    Ok(RuleChange::Remove(only))
+}
+
+/// Pin or exclude an agency
+///
+/// With `pin`, this node holds all the agency's files, within its space. With `exclude`, it deletes
+/// its copies before it responds, and holds none in future. A dataset's rule takes precedence.
+#[utoipa::path(
+    put,
+    path = "/api/v1/replicas/rules/agencies/{id}",
+    operation_id = "set_agency_replica_rule",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The agency's id, id prefix, name or organisation number"),
+    ),
+    request_body(content = NewReplicaRule, description = "The rule"),
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+)]
+async fn set_agency_rule(
+    State(app): State<App>,
+    Segment(id): Segment,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<ReplicaRuleReport>, ApiError> {
+    let change = rule_to_set(parameters, &headers, stream, &about).await?;
+    app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
+}
+
+/// Remove an agency's pin or exclusion
+#[utoipa::path(
+    delete,
+    path = "/api/v1/replicas/rules/agencies/{id}",
+    operation_id = "remove_agency_replica_rule",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The agency's id, id prefix, name or organisation number"),
+        ("rule" = Option<String>, Query, description = "Remove the rule only if it is this one"),
+    ),
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+)]
+async fn remove_agency_rule(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<ReplicaRuleReport>, ApiError> {
+    let change = rule_to_remove(parameters)?;
+    app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
+}
+
+/// Pin or exclude a dataset
+///
+/// With `pin`, this node holds all the dataset's files, within its space. With `exclude`, it
+/// deletes its copies before it responds, and holds none in future. An excluded dataset is still
+/// shown, and its files are cached when a visitor requests them, unless it is also hidden.
+#[utoipa::path(
+    put,
+    path = "/api/v1/replicas/rules/datasets/{id}",
+    operation_id = "set_dataset_replica_rule",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    request_body(content = NewReplicaRule, description = "The rule"),
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+)]
+async fn set_dataset_rule(
+    State(app): State<App>,
+    Segment(id): Segment,
+    Extension(about): Extension<About>,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<ReplicaRuleReport>, ApiError> {
+    let change = rule_to_set(parameters, &headers, stream, &about).await?;
+    let subject = SubjectName::Dataset(datasets::name(&id)?);
+    app.change_replica_rule(subject, change, Language::English).await.map(Json)
+}
+
+/// Remove a dataset's pin or exclusion
+///
+/// The dataset may be hidden or withdrawn.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/replicas/rules/datasets/{id}",
+    operation_id = "remove_dataset_replica_rule",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("rule" = Option<String>, Query, description = "Remove the rule only if it is this one"),
+    ),
+    responses((status = 200, body = ReplicaRuleReport, description = "The result"), Problems)
+)]
+async fn remove_dataset_rule(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<ReplicaRuleReport>, ApiError> {
+    let change = rule_to_remove(parameters)?;
+    let subject = SubjectName::Dataset(datasets::name(&id)?);
+    app.change_replica_rule(subject, change, Language::English).await.map(Json)
+}
+
+impl From<RuleError> for ApiError {
+    fn from(error: RuleError) -> Self {
+        let detail = error.to_string();
+        let (kind, hint) = match error {
+            RuleError::Index(error) => return error.into(),
+            RuleError::Own => (
+                Kind::BadContent,
+                "to remove a file of your own from every node, use `dela put --remove`",
+            ),
+            RuleError::NoRule { .. } => {
+                (Kind::NotFound, "`dela replicas` (GET /api/v1/replicas) lists the rules")
+            }
+            RuleError::Replicas(ReplicasError::TooManyRules) => (
+                Kind::NoSay,
+                "remove some rules, or use one rule for an agency instead of one for each dataset",
+            ),
+            RuleError::Replicas(ReplicasError::Stopped) => {
+                (Kind::Unavailable, "retry when the node has started again")
+            }
+            RuleError::Replicas(error) => return Self::internal(&error),
+        };
+        Self::new(kind, detail, hint)
+    }
+}

@@ -1,0 +1,90 @@
+//! Tests replicas using only the web UI: one agency pins another's files, the publisher sees the
+//! holder and follows a removal, and the holder excludes a dataset.
+
+use std::path::Path;
+
+use dela_cli::SearchQuery;
+use dela_testnet::cluster::Cluster;
+use dela_testnet::{sample, up};
+
+use super::accessibility::{axe, violations};
+use super::driver::{Browser, PHONE};
+use super::site::sign_in_at;
+
+/// Two nodes, of which the first shares files. Returns them with the id of a dataset that has one.
+fn publisher_and_holder() -> (Cluster, String) {
+    let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
+    let mut cluster = Cluster::prepare(program, sample::agencies(2), None).unwrap();
+    for member in &mut cluster.members {
+        member.replica_settings =
+            vec!["everyone = false".to_owned(), "replace_after_seconds = 2".to_owned()];
+    }
+    cluster.start_connected().unwrap();
+    let (agency, client) = (&sample::agencies(1)[0], cluster.members[0].client.clone());
+    let imported = up::import(&client, agency.catalogue.unwrap()).unwrap();
+    cluster.wait_for_agreement(imported.datasets).unwrap();
+    for file in agency.files {
+        up::share(&client, file).unwrap();
+    }
+    cluster.wait_for_agreement(imported.datasets).unwrap();
+    let query = SearchQuery { words: "badvattenprover".to_owned(), ..SearchQuery::default() };
+    let dataset = client.search(&query).unwrap().value.datasets[0].id.to_string();
+    (cluster, dataset)
+}
+
+#[test]
+fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
+    let (mut cluster, dataset) = publisher_and_holder();
+    let [publisher, holder] = [0, 1].map(|index| cluster.members[index].http.clone());
+    let [asks_publisher, asks_holder] = [0, 1].map(|index| cluster.members[index].client.clone());
+    let (axe, browser) = (axe(), Browser::of(PHONE));
+    // Opens every disclosure, checks the page, and returns its text.
+    let check = || {
+        browser
+            .run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
+        assert_eq!(violations(&browser, &axe), Vec::<String>::new(), "{}", browser.address());
+        let fits = browser.run("return document.documentElement.scrollWidth <= innerWidth", &[]);
+        assert_eq!(fits, true, "{}", browser.address());
+        browser.text("main")
+    };
+    let open = |address: &str| {
+        browser.go(address);
+        check()
+    };
+    let page = format!("{publisher}/dataset/{dataset}?lang=en");
+    assert!(open(&page).contains("No other agency keeps a copy of this file yet."));
+
+    sign_in_at(&browser, &cluster.members[1]);
+    browser.go(&format!("{holder}/share/replicas?lang=en"));
+    browser.type_into("#subject", "Ingen sådan kommun");
+    browser.follow("#new-rule button");
+    assert!(check().contains("This node knows no such agency"));
+    browser.go(&format!("{holder}/share/replicas?lang=en"));
+    browser.type_into("#subject", &sample::agencies(1)[0].name);
+    browser.follow("#new-rule button");
+    assert!(check().contains("The rule has been saved."));
+    let all_held = |_: &_| asks_publisher.replicas().unwrap().value.own.without_replica == 0;
+    cluster.wait_for(0, "the pinned files to be audited", all_held).unwrap();
+    let text = open(&page);
+    assert!(text.contains("Kept by 1 other agency, checked"), "{text}");
+    assert!(browser.text("details.holders").contains(&sample::agencies(2)[1].name));
+
+    open(&format!("{holder}/share/replicas?lang=sv"));
+    open(&format!("{holder}/share/replicas/copies?lang=en"));
+    let held = asks_holder.replicas().unwrap().value.files;
+    browser.follow(&format!("form:has(input[value='{dataset}']) button"));
+    assert!(check().contains("Copies deleted: "));
+    assert!(asks_holder.replicas().unwrap().value.files < held);
+
+    sign_in_at(&browser, &cluster.members[0]);
+    assert!(open(&format!("{publisher}/share/files?dataset={dataset}&lang=en")).contains("0.1.0"));
+    browser.follow("form[action^='/share/files/take-back'] button");
+    let is_confirmed = |_: &_| {
+        let removals = asks_publisher.replica_removals(&[]).unwrap().value.removals;
+        removals.first().is_some_and(|removal| removal.confirmed.len() == 1)
+    };
+    cluster.wait_for(0, "the removal to be confirmed", is_confirmed).unwrap();
+    browser.follow_text("See who has deleted their copies");
+    let confirmed = format!("Confirmed (1): {}", sample::agencies(2)[1].name);
+    assert!(check().contains(&confirmed), "{}", browser.text("#removals"));
+}
