@@ -22,6 +22,7 @@ mod publish;
 mod put;
 mod quality;
 mod reference;
+mod replicas;
 mod rows;
 mod schema;
 mod search;
@@ -56,6 +57,7 @@ pub(crate) enum Command {
     Put(put::PutArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
+    Replicas(replicas::ReplicasArgs),
     Hide(hide::HideArgs),
     Sources(sources::SourcesArgs),
     Links(links::LinksArgs),
@@ -94,6 +96,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Put(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
         Command::Trash(args) => args.run(global, output),
+        Command::Replicas(args) => args.run(global, output),
         Command::Hide(args) => args.run(global, output),
         Command::Sources(args) => args.run(global, output),
         Command::Links(args) => args.run(global, output),

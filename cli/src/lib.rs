@@ -29,7 +29,8 @@ mod source;
 pub use client::{
     Answer, Begun, CheckOptions, Client, ClientError, Events, ImportOptions, NodeAddress,
     PublishOptions, PutOptions, Rdf, RestoreOptions, RowColumn, RowFormat, RowPage, RowStream,
-    SearchQuery, ServerEvent, TokenError, TokenSource, UnknownValue, Upload, Withdrawing,
+    RuleSubject, SearchQuery, ServerEvent, TokenError, TokenSource, UnknownValue, Upload,
+    Withdrawing,
 };
 pub use format::{InputFormat, OutputFormat, Profile};
 

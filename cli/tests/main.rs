@@ -11,6 +11,7 @@ mod leaving;
 mod node;
 mod output;
 mod reference;
+mod replicas;
 mod rows;
 mod stories;
 mod token;

@@ -3,6 +3,7 @@
 
 mod links;
 mod notes;
+mod replicas;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -252,6 +253,7 @@ pub(crate) fn answer(request: &Received) -> Canned {
         {
             Canned::problem(401, "unauthorized", "the token is not this node's", "send it")
         }
+        path if path.contains("/replicas") => replicas::answer(request, path, query),
         path if path.contains("/api/v1/notes") => notes::answer(path, &request.body),
         path if path.contains("/api/v1/sources") => sources(path, query),
         path if path.contains("/api/v1/links") => Canned::json(&links::links(query)),

@@ -10,7 +10,7 @@ use crate::output::Output;
 /// Check the node's health and suggest fixes
 ///
 /// Checks the clock, disk, peers, replication of your agency's catalogue, sources, keys, backup,
-/// version, votes, uploaded files and the trash. Exits with 1 if a problem is urgent.
+/// version, votes, uploaded files, the trash and replicas. Exits with 1 if a problem is urgent.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]

@@ -35,6 +35,9 @@ const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 /// file; a larger workbook gets its title from its name.
 const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
+const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
+                              replicas removals` shows which have confirmed";
+
 /// Upload a file to a dataset and share it, or remove a shared file
 ///
 /// The node stores the file and signs an edition. Every node shows the columns and first rows of
@@ -248,7 +251,9 @@ impl PutArgs {
                 output,
             )?;
             client.take_back_edition(dataset, name, edition)?;
-            return Ok(output.done(&format!("Removed one edition of {shown}"))?);
+            output.done(&format!("Removed one edition of {shown}"))?;
+            output.suggest(FOLLOW_REMOVAL);
+            return Ok(());
         }
         self.confirm.ask(
             &[&format!("permanently delete {shown} and all its editions")],
@@ -256,7 +261,9 @@ impl PutArgs {
             output,
         )?;
         client.take_back(dataset, name)?;
-        Ok(output.done(&format!("Removed {shown}"))?)
+        output.done(&format!("Removed {shown}"))?;
+        output.suggest(FOLLOW_REMOVAL);
+        Ok(())
     }
 
     /// Offers to delete the earlier editions that had privacy findings: with a question at a

@@ -112,6 +112,9 @@ fn show(view: &DatasetView, listed: &[ListedFile], output: &mut Output) -> Resul
         output.field("earlier", &format!("{issued_at}  {}", record.short()))?;
     }
     let short = summary.id.short();
+    if !files.is_empty() {
+        output.suggest(&format!("`dela replicas holders {short}` shows who else holds its files"));
+    }
     output.suggest(&format!(
         "`dela export {short}` prints it as RDF, and `dela show {short} --proof` shows the proof"
     ));

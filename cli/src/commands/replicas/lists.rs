@@ -1,0 +1,308 @@
+//! The subcommands of `dela replicas` that list copies, shortfalls, holders and removals.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use dela_protocol::api::{FileRemoval, FileReplicas, RemovalParty};
+use dela_protocol::id::EntityId;
+
+use super::{explain, spaced};
+use crate::args::{Global, TokenArgs};
+use crate::client::{Answer, ClientError};
+use crate::error::Error;
+use crate::lookup::{self, DatasetName};
+use crate::output::{Column, Output, Table, bytes, clean, count, moment, number, pages};
+
+/// The most items that the API returns on one page.
+const PAGE_MAX: u32 = 100;
+
+#[derive(Debug, Args)]
+struct ListArgs {
+    /// List at most this many files
+    #[arg(
+        long,
+        value_name = "NUMBER",
+        default_value_t = 1_000,
+        value_parser = clap::value_parser!(u32).range(1..)
+    )]
+    limit: u32,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+/// The total number of items, the items of one page, and the cursor of the next page.
+type Page<Item> = (u64, Vec<Item>, Option<String>);
+
+impl ListArgs {
+    /// Requests pages up to the limit and returns their items. With `--json`, prints them as one
+    /// response, in which the array is called `field`, and returns `None`.
+    fn fetch<List, Item>(
+        &self,
+        (field, filters): (&str, &[(&str, &str)]),
+        request: impl Fn(&[(&str, &str)]) -> Result<Answer<List>, ClientError>,
+        split: impl Fn(List) -> Page<Item>,
+        output: &mut Output,
+    ) -> Result<Option<Vec<Item>>, Error> {
+        let (mut items, mut responses, mut after) = (Vec::new(), Vec::new(), None::<String>);
+        let mut wanted = self.limit;
+        let total = loop {
+            let limit = wanted.min(PAGE_MAX);
+            let limit_text = limit.to_string();
+            let mut query = filters.to_vec();
+            query.push(("limit", limit_text.as_str()));
+            query.extend(after.as_deref().map(|after| ("after", after)));
+            query.extend(output.asked_language().map(|language| ("language", language)));
+            let answer = request(&query).map_err(explain)?;
+            let (total, page, next) = split(answer.value);
+            items.extend(page);
+            responses.push(answer.json);
+            (after, wanted) = (next, wanted - limit);
+            if after.is_none() || wanted == 0 {
+                break total;
+            }
+        };
+        if after.is_some() {
+            let (shown, total) = (number(self.limit.into()), number(total));
+            output.warning(&format!("only {shown} of {total} files are listed; raise `--limit`"));
+        }
+        if output.is_json() {
+            let json = pages::join(&responses, field, after.as_deref());
+            output.json(&json.map_err(std::io::Error::from)?)?;
+            return Ok(None);
+        }
+        Ok(Some(items))
+    }
+}
+
+fn dataset_cell(id: EntityId, title: &str) -> String {
+    format!("{} {title}", id.short())
+}
+
+/// List the copies that this node holds for other agencies
+///
+/// ROLE is `replica` if placement chose this node, `pinned` if you did, and `small copy` for the
+/// newest edition of a small file. A copy that is `leaving` is deleted once others have taken over.
+#[derive(Debug, Args)]
+pub(super) struct CopiesArgs {
+    /// List only this publisher's files: its name, id or id prefix
+    #[arg(long, value_name = "AGENCY")]
+    agency: Option<String>,
+    #[command(flatten)]
+    list: ListArgs,
+}
+
+impl CopiesArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.list.token, output);
+        let agency = self.agency.as_deref().map(|name| lookup::agency(&client, name));
+        let agency = agency.transpose()?.map(|id| id.to_string());
+        let filters: Vec<_> = agency.iter().map(|id| ("agency", id.as_str())).collect();
+        let copies = self.list.fetch(
+            ("copies", &filters),
+            |query| client.replica_copies(query),
+            |list| (list.total, list.copies, list.next),
+            output,
+        )?;
+        let Some(copies) = copies else { return Ok(()) };
+        if copies.is_empty() {
+            let whose = if agency.is_some() { "that agency" } else { "other agencies" };
+            output.say(&format!("this node holds no copies for {whose}"));
+            output.suggest("`dela replicas` shows the space that it offers, and its rules");
+            return Ok(());
+        }
+        let mut table = Table::new([
+            Column::Cut("FILE"),
+            Column::Left("EDITION"),
+            Column::Right("SIZE"),
+            Column::Left("ROLE"),
+            Column::Cut("AGENCY"),
+            Column::Cut("DATASET"),
+        ]);
+        for copy in copies {
+            let role = spaced(&copy.role) + if copy.is_leaving { ", leaving" } else { "" };
+            let dataset = copy
+                .dataset
+                .map_or_else(|| "unknown".to_owned(), |it| dataset_cell(it, &copy.title));
+            let (edition, size) = (copy.edition.short(), bytes(copy.bytes));
+            table.row([copy.name, edition, size, role, copy.agency_name, dataset]);
+        }
+        Ok(output.table(&table)?)
+    }
+}
+
+/// List your agency's files that too few other agencies hold, with the reasons
+#[derive(Debug, Args)]
+pub(super) struct ShortfallsArgs {
+    #[command(flatten)]
+    list: ListArgs,
+}
+
+impl ShortfallsArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.list.token, output);
+        let files = self.list.fetch(
+            ("files", &[]),
+            |query| client.replica_shortfalls(query),
+            |list| (list.total, list.files, list.next),
+            output,
+        )?;
+        let Some(mut files) = files else { return Ok(()) };
+        if files.is_empty() {
+            output.say("none of your agency's files is below the target");
+            return Ok(());
+        }
+        files.sort_by_key(|file| file.replicas);
+        let mut table = Table::new([
+            Column::Cut("FILE"),
+            Column::Left("EDITION"),
+            Column::Right("COPIES"),
+            Column::Left("REASON"),
+            Column::Cut("DATASET"),
+        ]);
+        for file in &files {
+            table.row([
+                file.name.clone(),
+                file.edition.short(),
+                file.checked_at.map_or_else(|| "?".to_owned(), |_| number(file.replicas)),
+                spaced(file.shortfall.as_deref().unwrap_or_default()),
+                dataset_cell(file.dataset, &file.title),
+            ]);
+        }
+        output.table(&table)?;
+        let reasons = files.iter().filter_map(|it| it.shortfall.as_ref().zip(it.reason.as_ref()));
+        for (shortfall, reason) in reasons.collect::<BTreeSet<_>>() {
+            output.say(&clean(&format!("{}: {reason}", spaced(shortfall))));
+        }
+        output.suggest("`dela replicas holders DATASET` shows the response of each agency");
+        Ok(())
+    }
+}
+
+/// Show which agencies hold a dataset's files, and when they were last checked
+///
+/// Works for any agency's dataset and needs no token. The node audits the holders first if it has
+/// not done so recently.
+#[derive(Debug, Args)]
+pub(super) struct HoldersArgs {
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+}
+
+impl HoldersArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.client();
+        let answer = client.dataset_replicas(&self.dataset.resolve(&client)?).map_err(explain)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let report = answer.value;
+        if report.files.is_empty() {
+            output.say("this dataset has no shared files");
+        }
+        for (place, file) in report.files.iter().enumerate() {
+            if place > 0 {
+                output.line("")?;
+            }
+            show_holders(file, report.target, output)?;
+        }
+        if report.files.iter().any(|file| file.is_checking) {
+            output.suggest("some agencies have not responded yet; run the command again shortly");
+        }
+        Ok(())
+    }
+}
+
+fn show_holders(file: &FileReplicas, target: u64, output: &mut Output) -> Result<(), Error> {
+    let edition = if file.is_newest { "newest edition" } else { "earlier edition" };
+    let (name, hash, size) = (clean(&file.name), file.edition.short(), bytes(file.bytes));
+    output.heading(&format!("{name} ({edition} {hash}, {size})"))?;
+    if let Some(checked_at) = file.checked_at {
+        let bound = if file.is_exhaustive { "" } else { "at least " };
+        let agencies = count(file.replicas, "other agency", "other agencies");
+        output.field("kept by", &format!("{bound}{agencies}; the target is {target}"))?;
+        output.field("checked", &moment(checked_at))?;
+        output.field("shortfall", file.reason.as_deref().unwrap_or_default())?;
+    } else {
+        output.field("kept by", "not checked yet")?;
+    }
+    for holder in &file.holders {
+        output
+            .field("holder", &format!("{}, checked {}", holder.name, moment(holder.checked_at)))?;
+    }
+    for other in &file.others {
+        output.field("not counted", &format!("{}: {}", other.name, spaced(&other.state)))?;
+    }
+    Ok(())
+}
+
+/// Show which agencies have confirmed that they deleted your removed files
+///
+/// An agency is `waiting` until it confirms, and `kept` if it still has the same bytes, for example
+/// because another agency publishes them too. Nodes of release 0.1.0, and people who have
+/// downloaded a file, cannot confirm.
+#[derive(Debug, Args)]
+pub(super) struct RemovalsArgs {
+    /// List only this dataset's files: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(long, value_name = "DATASET")]
+    dataset: Option<DatasetName>,
+    /// List only removals that some agency has not confirmed
+    #[arg(long)]
+    unconfirmed: bool,
+    #[command(flatten)]
+    list: ListArgs,
+}
+
+impl RemovalsArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.list.token, output);
+        let mut filters = Vec::new();
+        // The node resolves the name, because the dataset may have been withdrawn.
+        if let Some(DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset {
+            filters.push(("dataset", name.as_str()));
+        }
+        filters.extend(self.unconfirmed.then_some(("unconfirmed", "true")));
+        let removals = self.list.fetch(
+            ("removals", &filters),
+            |query| client.replica_removals(query),
+            |list| (list.total, list.removals, list.next),
+            output,
+        )?;
+        let Some(removals) = removals else { return Ok(()) };
+        if removals.is_empty() {
+            output.say(if self.unconfirmed {
+                "no removal is waiting for confirmation"
+            } else {
+                "no files have been removed recently"
+            });
+            return Ok(());
+        }
+        for (place, removal) in removals.iter().enumerate() {
+            if place > 0 {
+                output.line("")?;
+            }
+            show_removal(removal, output)?;
+        }
+        output.say("nodes of release 0.1.0, and people who downloaded a file, cannot confirm");
+        Ok(())
+    }
+}
+
+fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error> {
+    let (name, hash, size) = (clean(&removal.name), removal.edition.short(), bytes(removal.bytes));
+    output.heading(&format!("{name} (edition {hash}, {size})"))?;
+    output.field("dataset", &dataset_cell(removal.dataset, &removal.title))?;
+    output.field("removed", &moment(removal.removed_at))?;
+    let names = |agencies: &[RemovalParty]| {
+        agencies.iter().map(|agency| agency.name.as_str()).collect::<Vec<_>>().join(", ")
+    };
+    let groups =
+        [("waiting", &removal.waiting), ("kept", &removal.kept), ("confirmed", &removal.confirmed)];
+    for (label, agencies) in groups {
+        output.field(label, &names(agencies))?;
+    }
+    if groups.iter().all(|(_, agencies)| agencies.is_empty()) {
+        output.field("confirmed", "there is no other agency to ask")?;
+    }
+    Ok(())
+}
