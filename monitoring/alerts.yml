@@ -35,3 +35,15 @@ groups:
         annotations:
           summary: "The source {{ $labels.source }} has not been harvested for three days"
           description: "Run `dela sources` on the node to see the cause."
+      - alert: DelaFilesBelowTarget
+        # Files that are being copied, and a target that too few offers put out of reach, need no
+        # action.
+        expr: >-
+          dela_files_below_target{reason!~"in-progress|too-few-offers"} > 0
+          and ignoring (reason) dela_replica_offers >= 3
+        for: 1d
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Files with too few replicas on the Dela node {{ $labels.instance }}: {{ $value }} ({{ $labels.reason }})"
+          description: "Run `dela doctor` on the node to see the remedy, and `dela replicas shortfalls` to list the files."

@@ -28,3 +28,32 @@ tests:
             exp_annotations:
               summary: "The disk check is failing on the Dela node node"
               description: "Run `dela doctor` on the node to see the cause and how to fix it."
+  - interval: 1m
+    input_series:
+      - series: 'dela_files_below_target{instance="short", reason="no-room"}'
+        values: "4x1500"
+      - series: 'dela_files_below_target{instance="short", reason="in-progress"}'
+        values: "2x1500"
+      - series: 'dela_files_below_target{instance="short", reason="declined"}'
+        values: "0x1500"
+      - series: 'dela_replica_offers{instance="short"}'
+        values: "5x1500"
+      - series: 'dela_files_below_target{instance="alone", reason="too-few-offers"}'
+        values: "9x1500"
+      - series: 'dela_replica_offers{instance="alone"}'
+        values: "0x1500"
+      - series: 'dela_files_below_target{instance="small", reason="unreachable"}'
+        values: "9x1500"
+      - series: 'dela_replica_offers{instance="small"}'
+        values: "2x1500"
+    alert_rule_test:
+      - eval_time: 23h
+        alertname: DelaFilesBelowTarget
+        exp_alerts: []
+      - eval_time: 24h30m
+        alertname: DelaFilesBelowTarget
+        exp_alerts:
+          - exp_labels: { severity: ticket, instance: short, reason: no-room }
+            exp_annotations:
+              summary: "Files with too few replicas on the Dela node short: 4 (no-room)"
+              description: "Run `dela doctor` on the node to see the remedy, and `dela replicas shortfalls` to list the files."
