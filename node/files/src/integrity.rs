@@ -4,14 +4,13 @@
 //! and again once the last result is too old.
 
 use std::collections::HashMap;
-use std::fs::{self, File, Metadata};
+use std::fs::{File, Metadata};
 use std::io::{self, Seek as _};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use dela_protocol::id::FileId;
-use dela_protocol::pieces::Leaves;
 
 use crate::repair::FaultObserver;
 use crate::{Contents, Files, PIECES, TABLES, with_end};
@@ -116,7 +115,8 @@ impl Files {
         condition
     }
 
-    fn length(&self, file: &FileId) -> u64 {
+    /// Returns the size of a file, or 0 if it is missing.
+    pub fn length(&self, file: &FileId) -> u64 {
         self.place(file).metadata().map_or(0, |metadata| metadata.len())
     }
 
@@ -136,7 +136,9 @@ impl Files {
         let condition = if !has_hash(&path, file) {
             // It may have been removed while it was read.
             if path.exists() { Condition::Damaged } else { return Condition::Missing }
-        } else if has_sidecars(&path, file).unwrap_or(false) {
+        } else if self.leaves(file).is_ok()
+            && (!self.is_parsed || has_tables(&path).unwrap_or(false))
+        {
             Condition::Intact
         } else {
             Condition::Incomplete
@@ -173,15 +175,13 @@ pub fn has_hash(path: &Path, file: &FileId) -> bool {
     read.is_ok() && FileId::from_bytes(*hasher.finalize().as_bytes()) == *file
 }
 
-/// Returns whether the piece hashes beside a file are right and its tables are whole.
-fn has_sidecars(path: &Path, file: &FileId) -> io::Result<bool> {
-    let leaves = fs::read(with_end(path, PIECES))?;
+/// Returns whether the tables beside a file are whole.
+fn has_tables(path: &Path) -> io::Result<bool> {
     let mut tables = File::open(with_end(path, TABLES))?;
     let contents = Contents::read(&mut tables)?;
     let end = contents
         .lengths
         .iter()
         .fold(tables.stream_position()?, |sum, one| sum.saturating_add(*one));
-    let has_leaves = Leaves::read(&leaves, file, path.metadata()?.len()).is_some();
-    Ok(has_leaves && end == tables.metadata()?.len())
+    Ok(end == tables.metadata()?.len())
 }

@@ -2,14 +2,14 @@
 //!
 //! A file is stored under the hash of its content. Next to it are the parser's output (`.tables`)
 //! and the hashes of its pieces (`.pieces`). A cached file also has a reference to the dataset that
-//! names it (`.of`).
+//! names it (`.of`). A replica has a note and piece hashes, but no tables.
 //!
 //! Invariants: a file is written atomically, even across a crash; it is verified against its hash
-//! before it is served; and it is parsed by a separate process before it is stored.
+//! before it is served; and it is parsed by a separate process before its tables are used.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use dela_os::disk::Disk;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{FileId, Sha256};
-use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
+use dela_protocol::pieces::{Leaves, PIECE_BYTES, PieceQuestion};
 use sha2::Digest as _;
 
 mod cached;
@@ -25,13 +25,16 @@ mod contents;
 mod eviction;
 mod exports;
 mod integrity;
+mod piece;
 mod repair;
 mod schema;
 mod tables;
+mod unparsed;
 
 pub use contents::Contents;
 use integrity::Verdicts;
 pub use integrity::{Condition, has_hash};
+pub use piece::{Piece, is_damage};
 pub use schema::{Changes, EditionSchema, Instructions};
 use tables::TableCache;
 pub use tables::{StoredTable, table_in};
@@ -58,6 +61,8 @@ pub struct Files {
     drafts: Arc<AtomicU64>,
     ready: Arc<TableCache>,
     verdicts: Arc<Verdicts>,
+    /// Whether each file has tables. Replicas do not.
+    is_parsed: bool,
 }
 
 /// A file that is not whole, or not kept yet: it goes when this is dropped, unless it waits
@@ -113,6 +118,13 @@ pub struct Received {
     pub bytes: u64,
 }
 
+impl Received {
+    /// Returns the hashes of its pieces.
+    pub const fn leaves(&self) -> &Leaves {
+        &self.leaves
+    }
+}
+
 impl Files {
     /// Opens the agency's own files within a data folder.
     pub fn own(data: &Path) -> io::Result<Self> {
@@ -122,6 +134,11 @@ impl Files {
     /// Opens the copies of others' files within a data folder.
     pub fn copies(data: &Path) -> io::Result<Self> {
         Self::open(data.join(data_folder::COPIES))
+    }
+
+    /// Opens the replicas within a data folder. They are stored without tables.
+    pub fn replicas(data: &Path) -> io::Result<Self> {
+        Ok(Self { is_parsed: false, ..Self::open(data.join(data_folder::REPLICAS))? })
     }
 
     fn open(folder: PathBuf) -> io::Result<Self> {
@@ -138,7 +155,7 @@ impl Files {
         }
         let (drafts, ready, verdicts) = Default::default();
         exports::clear(&folder)?;
-        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts })
+        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts, is_parsed: true })
     }
 
     /// Returns the folder in which they lie.
@@ -289,7 +306,7 @@ impl Files {
                 }
             }
         }
-        self.remove_exports(gone)
+        if self.is_parsed { self.remove_exports(gone) } else { Ok(()) }
     }
 
     /// Answers another node; `None` if the file is missing or damaged, or has no such piece.
@@ -298,21 +315,7 @@ impl Files {
         if self.condition(file) != Condition::Intact {
             return None;
         }
-        match question {
-            PieceQuestion::Leaves(file) => fs::read(with_end(&self.find(file)?, PIECES)).ok(),
-            PieceQuestion::Piece(file, number) => {
-                let mut file = File::open(self.find(file)?).ok()?;
-                let from = u64::from(*number) * PIECE_BYTES;
-                let length = file.metadata().ok()?.len();
-                if u64::from(*number) >= pieces::count(length) {
-                    return None;
-                }
-                file.seek(SeekFrom::Start(from)).ok()?;
-                let mut piece = Vec::new();
-                file.take(PIECE_BYTES).read_to_end(&mut piece).ok()?;
-                Some(piece)
-            }
-        }
+        self.read_verified(question).ok().flatten()
     }
 }
 

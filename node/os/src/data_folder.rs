@@ -29,6 +29,14 @@ pub const RESTORED_RECORDS: &str = "restored-records";
 pub const HTTP_ADDRESS: &str = "http-address";
 /// Copies of files that others share.
 pub const COPIES: &str = "copies";
+/// Replicas of other agencies' files, which this node has offered to keep.
+pub const REPLICAS: &str = "replicas";
+/// The unfinished downloads, within [`REPLICAS`].
+pub const PARTIAL_REPLICAS: &str = "partial";
+/// The operator's pins and exclusions of replicas.
+pub const REPLICA_RULES: &str = "replica-rules";
+/// The agency's removed files, and the holders that have confirmed each removal.
+pub const REMOVALS: &str = "removals";
 /// Tables that were converted to Parquet for download.
 pub const EXPORTS: &str = "exports";
 /// What belongs to federations that the node has left.

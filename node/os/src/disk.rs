@@ -16,6 +16,10 @@ use crate::data_folder::RESERVE;
 /// Room that is left for whatever else is on the disk: the day's log of a busy server.
 const SPARE_BYTES: u64 = 512 * 1024 * 1024;
 
+/// The space that replicas leave free, or a third of a small disk. It is enough to publish a file
+/// of the maximum size, which needs four times that, and to go on replicating records.
+const PUBLISHING_BYTES: u64 = 5 * 1024 * 1024 * 1024;
+
 /// What the reserve holds: what the store and the search write when they are opened.
 const RESERVE_BYTES: u64 = 16 * 1024 * 1024;
 
@@ -93,6 +97,13 @@ impl Disk {
         Ok(if free < wanted { DiskSpace::Short { free, wanted } } else { DiskSpace::Ample })
     }
 
+    /// Returns whether so many bytes of replicas would leave enough space for the node's own work.
+    pub fn takes_replicas(&self, bytes: u64) -> bool {
+        space(&self.folder).map_or(true, |(free, total)| {
+            free.saturating_sub(bytes) >= PUBLISHING_BYTES.min(total / 3)
+        })
+    }
+
     /// Returns whether there is room to publish so many bytes.
     pub fn takes(&self, bytes: u64) -> bool {
         // Written with what it replaces, and again when the store tidies up.
@@ -161,5 +172,6 @@ mod tests {
         assert_eq!(folder.path().join(RESERVE).exists(), kept > 0 && free >= reserve_of(total));
         assert_eq!(disk.room() == DiskSpace::Ample, free >= SPARE_BYTES.min(total / 4));
         assert!(!disk.takes(u64::MAX));
+        assert!(!disk.takes_replicas(total));
     }
 }

@@ -1,0 +1,82 @@
+//! Reads single pieces of stored files, for peers and for audits.
+//!
+//! Invariant: a piece is verified against the file's hash before it is returned. That costs one
+//! piece of disk work, however large the file is.
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::time::Duration;
+
+use dela_protocol::id::FileId;
+use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PIECES_MAX, PieceQuestion};
+
+use crate::{Condition, Files, PIECES, with_end};
+
+/// The size of one piece hash.
+const LEAF_BYTES: u64 = 32;
+
+/// `EIO`, which a bad sector causes. It has no stable [`io::ErrorKind`].
+const INPUT_OUTPUT_ERROR: i32 = 5;
+
+/// A verified piece of a file.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Piece {
+    /// The hashes of all pieces of the file.
+    pub leaves: Leaves,
+    /// The content of the piece.
+    pub bytes: Vec<u8>,
+}
+
+/// Returns whether an error in reading a stored file means that it is damaged or missing, rather
+/// than that the system is short of a resource.
+pub fn is_damage(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::NotFound)
+        || error.raw_os_error() == Some(INPUT_OUTPUT_ERROR)
+}
+
+impl Files {
+    /// Returns the verified piece hashes of a file.
+    pub(crate) fn leaves(&self, file: &FileId) -> io::Result<Leaves> {
+        let (path, mut stored) = (self.place(file), Vec::new());
+        let length = path.metadata()?.len();
+        let hashes = File::open(with_end(&path, PIECES))?;
+        hashes.take(PIECES_MAX * LEAF_BYTES + 1).read_to_end(&mut stored)?;
+        Leaves::read(&stored, file, length).ok_or_else(|| self.mismatch(file))
+    }
+
+    /// Returns a verified piece of a file, or `None` if the file has no piece of that number.
+    pub fn piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
+        let leaves = self.leaves(file)?;
+        let mut opened = File::open(self.place(file))?;
+        let length = opened.metadata()?.len();
+        if u64::from(number) >= pieces::count(length) {
+            return Ok(None);
+        }
+        let start = opened.seek(SeekFrom::Start(u64::from(number) * PIECE_BYTES))?;
+        let size = length.saturating_sub(start).min(PIECE_BYTES);
+        let mut bytes = Vec::with_capacity(usize::try_from(size).unwrap_or_default());
+        opened.take(PIECE_BYTES).read_to_end(&mut bytes)?;
+        if leaves.has(usize::try_from(number).unwrap_or(usize::MAX), &bytes, file) {
+            Ok(Some(Piece { leaves, bytes }))
+        } else {
+            Err(self.mismatch(file))
+        }
+    }
+
+    /// Returns the verified bytes that a peer requests, without hashing the rest of the file.
+    pub fn read_verified(&self, question: &PieceQuestion) -> io::Result<Option<Vec<u8>>> {
+        Ok(match question {
+            PieceQuestion::Leaves(file) => Some(self.leaves(file)?.bytes()),
+            PieceQuestion::Piece(file, number) => self.piece(file, *number)?.map(|it| it.bytes),
+        })
+    }
+
+    /// Returns the error for a file that does not match its hash, and stops treating it as intact.
+    fn mismatch(&self, file: &FileId) -> io::Error {
+        if self.known_condition(file, Duration::MAX) == Some(Condition::Intact) {
+            self.verdicts.forget(file);
+        }
+        io::Error::new(io::ErrorKind::InvalidData, "the stored file does not match its hash")
+    }
+}

@@ -1,0 +1,125 @@
+//! Stores and scrubs files that are never parsed: the replicas of other agencies' files.
+//!
+//! The modification time of a file's piece hashes records when the file was last verified, so the
+//! scrubbing schedule survives a restart.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::Path;
+use std::time::SystemTime;
+
+use dela_os::atomic_file;
+use dela_protocol::id::FileId;
+use dela_protocol::pieces::{self, Leaves, PIECE_BYTES};
+
+use crate::{Files, NOTE, PIECES, is_damage, with_end};
+
+impl Files {
+    /// Moves a verified and synced file from `source` into the folder, durably.
+    pub fn keep_unparsed(&self, file: &FileId, source: &Path, leaves: &Leaves) -> io::Result<()> {
+        let path = self.place(file);
+        atomic_file::replace(&with_end(&path, PIECES), &leaves.bytes())?;
+        fs::rename(source, &path)?;
+        self.verdicts.forget(file);
+        atomic_file::sync_folder(&self.folder)
+    }
+
+    /// Returns the note of a file. It is empty if there is none.
+    pub fn note_of(&self, file: &FileId) -> io::Result<String> {
+        match fs::read(with_end(&self.place(file), NOTE)) {
+            Err(error) if is_damage(&error) => Ok(String::new()),
+            read => Ok(String::from_utf8_lossy(&read?).into_owned()),
+        }
+    }
+
+    /// Returns when a file was stored or last scrubbed.
+    pub fn verified_at(&self, file: &FileId) -> Option<SystemTime> {
+        with_end(&self.place(file), PIECES).metadata().and_then(|it| it.modified()).ok()
+    }
+
+    /// Hashes a whole file, and returns whether it is intact. If it is, its piece hashes are
+    /// repaired where necessary, and the time is recorded.
+    pub fn scrub(&self, file: &FileId) -> io::Result<bool> {
+        let path = self.place(file);
+        let leaves = match hash(&path) {
+            Ok((found, leaves)) if found == *file => leaves,
+            Err(error) if !is_damage(&error) => return Err(error),
+            Ok(_) | Err(_) => return Ok(false),
+        };
+        let hashes = with_end(&path, PIECES);
+        if self.leaves(file).is_ok() {
+            File::options().write(true).open(hashes)?.set_modified(SystemTime::now())?;
+        } else if path.is_file() {
+            atomic_file::replace(&hashes, &leaves.bytes())?;
+        }
+        Ok(true)
+    }
+}
+
+/// Returns the hash of a file, and those of its pieces.
+fn hash(path: &Path) -> io::Result<(FileId, Leaves)> {
+    let mut file = File::open(path)?;
+    let (mut whole, mut leaves, mut piece) = (blake3::Hasher::new(), Leaves::default(), Vec::new());
+    for _ in 0..pieces::count(file.metadata()?.len()) {
+        piece.clear();
+        (&mut file).take(PIECE_BYTES).read_to_end(&mut piece)?;
+        whole.update(&piece);
+        leaves.push(&piece);
+    }
+    Ok((FileId::from_bytes(*whole.finalize().as_bytes()), leaves))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Condition;
+
+    /// Stores a replica of two and a half pieces.
+    fn stored(files: &Files) -> (FileId, Vec<u8>) {
+        let bytes: Vec<u8> = (0..=250).cycle().take(5 * 512 * 1024).collect();
+        let draft = files.draft();
+        fs::write(draft.path(), &bytes).unwrap();
+        let received = Files::received(draft).unwrap();
+        files.keep_unparsed(&received.file, received.draft.path(), received.leaves()).unwrap();
+        (received.file, bytes)
+    }
+
+    #[test]
+    fn a_replica_is_intact_without_tables() {
+        let folder = tempfile::tempdir().unwrap();
+        let (file, bytes) = stored(&Files::replicas(folder.path()).unwrap());
+        let files = Files::replicas(folder.path()).unwrap();
+        assert_eq!(files.condition(&file), Condition::Intact);
+        assert_eq!(files.piece(&file, 2).unwrap().unwrap().bytes, bytes[2 * 1024 * 1024..]);
+        assert!(files.piece(&file, 3).unwrap().is_none());
+    }
+
+    #[test]
+    fn a_damaged_piece_is_never_returned() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::replicas(folder.path()).unwrap();
+        let (file, mut bytes) = stored(&files);
+        bytes[1024 * 1024 + 7] ^= 1;
+        fs::write(files.place(&file), bytes).unwrap();
+        assert!(files.piece(&file, 0).unwrap().is_some());
+        assert!(is_damage(&files.piece(&file, 1).unwrap_err()));
+        assert!(!files.scrub(&file).unwrap());
+    }
+
+    #[test]
+    fn scrubbing_repairs_the_piece_hashes_and_records_the_time() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::replicas(folder.path()).unwrap();
+        let (file, _) = stored(&files);
+        let hashes = with_end(&files.place(&file), PIECES);
+        fs::write(&hashes, [7; 96]).unwrap();
+        assert!(is_damage(&files.piece(&file, 0).unwrap_err()));
+        assert!(files.scrub(&file).unwrap());
+        assert!(files.piece(&file, 0).unwrap().is_some());
+
+        let opened = File::options().write(true).open(&hashes).unwrap();
+        opened.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        assert!(files.scrub(&file).unwrap());
+        assert!(files.verified_at(&file).unwrap() > SystemTime::UNIX_EPOCH);
+    }
+}
