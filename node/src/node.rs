@@ -15,7 +15,6 @@ use dela_core::federation::council;
 use dela_core::federation::council::{Council, SwitchSettings};
 use dela_core::federation::domain::Domains;
 use dela_core::fetch::Outbound;
-use dela_core::files::cache::FileCache;
 use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
 use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
 use dela_core::identity::audit_log::AuditLog;
@@ -32,11 +31,9 @@ use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::hidden::Hidden;
 use dela_core::query::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader, daily};
-use dela_core::sandbox::Sandbox;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
 use dela_core::{policy, publish};
-use dela_files::Files;
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::disk::Disk;
@@ -56,6 +53,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 mod error;
+mod file_services;
 mod first_publication;
 
 pub use error::StartError;
@@ -110,15 +108,14 @@ impl Node {
         config: FullConfig,
         beginning: Beginning,
     ) -> Result<Self, StartError> {
-        let (outbound, config) = (config.outbound()?, config.base);
+        let (outbound, room, config) = (config.outbound()?, config.replicas()?, config.base);
         // First, since it fails most often: a start that fails makes no agency.
         let (listener, address) = listen(config.http)?;
         let beginner = begin(&config)?;
         let mut store = open_store(program, &config, beginner.home.federation.id())?;
         note_address(&config.data, address);
         let reader = store.reader();
-        let shelves = Shelves::open(&config.data)?;
-        let settings = network_config(&config, &beginner.identity, &beginner.home, &shelves)?;
+        let settings = network_config(&config, &beginner.identity, &beginner.home)?;
         let (mut opening, beginning) =
             first_publication::prepare(&config, &beginner, &settings, &mut store, beginning)?;
         let Beginner { identity, home, has_published } = beginner;
@@ -127,19 +124,20 @@ impl Node {
         let mut replica =
             open_replica(&config, store, &identity, &home.federation, confirming, beginning)?;
         opening.publish(&mut replica, &reader, now())?;
-        let (network, caller) = Network::start_with_policy(settings, outbound.peers())?;
+        let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;
         replica.introduce_as(network.node_id());
         let keys = apply(&mut replica, council_keys(&config, &identity))?;
         let (teller, live) = watch::channel(first_look(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
             ReadSide::open(&config, &home, agency, &reader, &network, &live)?;
-        let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
-        let stop = CancellationToken::new();
+        let ((commands, inbox), stop) = (mpsc::channel(COMMANDS_MAX), CancellationToken::new());
         let place = SwitchSettings::new(&config, &home);
         tokio::spawn(daily::follow(index.clone(), history, stop.clone()));
         let domains = domains(&config, &outbound, &stop)?;
         let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
-        let (publisher, copies) = shelves.serve(program, &index, &commands, &stop);
+        let (publisher, copies, replicas) =
+            file_services::start(program, &config.data, room, &index, &commands, &stop)?;
+        network.serve_files(replicas.service());
         read_links(&config, &outbound, &links, &index, &publisher, &stop)?;
         let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
         let keeper = keeper(&config, &outbound, publisher.clone(), agency, stop.clone())?;
@@ -148,8 +146,8 @@ impl Node {
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
         let app = app.with_inbound_peers(caller).with_scheduler(keeper).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies);
-        let letters = open_inbox(&config, &stop)?;
-        let app = app.with_inbox(letters).with_links(links).with_usage_counter(counting.clone());
+        let app = app.with_replicas(replicas).with_inbox(open_inbox(&config, &stop)?);
+        let app = app.with_links(links).with_usage_counter(counting.clone());
         let app = app.with_site(config.site()?).with_data_folder(DataFolder::new(&config.data));
         tell(&config, &outbound, &app, &stop)?;
         let server = tokio::spawn(dela_http::serve(listener, dela_http::router(app), stop.clone()));
@@ -278,6 +276,7 @@ pub fn check(config: &Config) -> Result<(), StartError> {
 /// Like [`check`], with all settings.
 pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
     config.outbound()?;
+    config.replicas()?;
     check(&config.base)
 }
 
@@ -500,7 +499,6 @@ fn network_config(
     config: &Config,
     identity: &Identity,
     home: &CurrentFederation,
-    shelves: &Shelves,
 ) -> Result<NetworkConfig, ConfigError> {
     let mut peers = config.peers.clone();
     peers.extend(home.peers.iter().filter(|peer| !config.peers.contains(peer)).cloned());
@@ -513,39 +511,8 @@ fn network_config(
         external: config.external_addresses.clone(),
         mdns: config.mdns,
         discover: config.discover,
-        shelves: vec![shelves.own.clone(), shelves.copies.clone()],
         ..NetworkConfig::new(identity.node.to_bytes(), home.federation.id())
     })
-}
-
-/// The files of the agency, and the copies of others'.
-struct Shelves {
-    own: Files,
-    copies: Files,
-}
-
-impl Shelves {
-    fn open(data: &Path) -> Result<Self, StartError> {
-        let open = || Ok(Self { own: Files::own(data)?, copies: Files::copies(data)? });
-        open().map_err(system("opening the shared files"))
-    }
-
-    /// Returns who publishes the one, and who fetches the other.
-    fn serve(
-        self,
-        program: Program,
-        index: &Index,
-        commands: &mpsc::Sender<Command>,
-        stop: &CancellationToken,
-    ) -> (Publisher, FileCache) {
-        let readers = Sandbox::new(program);
-        let copies = FileCache::new(self.copies, index.clone(), readers.clone(), commands.clone());
-        tokio::spawn(copies.clone().tidy(stop.clone()));
-        let publisher = Publisher::new(index.clone(), readers, self.own, commands.clone());
-        tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
-        tokio::spawn(publisher.clone().tidy(stop.clone()));
-        (publisher, copies)
-    }
 }
 
 /// Returns how things are before the loop has turned once.

@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::fetch::{Networks, Outbound, OutboundSettings, ParseNetworkError};
 use crate::membership::CardTexts;
 use crate::ops::webhook::{Webhook, WebhookError, WebhookSettings};
+use crate::replicas::ReplicaSettings;
 use crate::site::{Site, SiteError, SiteSettings};
 
 /// The name of the settings file in the data folder.
@@ -98,8 +99,11 @@ pub struct Config {
     pub webhook: WebhookSettings,
 }
 
-/// The key of the table that [`Config`] does not have.
 const OUTBOUND: &str = "outbound";
+const REPLICAS: &str = "replicas";
+
+/// The keys of the tables that [`Config`] does not have.
+const LATER_TABLES: [&str; 2] = [OUTBOUND, REPLICAS];
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -110,11 +114,13 @@ pub struct FullConfig {
     pub base: Config,
     /// The proxy, certificate authorities and credentials for requests to other machines.
     pub outbound: OutboundSettings,
+    /// The room that the node offers for other agencies' files, and how it audits holders.
+    pub replicas: ReplicaSettings,
 }
 
 impl From<Config> for FullConfig {
     fn from(base: Config) -> Self {
-        Self { base, outbound: OutboundSettings::default() }
+        Self { base, outbound: OutboundSettings::default(), replicas: ReplicaSettings::default() }
     }
 }
 
@@ -122,12 +128,21 @@ impl FullConfig {
     /// Loads all settings, from the same places as [`Config::load`].
     pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
         let base = Config::load(file, flags)?;
-        let outbound = Figment::from(Serialized::default(OUTBOUND, OutboundSettings::default()))
+        let tables = Figment::from(Serialized::default(OUTBOUND, OutboundSettings::default()))
+            .merge(Serialized::default(REPLICAS, ReplicaSettings::default()))
             .merge(Toml::file(places(file, flags)?.1))
-            .merge(variables())
-            .extract_inner(OUTBOUND)
-            .map_err(Box::new)?;
-        Ok(Self { base, outbound })
+            .merge(variables());
+        let outbound = tables.extract_inner(OUTBOUND).map_err(Box::new)?;
+        let replicas = tables.extract_inner(REPLICAS).map_err(Box::new)?;
+        let config = Self { base, outbound, replicas };
+        config.replicas()?;
+        Ok(config)
+    }
+
+    /// Validates the `replicas` settings, and returns them.
+    pub fn replicas(&self) -> Result<ReplicaSettings, ConfigError> {
+        let checked = self.replicas.validate().map(|()| self.replicas);
+        checked.map_err(|message| ConfigError::Invalid(Box::new(message.into())))
     }
 
     /// Validates the `outbound` settings, and reads the files that they name.
@@ -148,7 +163,7 @@ impl<P: Provider> Provider for BaseOnly<P> {
     fn data(&self) -> Result<Map<Profile, Dict>, figment::Error> {
         let mut profiles = self.0.data()?;
         for settings in profiles.values_mut() {
-            settings.remove(OUTBOUND);
+            settings.retain(|key, _| !LATER_TABLES.contains(&key.as_str()));
         }
         Ok(profiles)
     }
@@ -164,7 +179,7 @@ fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
     if let Kind::UnknownField(_, keys) = &mut error.kind
         && keys.contains(&"webhook")
     {
-        *keys = KEYS.get_or_init(|| keys.iter().copied().chain([OUTBOUND]).collect()).as_slice();
+        *keys = KEYS.get_or_init(|| keys.iter().copied().chain(LATER_TABLES).collect()).as_slice();
     }
     Box::new(error)
 }
@@ -612,6 +627,29 @@ mod tests {
         assert!(load("[outbound]\nprox = 1").unwrap_err().contains("`no_proxy`"));
         assert!(load("[outgoing]\nproxy = 1").unwrap_err().contains("`outbound`"));
         assert!(!load("proxy = \"http://anna:hemlig@b:1\"").unwrap_err().contains("hemlig"));
+    }
+
+    #[test]
+    fn the_replicas_table_is_loaded_and_validated() {
+        let folder = tempfile::tempdir().unwrap();
+        let flags = Flags { data: Some(folder.path().to_owned()), ..Flags::default() };
+        let load = |text: &str| {
+            std::fs::write(folder.path().join(FILE_NAME), format!("[replicas]\n{text}")).unwrap();
+            FullConfig::load(None, &flags).map(|it| it.replicas).map_err(|error| error.to_string())
+        };
+        assert_eq!(load(""), Ok(ReplicaSettings::default()));
+        let settings = load("room_bytes = 0\neveryone = false").unwrap();
+        assert_eq!((settings.room_bytes, settings.everyone), (0, Some(false)));
+        for (text, named) in [
+            ("room = 1", "`room_bytes`"),
+            ("room_bytes = -1", "room_bytes"),
+            ("room_bytes = \"10 GB\"", "room_bytes"),
+            ("audit_seconds = 0", "`replicas.audit_seconds`"),
+            ("replace_after_seconds = 99999999999", "`replicas.replace_after_seconds`"),
+        ] {
+            let error = load(text).unwrap_err();
+            assert!(error.contains(named), "{text}: {error}");
+        }
     }
 
     #[test]

@@ -16,6 +16,7 @@ pub mod ops;
 pub mod policy;
 pub mod publish;
 pub mod query;
+pub mod replicas;
 pub mod reports;
 pub mod sandbox;
 pub mod site;

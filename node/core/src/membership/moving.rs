@@ -6,7 +6,12 @@
 //! records for the same position there. Keys, sources and settings stay in place. The agency's own
 //! records are signed again in the new federation, where the old signatures are not valid.
 //!
-//! Invariant: every step can be interrupted and resumes at the next start, and nothing is deleted.
+//! Replicas are deleted, because the node would no longer learn that a publisher has removed one.
+//! Pins and exclusions stay. The agency's offer is not carried over: the node signs one that suits
+//! the new federation.
+//!
+//! Invariant: every step can be interrupted and resumes at the next start, and nothing of the
+//! agency's own is deleted.
 //! The file `moving` names the destination until the switch is complete. The file `carry` names the
 //! previous federation until the agency's records have been republished, and stores the position
 //! that the agency's catalogue had in the new federation on arrival. Records after that position,
@@ -18,6 +23,7 @@ use std::{fs, io};
 use dela_os::data_folder;
 use dela_os::data_folder::{ELSEWHERE, HIGH_WATER};
 use dela_protocol::agency::profile_iri;
+use dela_protocol::file_replicas::Offer;
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
@@ -30,13 +36,14 @@ const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
 /// What belongs to a federation, and not to the agency.
-const PARTS: [&str; 6] = [
+const PARTS: [&str; 7] = [
     data_folder::STORE,
     data_folder::SEARCH,
     HIGH_WATER,
     data_folder::COUNCIL_ACTS,
     data_folder::ADDRESS_BOOK,
     data_folder::HISTORY,
+    data_folder::REMOVALS,
 ];
 
 /// How many nodes by which it was entered a folder keeps; those told last go first.
@@ -116,6 +123,10 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
             CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
         }
         put(folder, &elsewhere(folder, &from.federation))?;
+        let replicas = folder.join(data_folder::REPLICAS);
+        if replicas.is_dir() {
+            empty(&replicas).map_err(at(&replicas))?;
+        }
     }
     to.note(folder)?;
     let back_from = elsewhere(folder, &to.federation);
@@ -129,6 +140,19 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
         back.done();
     }
     fs::remove_file(&mark).map_err(at(&mark))
+}
+
+/// Deletes the content of a folder. The folder stays, because it may be a mount point or a link.
+fn empty(folder: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.file_type()?.is_file() {
+            fs::remove_file(entry.path())?;
+        } else if entry.file_name() == data_folder::PARTIAL_REPLICAS {
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(())
 }
 
 /// Moves all parts of a federation from one folder to another.
@@ -257,9 +281,10 @@ fn is_live(record: &Record) -> bool {
     record.kind() != RecordKind::Withdrawal
 }
 
-/// Returns what a record says, if it offers something that this version knows.
+/// Returns the statement of a live record, if this version knows its kind and carries it over.
 fn stated(record: &Record) -> Option<Statement> {
-    let iri = record.iri().ok().flatten().filter(|_| is_live(record))?;
+    let is_carried = is_live(record) && record.kind() != Offer::KIND;
+    let iri = record.iri().ok().flatten().filter(|_| is_carried)?;
     Some(Statement { iri, kind: record.kind(), body: record.body().to_vec() })
 }
 
@@ -296,6 +321,22 @@ mod tests {
 
     fn content(folder: &tempfile::TempDir) -> String {
         fs::read_to_string(folder.path().join("store/db")).unwrap_or_default()
+    }
+
+    #[test]
+    fn a_move_deletes_the_replicas_and_keeps_the_rules() {
+        let folder = folder();
+        let data = folder.path();
+        let replicas = data.join(data_folder::REPLICAS);
+        fs::create_dir_all(replicas.join(data_folder::PARTIAL_REPLICAS)).unwrap();
+        for name in ["replicas/file", data_folder::REPLICA_RULES, data_folder::REMOVALS] {
+            fs::write(data.join(name), "").unwrap();
+        }
+        ask(data, None, &open("annat")).unwrap();
+        carry_out(data).unwrap();
+        assert_eq!(fs::read_dir(replicas).unwrap().count(), 0);
+        assert!(data.join(data_folder::REPLICA_RULES).exists());
+        assert!(elsewhere(data, &open("ett").federation).join(data_folder::REMOVALS).exists());
     }
 
     #[test]

@@ -1,0 +1,368 @@
+//! File replicas: holds other agencies' files, and has others hold this agency's.
+//!
+//! The decisions are made by [`Planner`], which does no I/O. This module feeds it the catalogues
+//! (`listings`), carries out its actions (`runner`, `storage`), answers peers (`serve`), publishes
+//! the offer (`offer`), verifies the stored bytes (`scrub`) and collects the confirmations of the
+//! agency's removals (`ledger`, `confirmation`).
+//!
+//! Invariants:
+//! - A file is served only if the store lists it at that moment.
+//! - A replica is not deleted merely because the store lacks its record.
+//! - The planner's lock is never held during I/O, and no other lock of this module is taken
+//!   under it.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use dela_files::Files;
+use dela_os::clock::now;
+use dela_os::data_folder;
+use dela_p2p::FileService;
+use dela_protocol::file_replicas::wire::{Answer, Question};
+use dela_protocol::file_replicas::{
+    FileKey, FileStatus, HeldCopy, Offers, Planner, Rules, Scope, Usage,
+};
+use dela_protocol::id::{AgencyId, EntityId, FileId, NodeId};
+use dela_protocol::limits::REPLICA_RULES_MAX;
+use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio_util::sync::CancellationToken;
+
+use crate::control::command::Command;
+use crate::files::cache::FileCache;
+use crate::publish::Publisher;
+use crate::query::Index;
+
+mod confirmation;
+mod ledger;
+mod listings;
+mod offer;
+mod rules;
+mod runner;
+mod scrub;
+mod serve;
+mod settings;
+mod storage;
+
+use ledger::Ledger;
+pub use ledger::Removal;
+use listings::Followers;
+pub use rules::Rule;
+use serve::{AuditBudgets, PeerService};
+pub use settings::ReplicaSettings;
+use storage::ReplicaStorage;
+
+/// Why a rule was not changed.
+#[derive(Debug, thiserror::Error)]
+pub enum ReplicasError {
+    /// The limit of pins or of exclusions is reached.
+    #[error("a node can have at most {REPLICA_RULES_MAX} pins, and as many exclusions")]
+    TooManyRules,
+    /// The rules could not be stored.
+    #[error("cannot store the replica rules: {0}")]
+    Disk(#[from] io::Error),
+    /// The node is stopping.
+    #[error("the node is stopping")]
+    Stopped,
+}
+
+/// One edition of the agency's own files, with its holders.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct OwnFile {
+    /// The edition.
+    pub key: FileKey,
+    /// A dataset that shares it.
+    pub dataset: EntityId,
+    /// Its size.
+    pub bytes: u64,
+    /// The result of the latest audits.
+    pub status: FileStatus,
+}
+
+/// Totals since the node started.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Counters {
+    /// The right proofs from other nodes.
+    pub audits_passed: u64,
+    /// The wrong proofs from other nodes.
+    pub audits_failed: u64,
+    /// The replicas that were stored.
+    pub stored_files: u64,
+    /// The replicas that were deleted, apart from damaged ones.
+    pub deleted_files: u64,
+    /// The replicas that were found damaged or missing.
+    pub damaged_files: u64,
+}
+
+/// The services that [`Replicas`] works with.
+#[derive(Debug)]
+pub struct ReplicasParts {
+    /// The `replicas` settings.
+    pub settings: ReplicaSettings,
+    /// The folder of replicas, from [`Files::replicas`].
+    pub files: Files,
+    /// The catalogues.
+    pub index: Index,
+    /// The agency's own files.
+    pub publisher: Publisher,
+    /// The cache and its downloader.
+    pub cache: FileCache,
+    /// The driver.
+    pub commands: mpsc::Sender<Command>,
+}
+
+/// The replica service of a node. Cloning shares it.
+#[derive(Debug, Clone)]
+pub struct Replicas {
+    shared: Arc<Shared>,
+}
+
+#[derive(Debug)]
+struct Shared {
+    own: AgencyId,
+    data: PathBuf,
+    index: Index,
+    publisher: Publisher,
+    cache: FileCache,
+    commands: mpsc::Sender<Command>,
+    storage: ReplicaStorage,
+    state: Mutex<State>,
+    followers: Followers,
+    ledger: Mutex<Ledger>,
+    budgets: AuditBudgets,
+    /// Held while the rules change.
+    rules_lock: Mutex<()>,
+    /// Wakes the runner after any input to the planner.
+    wake: Notify,
+    /// Wakes the scrubber for a suspect replica.
+    suspicion: Notify,
+    /// Wakes the task that stores the list of removals.
+    ledger_changed: Notify,
+    /// Changes with the listings, the offers and the rules.
+    inputs: watch::Sender<()>,
+    /// Changes after each step of the planner.
+    steps: watch::Sender<()>,
+    stop: CancellationToken,
+}
+
+#[derive(Debug)]
+struct State {
+    planner: Planner,
+    offers: Arc<Offers>,
+    /// The agencies whose files are all listed.
+    complete: BTreeSet<AgencyId>,
+    /// The replicas that could not be read, until they are scrubbed.
+    suspects: BTreeSet<FileId>,
+    /// The callers that wait until the next step's deletions are done.
+    waiting: Vec<oneshot::Sender<()>>,
+    counters: Counters,
+}
+
+impl Shared {
+    fn state(&self) -> MutexGuard<'_, State> {
+        lock(&self.state)
+    }
+
+    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+        lock(&self.ledger)
+    }
+
+    fn inputs_changed(&self) {
+        self.inputs.send_replace(());
+        self.wake.notify_one();
+    }
+
+    /// Runs disk work on a blocking thread. Returns `None` if the runtime is stopping.
+    async fn blocking<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> T + Send + 'static,
+    ) -> Option<T> {
+        let shared = Arc::clone(self);
+        tokio::task::spawn_blocking(move || work(&shared)).await.ok()
+    }
+
+    /// Sends a question to a node. Returns `None` if it is not reached.
+    async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
+        let (reply, answer) = oneshot::channel();
+        self.commands.send(Command::Replicas { node, question, reply }).await.ok()?;
+        answer.await.ok()
+    }
+
+    /// Stores a rule and applies it. The result completes when its deletions are done.
+    fn change_rule(
+        &self,
+        scope: Scope,
+        rule: Option<Rule>,
+    ) -> Result<oneshot::Receiver<()>, ReplicasError> {
+        let _alone = lock(&self.rules_lock);
+        let mut changed = self.state().planner.rules().clone();
+        rules::set(&mut changed, scope, rule)?;
+        rules::write(&self.data.join(data_folder::REPLICA_RULES), &changed)?;
+        let (done, applied) = oneshot::channel();
+        let mut state = self.state();
+        state.planner.set_rules(changed);
+        state.waiting.push(done);
+        drop(state);
+        self.inputs_changed();
+        Ok(applied)
+    }
+}
+
+impl Replicas {
+    /// Reads the replicas, rules and removals in a data folder, and starts the background tasks,
+    /// which run until `stop` is cancelled. Must be called within a tokio runtime.
+    pub fn start(data: &Path, parts: ReplicasParts, stop: CancellationToken) -> io::Result<Self> {
+        let ReplicasParts { settings, files, index, publisher, cache, commands } = parts;
+        let mut rules = rules::read(&data.join(data_folder::REPLICA_RULES))?;
+        let is_open = index.live().borrow().council.is_open();
+        rules.room_bytes = settings.room_bytes;
+        rules.is_for_everyone = settings.everyone.unwrap_or(!is_open);
+        let mut seed = [0; 32];
+        getrandom::fill(&mut seed).map_err(|error| io::Error::other(error.to_string()))?;
+        let mut planner = Planner::new(index.own(), rules, settings.timing(), seed, now());
+        let storage = ReplicaStorage::new(files);
+        for (key, bytes, role) in storage.load()? {
+            planner.restore(key, bytes, role);
+        }
+        let ledger = Ledger::read(&data.join(data_folder::REMOVALS))?;
+        let shared = Arc::new(Shared {
+            own: index.own(),
+            data: data.to_owned(),
+            index,
+            publisher,
+            cache,
+            commands,
+            storage,
+            state: Mutex::new(State {
+                planner,
+                offers: Arc::default(),
+                complete: BTreeSet::new(),
+                suspects: BTreeSet::new(),
+                waiting: Vec::new(),
+                counters: Counters::default(),
+            }),
+            followers: Followers::new(ledger.datasets().collect()),
+            ledger: Mutex::new(ledger),
+            budgets: AuditBudgets::default(),
+            rules_lock: Mutex::default(),
+            wake: Notify::new(),
+            suspicion: Notify::new(),
+            ledger_changed: Notify::new(),
+            inputs: watch::Sender::new(()),
+            steps: watch::Sender::new(()),
+            stop,
+        });
+        spawn(&shared, listings::follow);
+        spawn(&shared, runner::run);
+        spawn(&shared, offer::publish);
+        spawn(&shared, scrub::run);
+        spawn(&shared, confirmation::collect);
+        tokio::spawn(confirmation::persist(Arc::clone(&shared)));
+        Ok(Self { shared })
+    }
+
+    /// Returns the service that answers peers' requests for pieces and proofs.
+    pub fn service(&self) -> Arc<dyn FileService> {
+        Arc::new(PeerService(Arc::clone(&self.shared)))
+    }
+
+    /// Returns what is known about the holders of a file, or `None` if it is not listed.
+    pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
+        self.shared.state().planner.status(key)
+    }
+
+    /// Starts the checks that these files lack, and waits for them for at most `wait`.
+    pub async fn inspect(&self, keys: &[FileKey], wait: Duration) -> Vec<Option<FileStatus>> {
+        let shared = &self.shared;
+        let statuses = || -> Vec<Option<FileStatus>> {
+            let state = shared.state();
+            keys.iter().map(|key| state.planner.status(key)).collect()
+        };
+        let checked = async {
+            if statuses().iter().any(Option::is_none) {
+                // A file that was published a moment ago is not listed yet.
+                shared.blocking(listings::refresh).await;
+            }
+            let mut steps = shared.steps.subscribe();
+            for key in keys {
+                shared.state().planner.inspect(key, now());
+            }
+            shared.wake.notify_one();
+            while statuses().iter().flatten().any(|status| status.is_checking) {
+                steps.changed().await.ok();
+            }
+        };
+        tokio::time::timeout(wait, checked).await.ok();
+        statuses()
+    }
+
+    /// Returns every edition that the agency shares.
+    pub fn own_files(&self) -> Vec<OwnFile> {
+        let state = self.shared.state();
+        let planner = &state.planner;
+        let describe = |key: FileKey| {
+            let (dataset, bytes) = planner.listing(&key)?;
+            Some(OwnFile { key, dataset, bytes, status: planner.status(&key)? })
+        };
+        planner.own_files().filter_map(describe).collect()
+    }
+
+    /// Returns the replicas on this node's disk.
+    pub fn copies(&self) -> Vec<HeldCopy> {
+        self.shared.state().planner.copies().collect()
+    }
+
+    /// Returns the use of the room.
+    pub fn usage(&self) -> Usage {
+        self.shared.state().planner.usage()
+    }
+
+    /// Returns the room, the pins and the exclusions.
+    pub fn rules(&self) -> Rules {
+        self.shared.state().planner.rules().clone()
+    }
+
+    /// Returns the offers of the agencies in good standing.
+    pub fn offers(&self) -> Arc<Offers> {
+        Arc::clone(&self.shared.state().offers)
+    }
+
+    /// Sets or removes the rule for an agency or a dataset. Returns when it is stored, and the
+    /// replicas that it excludes are deleted.
+    pub async fn set_rule(&self, scope: Scope, rule: Option<Rule>) -> Result<(), ReplicasError> {
+        let changed = self.shared.blocking(move |shared| {
+            listings::refresh(shared);
+            shared.change_rule(scope, rule)
+        });
+        let applied = changed.await.ok_or(ReplicasError::Stopped)??;
+        let done = self.shared.stop.run_until_cancelled(applied).await;
+        done.and_then(Result::ok).ok_or(ReplicasError::Stopped)
+    }
+
+    /// Returns the agency's removed editions, newest first. Their names may be sensitive.
+    pub fn removals(&self) -> Vec<Removal> {
+        self.shared.ledger().removals().collect()
+    }
+
+    /// Returns the totals since the node started.
+    pub fn counters(&self) -> Counters {
+        self.shared.state().counters
+    }
+}
+
+/// Runs a background task until the node stops.
+fn spawn<F>(shared: &Arc<Shared>, task: impl FnOnce(Arc<Shared>) -> F)
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let (stop, task) = (shared.stop.clone(), Box::pin(task(Arc::clone(shared))));
+    tokio::spawn(async move { stop.run_until_cancelled(task).await });
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

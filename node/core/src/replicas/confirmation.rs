@@ -1,0 +1,176 @@
+//! Asks every offering node to confirm the agency's removals, and stores the list of removals.
+//!
+//! Holders delete a removed file because of the signed record. These questions only establish that
+//! they have done so.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_os::clock::now;
+use dela_os::{atomic_file, data_folder, state_file};
+use dela_protocol::file_replicas::wire::Answer;
+use dela_protocol::id::{AgencyId, NodeId};
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use tokio::time::Instant;
+
+use super::runner::connected;
+use super::{Shared, ledger};
+
+/// The questions in flight at once. Each may need a connection of its own.
+const QUESTIONS_AT_ONCE: usize = 8;
+
+/// The wait after a question that left something unconfirmed. It doubles each time.
+const RETRY_MIN: Duration = Duration::from_secs(1);
+
+/// The longest such wait. A node that connects is asked at once.
+const RETRY_MAX: Duration = Duration::from_secs(6 * 60 * 60);
+
+/// The shortest time between two writes of the list.
+const WRITE_EVERY: Duration = Duration::from_millis(200);
+
+/// The pause after a write is at least this many times as long as the write took.
+const WRITE_SHARE: u32 = 20;
+
+/// The pause after a write that failed.
+const WRITE_RETRY: Duration = Duration::from_secs(60);
+
+/// The timing of the questions to one agency.
+#[derive(Debug, Clone, Copy)]
+struct Backoff {
+    wait: Duration,
+    retry_at: Instant,
+    /// Whether the agency settled every removal in the last question.
+    was_settled: bool,
+    /// The last removal in that question.
+    asked_through: u64,
+}
+
+/// A question's agency, the numbers of its removals, and the answer.
+type Asked = (AgencyId, Vec<u64>, Option<Answer>);
+
+#[derive(Debug)]
+struct Collector {
+    shared: Arc<Shared>,
+    backoffs: BTreeMap<AgencyId, Backoff>,
+    asking: BTreeSet<AgencyId>,
+    questions: FuturesUnordered<BoxFuture<'static, Asked>>,
+}
+
+/// Collects confirmations until the driver stops.
+pub(super) async fn collect(shared: Arc<Shared>) {
+    let (mut inputs, mut live) = (shared.inputs.subscribe(), shared.index.live());
+    let mut collector = Collector {
+        shared: Arc::clone(&shared),
+        backoffs: BTreeMap::new(),
+        asking: BTreeSet::new(),
+        questions: FuturesUnordered::new(),
+    };
+    let (mut peers, mut expire_at) = (BTreeMap::new(), Instant::now());
+    loop {
+        let before = core::mem::replace(&mut peers, connected(&live.borrow_and_update()));
+        let has_returned =
+            |node: &NodeId| peers.get(node).is_some_and(|at| before.get(node) != Some(at));
+        if expire_at <= Instant::now() {
+            shared.ledger().expire(now());
+            expire_at = Instant::now() + RETRY_MAX;
+        }
+        let wake_at = collector.ask_due(has_returned).map_or(expire_at, |at| at.min(expire_at));
+        if shared.ledger().is_changed {
+            shared.ledger_changed.notify_one();
+        }
+        tokio::select! {
+            _ = inputs.changed() => {}
+            () = tokio::time::sleep_until(wake_at) => {}
+            Some(asked) = collector.questions.next() => collector.record(asked),
+            is_running = live.wait_for(|live| connected(live) != peers).map(|it| it.is_ok()) => {
+                if !is_running {
+                    return;
+                }
+            }
+        }
+    }
+}
+
+impl Collector {
+    /// Sends the questions that are due, and returns when the next one is.
+    fn ask_due(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
+        let offers = Arc::clone(&self.shared.state().offers);
+        let (ledger, mut next) = (self.shared.ledger(), None::<Instant>);
+        for (agency, offer) in offers.iter() {
+            let (has_new, keeps) = ledger.outstanding(agency);
+            if has_returned(&offer.node) || !(has_new || keeps) {
+                self.backoffs.remove(agency);
+            }
+            if !(has_new || keeps) || self.asking.contains(agency) {
+                continue;
+            }
+            let backoff = self.backoffs.get(agency);
+            let retry_at = backoff.filter(|it| !(has_new && it.was_settled)).map(|it| it.retry_at);
+            if let Some(at) = retry_at.filter(|at| *at > Instant::now()) {
+                next = Some(next.map_or(at, |next| next.min(at)));
+            } else if self.asking.len() < QUESTIONS_AT_ONCE {
+                let after = backoff.map_or(0, |it| it.asked_through);
+                let question = ledger.question(self.shared.own, agency, after);
+                let Some((question, numbers)) = question else { continue };
+                let (shared, agency, node) = (Arc::clone(&self.shared), *agency, offer.node);
+                let asked = async move { (agency, numbers, shared.ask(node, question).await) };
+                self.asking.insert(agency);
+                self.questions.push(asked.boxed());
+            }
+        }
+        next
+    }
+
+    fn record(&mut self, (agency, numbers, answer): Asked) {
+        self.asking.remove(&agency);
+        let answer = answer.filter(|it| it.agency == agency && it.replies.len() == numbers.len());
+        let was_settled = answer.is_some_and(|answer| {
+            self.shared.ledger().record(&agency, &numbers, &answer.replies, now())
+        });
+        let before = self.backoffs.get(&agency).filter(|it| it.was_settled == was_settled);
+        let wait = before.map_or(RETRY_MIN, |it| (it.wait * 2).min(RETRY_MAX));
+        let (retry_at, asked_through) =
+            (Instant::now() + wait, numbers.last().copied().unwrap_or(0));
+        self.backoffs.insert(agency, Backoff { wait, retry_at, was_settled, asked_through });
+    }
+}
+
+/// Stores the list of removals after each change, and a last time when the node stops.
+pub(super) async fn persist(shared: Arc<Shared>) {
+    loop {
+        let is_last =
+            shared.stop.run_until_cancelled(shared.ledger_changed.notified()).await.is_none();
+        let begun = Instant::now();
+        let pause = if shared.blocking(write).await == Some(true) {
+            (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY)
+        } else {
+            shared.ledger_changed.notify_one();
+            WRITE_RETRY
+        };
+        if is_last {
+            return;
+        }
+        shared.stop.run_until_cancelled(tokio::time::sleep(pause)).await;
+    }
+}
+
+/// Writes the list if it has changed. Returns whether the file is current.
+fn write(shared: &Shared) -> bool {
+    let sealed = {
+        let mut list = shared.ledger();
+        if !core::mem::take(&mut list.is_changed) {
+            return true;
+        }
+        state_file::seal(ledger::FORM, &*list)
+    };
+    let path = shared.data.join(data_folder::REMOVALS);
+    let written = sealed.and_then(|bytes| atomic_file::replace_private(&path, &bytes));
+    if let Err(error) = &written {
+        tracing::warn!(path = %path.display(), %error, "cannot store the list of removals");
+        shared.ledger().is_changed = true;
+    }
+    written.is_ok()
+}

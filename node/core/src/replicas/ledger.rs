@@ -1,0 +1,392 @@
+//! The publisher's list of removed files, and of the agencies that have confirmed each removal.
+//!
+//! The list also stores the editions that the agency shares. A removal is a difference between
+//! those and the catalogue, so it is found again if the node crashes before it is stored.
+//!
+//! Removals are numbered, and each agency confirms them in order. The list therefore grows with
+//! the number of removals plus the number of agencies, and not with their product.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use dela_os::state_file::{self, StateFileError};
+use dela_protocol::file_replicas::wire::{Question, Reply};
+use dela_protocol::id::{AgencyId, EntityId, FileId};
+use dela_protocol::limits::CHALLENGES_MAX;
+use dela_protocol::record::Position;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+pub(super) const FORM: &str = "dela removals 1";
+
+/// The most removals in the list, which then takes about 3 MB. Confirmed ones are dropped first.
+const REMOVALS_MAX: usize = 10_000;
+
+/// The most confirmation times for one agency. Older confirmations get the next later time.
+const MARKS_MAX: usize = 32;
+
+/// The most files that one agency is recorded to keep. It counts as waiting for later removals.
+const KEPT_MAX: usize = 1_000;
+
+/// How long a removal is listed after its last confirmation, for the publisher to look it up.
+const CONFIRMED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// How long an unconfirmed removal is listed. A node that returns later still deletes its copy.
+const WAITING_FOR: Duration = Duration::from_secs(2 * 365 * 24 * 60 * 60);
+
+/// An edition that the agency no longer shares. Its name may be sensitive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Removal {
+    /// The hash of the edition.
+    pub file: FileId,
+    /// Its dataset.
+    pub dataset: EntityId,
+    /// The name of the file.
+    pub name: String,
+    /// Its size.
+    pub bytes: u64,
+    /// When it was removed.
+    pub removed_at: Timestamp,
+    /// The agencies that have no copy, and when they had confirmed that.
+    pub confirmed: Vec<(AgencyId, Timestamp)>,
+    /// The agencies that keep the same bytes, because another agency publishes them.
+    pub kept: Vec<AgencyId>,
+    /// The agencies that have not confirmed yet.
+    pub waiting: Vec<AgencyId>,
+}
+
+/// An edition of one of the agency's files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct SharedEdition {
+    pub(super) file: FileId,
+    pub(super) name: String,
+    pub(super) bytes: u64,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct RemovedEdition {
+    edition: SharedEdition,
+    dataset: EntityId,
+    at: Timestamp,
+    /// A position of the agency's catalogue that no longer lists it.
+    position: Position,
+}
+
+/// The replies of one agency.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct Confirmations {
+    /// It had answered all removals up to each number at that time. The numbers increase.
+    marks: Vec<(u64, Timestamp)>,
+    /// The removals whose bytes it kept at first, and when it deleted them, if it has.
+    kept: BTreeMap<u64, Option<Timestamp>>,
+}
+
+impl Confirmations {
+    fn through(&self) -> u64 {
+        self.marks.last().map_or(0, |(number, _)| *number)
+    }
+
+    fn confirmed_at(&self, number: u64) -> Option<Timestamp> {
+        let mark = || self.marks.iter().find(|(through, _)| *through >= number).map(|(_, at)| *at);
+        self.kept.get(&number).copied().unwrap_or_else(mark)
+    }
+
+    fn still_kept(&self) -> impl Iterator<Item = u64> {
+        self.kept.iter().filter(|(_, deleted_at)| deleted_at.is_none()).map(|(number, _)| *number)
+    }
+}
+
+/// The list of removals.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct Ledger {
+    shared: BTreeMap<EntityId, Vec<SharedEdition>>,
+    removed: BTreeMap<u64, RemovedEdition>,
+    last_number: u64,
+    agencies: BTreeMap<AgencyId, Confirmations>,
+    /// Whether it has changed since it was stored.
+    #[serde(skip)]
+    pub(super) is_changed: bool,
+}
+
+impl Ledger {
+    /// Reads the list. A damaged one is replaced: holders delete removed files without it.
+    pub(super) fn read(path: &Path) -> io::Result<Self> {
+        match state_file::read(path, FORM) {
+            Ok(ledger) => Ok(ledger),
+            Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+                Ok(Self::default())
+            }
+            Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
+                Err(io::Error::new(error.kind(), format!("{}: {error}", path.display())))
+            }
+            Err(error) => {
+                tracing::error!(
+                    path = %path.display(), %error,
+                    "the list of removals is unreadable; earlier removals are no longer tracked"
+                );
+                Ok(Self { is_changed: true, ..Self::default() })
+            }
+        }
+    }
+
+    /// Returns the datasets that share files.
+    pub(super) fn datasets(&self) -> impl Iterator<Item = EntityId> {
+        self.shared.keys().copied()
+    }
+
+    pub(super) fn has_files(&self, dataset: &EntityId) -> bool {
+        self.shared.contains_key(dataset)
+    }
+
+    /// Records the present editions of some datasets, as of `position`.
+    pub(super) fn update(
+        &mut self,
+        datasets: Vec<(EntityId, Vec<SharedEdition>)>,
+        position: Position,
+        at: Timestamp,
+    ) {
+        let (mut gone, mut present) = (BTreeMap::new(), BTreeSet::new());
+        for (dataset, editions) in datasets {
+            let before = self.shared.remove(&dataset).unwrap_or_default();
+            self.is_changed |= before != editions;
+            for edition in before {
+                gone.insert(edition.file, RemovedEdition { edition, dataset, at, position });
+            }
+            present.extend(editions.iter().map(|edition| edition.file));
+            if !editions.is_empty() {
+                self.shared.insert(dataset, editions);
+            }
+        }
+        self.removed.retain(|_, removed| !present.contains(&removed.edition.file));
+        gone.retain(|file, _| !present.contains(file));
+        if gone.is_empty() {
+            return;
+        }
+        // Another dataset may share the same bytes.
+        for edition in self.shared.values().flatten() {
+            gone.remove(&edition.file);
+        }
+        for removed in gone.into_values() {
+            self.last_number += 1;
+            self.removed.insert(self.last_number, removed);
+        }
+        // Confirmed removals are the oldest ones, because agencies confirm in order.
+        while self.removed.len() > REMOVALS_MAX {
+            self.removed.pop_first();
+        }
+    }
+
+    /// Adds the agencies that have an offer, and forgets those that are out. An agency whose offer
+    /// is merely unavailable, as while the store is refilled, still has to confirm.
+    pub(super) fn set_agencies(
+        &mut self,
+        offering: impl Iterator<Item = AgencyId>,
+        is_out: impl Fn(&AgencyId) -> bool,
+    ) {
+        if self.shared.is_empty() && self.removed.is_empty() {
+            return;
+        }
+        let before = self.agencies.len();
+        self.agencies.retain(|agency, _| !is_out(agency));
+        let remaining = self.agencies.len();
+        for agency in offering {
+            self.agencies.entry(agency).or_default();
+        }
+        self.is_changed |= before != remaining || remaining != self.agencies.len();
+    }
+
+    /// Returns whether an agency has removals to confirm, and whether it keeps a removed file.
+    pub(super) fn outstanding(&self, agency: &AgencyId) -> (bool, bool) {
+        self.agencies.get(agency).map_or((false, false), |replies| {
+            let last = self.removed.last_key_value();
+            let keeps = replies.still_kept().any(|number| self.removed.contains_key(&number));
+            (last.is_some_and(|(number, _)| *number > replies.through()), keeps)
+        })
+    }
+
+    /// Returns the next question for an agency, with the numbers of the removals in it. Without new
+    /// removals, it is about the files that the agency keeps, starting after `after` if possible.
+    pub(super) fn question(
+        &self,
+        own: AgencyId,
+        agency: &AgencyId,
+        after: u64,
+    ) -> Option<(Question, Vec<u64>)> {
+        let replies = self.agencies.get(agency)?;
+        let new = self.removed.range(replies.through().saturating_add(1)..);
+        let mut asked: Vec<_> = new.take(CHALLENGES_MAX).collect();
+        if asked.is_empty() {
+            let later = replies.still_kept().filter(|number| *number > after);
+            let kept = later.chain(replies.still_kept().filter(|number| *number <= after));
+            let kept = kept.filter_map(|number| self.removed.get_key_value(&number));
+            asked.extend(kept.take(CHALLENGES_MAX));
+        }
+        let position = asked.iter().map(|(_, removed)| removed.position).max()?;
+        let files = asked.iter().map(|(_, removed)| removed.edition.file).collect();
+        let numbers = asked.iter().map(|(number, _)| **number).collect();
+        Some((Question::Removal { agency: own, position, files }, numbers))
+    }
+
+    /// Records the replies to a question. Returns whether all were final.
+    pub(super) fn record(
+        &mut self,
+        agency: &AgencyId,
+        numbers: &[u64],
+        replies: &[Reply],
+        now: Timestamp,
+    ) -> bool {
+        let Some(known) = self.agencies.get_mut(agency) else { return false };
+        known.kept.retain(|number, _| self.removed.contains_key(number));
+        let (before, mut settled) = (known.through(), 0);
+        let mut through = before;
+        for (number, reply) in numbers.iter().copied().zip(replies) {
+            match reply {
+                Reply::Removed if number <= before => {
+                    known.kept.insert(number, Some(now));
+                    self.is_changed = true;
+                }
+                Reply::Kept if number > before && known.kept.len() < KEPT_MAX => {
+                    known.kept.insert(number, None);
+                }
+                Reply::Kept if number <= before => {}
+                Reply::Removed => {}
+                _ => break,
+            }
+            through = through.max(number);
+            settled += 1;
+        }
+        if through > before {
+            if known.marks.len() >= MARKS_MAX {
+                known.marks.remove(0);
+            }
+            known.marks.push((through, now));
+            self.is_changed = true;
+        }
+        settled == numbers.len()
+    }
+
+    /// Drops the removals that were confirmed long ago, and the very old ones.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        let (before, agencies) = (self.removed.len(), &self.agencies);
+        let is_old = |at: Timestamp| now.since(at) >= CONFIRMED_FOR;
+        self.removed.retain(|number, removed| {
+            let is_done =
+                |replies: &Confirmations| replies.confirmed_at(*number).is_some_and(is_old);
+            let is_confirmed = is_old(removed.at) && agencies.values().all(is_done);
+            !is_confirmed && now.since(removed.at) < WAITING_FOR
+        });
+        self.is_changed |= self.removed.len() != before;
+    }
+
+    /// Returns the removals, newest first.
+    pub(super) fn removals(&self) -> impl ExactSizeIterator<Item = Removal> {
+        self.removed.iter().rev().map(|(number, removed)| {
+            let mut removal = Removal {
+                file: removed.edition.file,
+                dataset: removed.dataset,
+                name: removed.edition.name.clone(),
+                bytes: removed.edition.bytes,
+                removed_at: removed.at,
+                confirmed: Vec::new(),
+                kept: Vec::new(),
+                waiting: Vec::new(),
+            };
+            for (agency, replies) in &self.agencies {
+                match replies.confirmed_at(*number) {
+                    Some(at) => removal.confirmed.push((*agency, at)),
+                    None if replies.kept.contains_key(number) => removal.kept.push(*agency),
+                    None => removal.waiting.push(*agency),
+                }
+            }
+            removal
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OWN: AgencyId = AgencyId::from_bytes([1; 32]);
+    const HOLDER: AgencyId = AgencyId::from_bytes([2; 32]);
+    const START: Timestamp = Timestamp::from_millis(1_790_000_000_000);
+
+    fn share(ledger: &mut Ledger, dataset: u8, files: impl IntoIterator<Item = usize>) {
+        let edition = |number: usize| SharedEdition {
+            file: FileId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes()),
+            name: format!("{number}.csv"),
+            bytes: 1,
+        };
+        let editions = files.into_iter().map(edition).collect();
+        let datasets = vec![(EntityId::from_bytes([dataset; 16]), editions)];
+        ledger.update(datasets, Position::START, START);
+        ledger.set_agencies([HOLDER].into_iter(), |_| false);
+    }
+
+    fn names(ledger: &Ledger) -> Vec<String> {
+        ledger.removals().map(|removal| removal.name).collect()
+    }
+
+    fn reply(ledger: &mut Ledger, replies: &[Reply], now: Timestamp) -> bool {
+        let (_, numbers) = ledger.question(OWN, &HOLDER, 0).unwrap();
+        ledger.record(&HOLDER, &numbers, replies, now)
+    }
+
+    #[test]
+    fn a_file_is_removed_with_its_last_dataset_and_forgotten_when_it_returns() {
+        let mut ledger = Ledger::default();
+        share(&mut ledger, 1, [1, 2]);
+        share(&mut ledger, 2, [2]);
+        share(&mut ledger, 1, []);
+        assert_eq!(names(&ledger), ["1.csv"]);
+        share(&mut ledger, 2, [1]);
+        assert_eq!(names(&ledger), ["2.csv"]);
+    }
+
+    #[test]
+    fn a_removal_just_before_a_crash_is_found_from_the_stored_editions() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, mut ledger) = (folder.path().join("removals"), Ledger::default());
+        share(&mut ledger, 1, [1, 2]);
+        share(&mut ledger, 1, [2]);
+        assert!(reply(&mut ledger, &[Reply::Kept], START));
+        state_file::write(&path, FORM, &ledger).unwrap();
+
+        let mut ledger = Ledger::read(&path).unwrap();
+        share(&mut ledger, 1, []);
+        let removals: Vec<_> = ledger.removals().collect();
+        assert_eq!(removals[0].waiting, [HOLDER]);
+        assert_eq!(removals[1].kept, [HOLDER]);
+    }
+
+    #[test]
+    fn an_agency_is_asked_until_it_confirms_and_then_the_removal_expires() {
+        let mut ledger = Ledger::default();
+        share(&mut ledger, 1, [1, 2, 3]);
+        share(&mut ledger, 1, []);
+        assert!(!reply(&mut ledger, &[Reply::Removed, Reply::Unlisted, Reply::Removed], START));
+        let later = START.after(CONFIRMED_FOR * 6);
+        ledger.expire(later);
+        assert_eq!(ledger.removals().len(), 2, "unconfirmed removals stay");
+
+        assert!(reply(&mut ledger, &[Reply::Kept, Reply::Removed], later));
+        assert_eq!(ledger.outstanding(&HOLDER), (false, true));
+        assert!(reply(&mut ledger, &[Reply::Removed], later));
+        assert!(ledger.removals().all(|removal| removal.confirmed == [(HOLDER, later)]));
+        assert!(ledger.question(OWN, &HOLDER, 0).is_none());
+        ledger.expire(later.after(CONFIRMED_FOR));
+        assert_eq!(ledger.removals().len(), 0);
+    }
+
+    #[test]
+    fn the_list_is_bounded() {
+        let mut ledger = Ledger::default();
+        share(&mut ledger, 1, 0..=REMOVALS_MAX);
+        share(&mut ledger, 1, []);
+        assert_eq!(ledger.removals().len(), REMOVALS_MAX);
+        assert_eq!(ledger.question(OWN, &HOLDER, 0).unwrap().1.len(), CHALLENGES_MAX);
+    }
+}

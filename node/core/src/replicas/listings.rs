@@ -1,0 +1,445 @@
+//! Follows the store's change log, and keeps the planner's listings and offers current.
+//!
+//! The agency's own catalogue has its own follower, so that a request for a new file never waits
+//! for other agencies' catalogues to be read.
+//!
+//! Invariant: an agency counts as complete only if its listings were read from a catalogue that
+//! holds exactly the records of its newest known head.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use dela_os::clock::now;
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::federation::Admittance;
+use dela_protocol::file_replicas::{FileKey, ListedFile, Offer, Offers};
+use dela_protocol::id::{AgencyId, Digest, EntityId};
+use dela_protocol::record::RecordKind;
+use dela_protocol::replica::Policy;
+use dela_store::{Reader, StoreError};
+
+use super::ledger::SharedEdition;
+use super::{Shared, lock};
+use crate::control::status::DriverStatus;
+use crate::files::availability::{is_served, servable_editions};
+use crate::files::cache::DatasetRef;
+use crate::publish::own_files::{DatasetVisibility, hashes};
+use crate::query::{Index, IndexError};
+
+/// How long changes gather after a refresh. They come by the thousand when a catalogue arrives.
+const BURST: Duration = Duration::from_millis(200);
+
+/// The pause before a refresh that failed or was overtaken by a commit is repeated.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// The most changes that are read from the log. After more, every catalogue is scanned.
+const CHANGES_MAX: usize = 100_000;
+
+/// The changes of one agency that are always looked up one by one. With more, its catalogue is
+/// scanned instead, unless it is [`SCAN_SPEEDUP`] times larger.
+const LOOKUPS_MAX: usize = 256;
+
+/// How many records of a bundle a scan reads for the cost of one lookup.
+const SCAN_SPEEDUP: u64 = 16;
+
+/// The followers of the agency's own catalogue and of all others.
+#[derive(Debug)]
+pub(super) struct Followers {
+    own: Mutex<Follower>,
+    others: Mutex<Follower>,
+    /// Whether all catalogues have been read once.
+    is_loaded: AtomicBool,
+}
+
+impl Followers {
+    /// Makes followers that will compare these datasets with the list of removals.
+    pub(super) fn new(unrecorded: BTreeSet<EntityId>) -> Self {
+        let own = Mutex::new(Follower { is_own: true, unrecorded, ..Follower::default() });
+        Self { own, others: Mutex::default(), is_loaded: AtomicBool::new(false) }
+    }
+
+    pub(super) fn is_loaded(&self) -> bool {
+        self.is_loaded.load(Ordering::Acquire)
+    }
+}
+
+#[derive(Debug, Default)]
+struct Follower {
+    is_own: bool,
+    /// The last change that has been applied.
+    through: Option<u64>,
+    /// The node's state at the last refresh, unless that must be repeated.
+    version: Option<Version>,
+    agencies: BTreeMap<AgencyId, FollowedAgency>,
+    /// The own datasets whose changes the list of removals has yet to record.
+    unrecorded: BTreeSet<EntityId>,
+}
+
+#[derive(Debug)]
+struct FollowedAgency {
+    catalogue: Arc<Catalogue>,
+    is_whole: bool,
+    is_served: bool,
+    /// Whether the files of some dataset could not be determined.
+    has_gaps: bool,
+    offer: Option<Offer>,
+}
+
+/// The parts of the driver's status that affect listings and offers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Version {
+    last_change: u64,
+    root: Digest,
+    behind: u64,
+    council: Digest,
+    policy: Arc<Policy>,
+    is_own_whole: bool,
+}
+
+impl Version {
+    fn of(live: &DriverStatus) -> Self {
+        Self {
+            last_change: live.last_change,
+            root: live.root,
+            behind: live.behind,
+            council: live.council.digest(),
+            policy: Arc::clone(&live.policy),
+            is_own_whole: live.recovery.is_none() && live.lacks_its_own().is_none(),
+        }
+    }
+}
+
+/// Refreshes the listings whenever the store, the council or the policy changes.
+pub(super) async fn follow(shared: Arc<Shared>) {
+    let mut live = shared.index.live();
+    loop {
+        let version = Version::of(&live.borrow_and_update());
+        if shared.blocking(refresh).await != Some(true) {
+            tokio::time::sleep(RETRY).await;
+            continue;
+        }
+        tokio::time::sleep(BURST).await;
+        if live.wait_for(|live| Version::of(live) != version).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Brings all listings up to date. Returns whether they are. Blocks.
+pub(super) fn refresh(shared: &Shared) -> bool {
+    let is_own_current = refresh_own(shared);
+    let is_current = lock(&shared.followers.others).refresh(shared);
+    is_own_current && is_current
+}
+
+/// Brings the listings of the agency's own files up to date. Returns whether they are. Blocks.
+pub(super) fn refresh_own(shared: &Shared) -> bool {
+    lock(&shared.followers.own).refresh(shared)
+}
+
+/// Like [`refresh`], but does not wait for another thread once the listings are loaded.
+pub(super) fn refresh_for_peer(shared: &Shared) {
+    if shared.followers.is_loaded() {
+        refresh_own(shared);
+        if let Ok(mut others) = shared.followers.others.try_lock() {
+            others.refresh(shared);
+        }
+    } else {
+        refresh(shared);
+    }
+}
+
+/// Returns whether an agency is blocked, expelled or has resigned. One that the council's known
+/// acts do not mention is not out: those acts may still be arriving.
+pub(super) fn is_out(index: &Index, agency: &AgencyId) -> bool {
+    let is_decided = {
+        let live = index.live();
+        let live = live.borrow();
+        live.policy.blocks(agency) || live.council.member(agency).is_some()
+    };
+    is_decided && !is_served(index, agency)
+}
+
+impl Follower {
+    fn refresh(&mut self, shared: &Shared) -> bool {
+        let version = Version::of(&shared.index.live().borrow());
+        if self.version.as_ref() == Some(&version)
+            && self.through == shared.index.last_change().ok()
+        {
+            return true;
+        }
+        let is_current = self.catch_up(shared, version.is_own_whole).unwrap_or_else(|error| {
+            tracing::warn!(%error, "cannot read the catalogues for replication");
+            self.through = None;
+            false
+        });
+        self.version = is_current.then_some(version);
+        shared.inputs_changed();
+        is_current
+    }
+
+    /// Applies the changes since the last call. Returns whether no commit came in between.
+    fn catch_up(&mut self, shared: &Shared, is_own_whole: bool) -> Result<bool, IndexError> {
+        let reader = shared.index.reader();
+        let (catalogues, last) = reader.catalogues_through();
+        let changes = self.changes(reader, last)?;
+        let (none, mut is_current) = (BTreeSet::new(), true);
+        for catalogue in &catalogues {
+            let agency = catalogue.id();
+            if shared.stop.is_cancelled() {
+                return Ok(false);
+            }
+            if (agency == shared.own) == self.is_own {
+                let changed = changes.as_ref().map(|all| all.get(&agency).unwrap_or(&none));
+                is_current &= self.update(shared, catalogue, changed, is_own_whole)?;
+            }
+        }
+        if self.is_own {
+            self.record_removals(shared)?;
+        }
+        self.update_offers(shared);
+        self.through = Some(last);
+        if !self.is_own {
+            shared.followers.is_loaded.store(true, Ordering::Release);
+        }
+        Ok(is_current)
+    }
+
+    /// Returns the changed entities of each agency, or `None` if the log does not have them all.
+    fn changes(
+        &self,
+        reader: &Reader,
+        last: u64,
+    ) -> Result<Option<BTreeMap<AgencyId, BTreeSet<EntityId>>>, StoreError> {
+        let Some(through) = self.through else { return Ok(None) };
+        let count = usize::try_from(last.saturating_sub(through)).unwrap_or(usize::MAX);
+        if count > CHANGES_MAX {
+            return Ok(None);
+        }
+        let changes = reader.changes_after(through, count)?;
+        if changes.len() != count || changes.last().is_some_and(|change| change.number != last) {
+            return Ok(None);
+        }
+        let mut changed: BTreeMap<AgencyId, BTreeSet<EntityId>> = BTreeMap::new();
+        for change in changes {
+            changed.entry(change.agency).or_default().insert(change.entity);
+        }
+        Ok(Some(changed))
+    }
+
+    /// Updates the listings of one agency. Returns whether its catalogue stayed the same meanwhile.
+    fn update(
+        &mut self,
+        shared: &Shared,
+        catalogue: &Arc<Catalogue>,
+        changed: Option<&BTreeSet<EntityId>>,
+        is_own_whole: bool,
+    ) -> Result<bool, IndexError> {
+        let (index, agency) = (&shared.index, catalogue.id());
+        let before = self.agencies.get(&agency);
+        let is_same = before.is_some_and(|it| Arc::ptr_eq(&it.catalogue, catalogue));
+        let is_whole =
+            before.filter(|_| is_same).map_or_else(|| is_whole(catalogue), |it| it.is_whole);
+        let is_served = is_served(index, &agency);
+        let has_gaps = before.is_some_and(|it| it.has_gaps);
+        let must_scan = before.is_none_or(|it| it.is_served != is_served) || (has_gaps && is_whole);
+        let looked_up = match changed.filter(|_| !must_scan) {
+            Some(changed) => changed_datasets(index.reader(), catalogue, changed)?,
+            None => None,
+        };
+        let mut has_gaps = has_gaps && looked_up.is_some();
+        let datasets = match looked_up {
+            Some(datasets) => datasets,
+            None => all_datasets(shared, &agency, is_served, before.is_some())?,
+        };
+        let offer = match before.filter(|_| is_same && changed.is_some_and(BTreeSet::is_empty)) {
+            Some(before) => before.offer.clone(),
+            None => signed_offer(index, &agency)?,
+        };
+        if !datasets.is_empty() {
+            // A file may be moving from one dataset to another.
+            shared.state().complete.remove(&agency);
+        }
+        for dataset in &datasets {
+            let files = servable_editions(index, DatasetRef { agency, dataset: *dataset });
+            has_gaps |= files.is_none();
+            let listed = listed(&files.unwrap_or_default());
+            shared.state().planner.list(agency, *dataset, &listed, now());
+        }
+        let is_current =
+            index.reader().catalogue(&agency).is_some_and(|it| Arc::ptr_eq(&it, catalogue));
+        if is_current && is_whole && is_served && !has_gaps && (is_own_whole || !self.is_own) {
+            shared.state().complete.insert(agency);
+        } else {
+            shared.state().complete.remove(&agency);
+            if !self.is_own && changed.is_none_or(|changed| !changed.is_empty()) {
+                delete_removed(shared, &agency)?;
+            }
+        }
+        if self.is_own {
+            self.unrecorded.extend(datasets);
+        }
+        let catalogue = Arc::clone(catalogue);
+        self.agencies
+            .insert(agency, FollowedAgency { catalogue, is_whole, is_served, has_gaps, offer });
+        Ok(is_current)
+    }
+
+    /// Compares the changed own datasets with the list of removals, if the catalogue is complete.
+    /// Hiding a dataset on this node removes nothing, so this reads the signed editions.
+    fn record_removals(&mut self, shared: &Shared) -> Result<(), IndexError> {
+        if self.unrecorded.is_empty() || !shared.state().complete.contains(&shared.own) {
+            return Ok(());
+        }
+        let (own_files, mut datasets) = (shared.publisher.own_files(), Vec::new());
+        for dataset in &self.unrecorded {
+            let mut editions = Vec::new();
+            if matches!(own_files.standing(dataset)?, DatasetVisibility::Public(_)) {
+                for DataFile { name, editions: signed } in own_files.signed(dataset)? {
+                    editions.extend(signed.iter().map(|edition| SharedEdition {
+                        file: edition.file,
+                        name: name.clone(),
+                        bytes: edition.bytes,
+                    }));
+                }
+            }
+            datasets.push((*dataset, editions));
+        }
+        let position = shared.index.own_position()?.unwrap_or_default();
+        shared.ledger().update(datasets, position, now());
+        self.unrecorded.clear();
+        Ok(())
+    }
+
+    /// Replaces the offers of the agencies that this follower covers.
+    fn update_offers(&self, shared: &Shared) {
+        let (council, policy) = {
+            let live = shared.index.live();
+            let live = live.borrow();
+            (Arc::clone(&live.council), Arc::clone(&live.policy))
+        };
+        let counts = |agency: &AgencyId| {
+            matches!(council.admittance(agency), Admittance::Full)
+                && (self.is_own || !policy.blocks(agency))
+        };
+        let followed = || {
+            let agencies = self.agencies.iter().filter(|(agency, _)| counts(agency));
+            agencies.filter_map(|(agency, it)| Some((agency, it.offer.as_ref()?)))
+        };
+        let is_covered = |agency: &AgencyId| (*agency == shared.own) == self.is_own;
+        let mut state = shared.state();
+        if !followed().eq(state.offers.iter().filter(|(agency, _)| is_covered(agency))) {
+            let all =
+                state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
+            let offers: Offers = all.map(|(agency, offer)| (*agency, offer.clone())).collect();
+            let offers = Arc::new(offers);
+            shared.cache.downloader().set_offers(Arc::clone(&offers));
+            state.planner.set_offers(Arc::clone(&offers), now());
+            state.offers = offers;
+        }
+        let offers = Arc::clone(&state.offers);
+        drop(state);
+        let offering = offers.iter().map(|(agency, _)| *agency).filter(|it| *it != shared.own);
+        shared.ledger().set_agencies(offering, |agency| is_out(&shared.index, agency));
+    }
+}
+
+/// Returns whether the store shows exactly the records of the agency's newest known head.
+fn is_whole(catalogue: &Catalogue) -> bool {
+    catalogue.claimed.is_none()
+        && catalogue.is_checked()
+        && catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head))
+}
+
+/// Returns the offer that an agency has signed, whatever its standing.
+pub(super) fn signed_offer(index: &Index, agency: &AgencyId) -> Result<Option<Offer>, StoreError> {
+    Ok(index.reader().newest_of(agency, &Offer::entity(agency))?.and_then(|record| record.offer()))
+}
+
+/// Returns the datasets whose files these changes may affect, or `None` if a scan is needed.
+fn changed_datasets(
+    reader: &Reader,
+    catalogue: &Catalogue,
+    changed: &BTreeSet<EntityId>,
+) -> Result<Option<BTreeSet<EntityId>>, StoreError> {
+    let (agency, mut datasets) = (catalogue.id(), BTreeSet::new());
+    let cost = u64::try_from(changed.len()).unwrap_or(u64::MAX).saturating_mul(SCAN_SPEEDUP);
+    if changed.len() > LOOKUPS_MAX && cost > catalogue.live_count {
+        return Ok(None);
+    }
+    for entity in changed {
+        if reader.agency_of(&EntityId::of(&agency, &Editions::iri(entity))).is_some() {
+            datasets.insert(*entity);
+        }
+        // A withdrawal names the IRI of the editions. A record that is gone names nothing.
+        let record = reader.newest_of(&agency, entity)?;
+        let Some(Ok(Some(iri))) = record.map(|record| record.iri()) else { return Ok(None) };
+        datasets.extend(Editions::dataset_of(&iri));
+    }
+    Ok(Some(datasets))
+}
+
+/// Returns the datasets of an agency that have editions, or that the planner lists.
+fn all_datasets(
+    shared: &Shared,
+    agency: &AgencyId,
+    is_served: bool,
+    may_be_listed: bool,
+) -> Result<BTreeSet<EntityId>, StoreError> {
+    let mut datasets = BTreeSet::new();
+    if may_be_listed {
+        let state = shared.state();
+        let listed = state.planner.datasets().filter(|(listed, _)| listed == agency);
+        datasets.extend(listed.map(|(_, dataset)| dataset));
+    }
+    if *agency == shared.own {
+        datasets.extend(shared.ledger().datasets());
+    }
+    if is_served {
+        for record in shared.index.reader().records(agency) {
+            let record = record?;
+            if record.kind() == RecordKind::Editions {
+                datasets.extend(Editions::decode(record.body()).ok().map(|it| it.dataset));
+            }
+        }
+    }
+    Ok(datasets)
+}
+
+fn listed(files: &[DataFile]) -> Vec<ListedFile> {
+    let editions = files.iter().flat_map(|file| file.editions.iter().enumerate());
+    editions
+        .map(|(age, it)| ListedFile { file: it.file, bytes: it.bytes, is_newest: age == 0 })
+        .collect()
+}
+
+/// Deletes the replicas of an incomplete catalogue whose removal has arrived. The planner keeps
+/// them, because it cannot tell a removal from a record that has not arrived.
+fn delete_removed(shared: &Shared, agency: &AgencyId) -> Result<(), IndexError> {
+    let is_unlisted =
+        |key: &FileKey, dataset: Option<EntityId>| key.agency == *agency && dataset.is_none();
+    let unlisted: Vec<FileKey> = {
+        let state = shared.state();
+        let copies = state.planner.copies();
+        copies.filter(|it| is_unlisted(&it.key, it.dataset)).map(|it| it.key).collect()
+    };
+    for key in unlisted {
+        let note = shared.storage.note(&key.file).unwrap_or_default();
+        let Some(dataset) = note.get(agency).map(|holding| holding.dataset) else { continue };
+        let editions = EntityId::of(agency, &Editions::iri(&dataset));
+        let is_known = shared.index.hidden().hides(&dataset)
+            || shared.index.reader().newest_of(agency, &editions)?.is_some();
+        let is_removed = is_known
+            && shared
+                .index
+                .public_files(agency, &dataset)
+                .is_ok_and(|it| !hashes(&it).contains(&key.file));
+        if is_removed && shared.release(&key) {
+            shared.state().planner.lost(&key.file, now());
+        }
+    }
+    Ok(())
+}

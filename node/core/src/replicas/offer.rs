@@ -1,0 +1,141 @@
+//! Publishes the agency's offer whenever the signed one differs from the node's rules.
+//!
+//! Invariant: an offer that is replaced from elsewhere, as by a second node with the same keys, is
+//! signed again only with exponential backoff.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_protocol::api::TroubleKind;
+use dela_protocol::federation::Admittance;
+use dela_protocol::file_replicas::{Offer, Scope};
+use dela_protocol::id::AgencyId;
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use super::{Shared, listings};
+use crate::control::command::{Command, PublishRefused};
+
+/// The wait before the same offer is sent to the driver again. It grows fourfold each time.
+const RETRY_MIN: Duration = Duration::from_secs(60);
+
+/// The longest such wait.
+const RETRY_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The wait after a refusal that ends by itself, such as a full disk or a wrong clock.
+const REFUSED_RETRY: Duration = Duration::from_secs(10);
+
+/// The offer that was last signed by this node.
+#[derive(Debug)]
+struct Signed {
+    offer: Offer,
+    backoff: Duration,
+    retry_at: Instant,
+}
+
+impl Signed {
+    /// Returns the state after signing `offer` at `now`.
+    fn after(before: Option<Self>, offer: Offer, now: Instant) -> Self {
+        let repeated = before.filter(|before| before.offer == offer);
+        let backoff = repeated.map_or(RETRY_MIN, |before| (before.backoff * 4).min(RETRY_MAX));
+        Self { offer, backoff, retry_at: now + backoff }
+    }
+}
+
+/// Keeps the signed offer current until the driver stops.
+pub(super) async fn publish(shared: Arc<Shared>) {
+    let (mut inputs, mut live) = (shared.inputs.subscribe(), shared.index.live());
+    let mut signed: Option<Signed> = None;
+    loop {
+        inputs.mark_unchanged();
+        let Some(offer) = shared.blocking(unsigned_offer).await.flatten() else {
+            inputs.changed().await.ok();
+            continue;
+        };
+        let repeated = signed.as_ref().filter(|signed| signed.offer == offer);
+        if let Some(at) = repeated.map(|it| it.retry_at).filter(|at| *at > Instant::now()) {
+            tokio::time::timeout_at(at, inputs.changed()).await.ok();
+            continue;
+        }
+        let is_double = live.borrow().troubles.iter().any(|it| it.kind == TroubleKind::Identity);
+        if is_double {
+            if live.changed().await.is_err() {
+                return;
+            }
+            continue;
+        }
+        let (reply, answer) = oneshot::channel();
+        let command = Command::Publish { statements: vec![offer.statement()], reply };
+        shared.commands.send(command).await.ok();
+        match answer.await {
+            Ok(Ok(_)) => tracing::info!(offer.room_bytes, "published the offer to hold replicas"),
+            Ok(Err(
+                PublishRefused::Recovering { .. }
+                | PublishRefused::Clock(_)
+                | PublishRefused::NoRoom,
+            )) => {
+                tokio::time::sleep(REFUSED_RETRY).await;
+                continue;
+            }
+            Ok(Err(error)) => tracing::warn!(%error, "cannot publish the offer to hold replicas"),
+            Err(_) => return,
+        }
+        signed = Some(Signed::after(signed, offer, Instant::now()));
+    }
+}
+
+/// Returns the offer that the node should sign now, unless it is signed already.
+fn unsigned_offer(shared: &Shared) -> Option<Offer> {
+    let live = shared.index.live().borrow().clone();
+    let is_admitted =
+        |agency: &AgencyId| matches!(live.council.admittance(agency), Admittance::Full);
+    if live.recovery.is_some() || live.lacks_its_own().is_some() || !is_admitted(&shared.own) {
+        return None;
+    }
+    let offer = shared.state().planner.rules().offer(live.node);
+    let is_wanted = match listings::signed_offer(&shared.index, &shared.own).ok()? {
+        Some(signed) => signed != offer,
+        None if live.council.is_open() => {
+            let has_room =
+                offer.room_bytes > 0 && (offer.is_for_everyone || !offer.pins.is_empty());
+            let catalogues = shared.index.reader().catalogues();
+            (has_room && catalogues.iter().any(|it| it.id() != shared.own)) || is_accepted(shared)
+        }
+        None => live.council.members().any(|(it, _)| *it != shared.own && is_admitted(it)),
+    };
+    is_wanted.then_some(offer)
+}
+
+/// Returns whether another agency offers to hold some of this agency's files. Holders obey only
+/// the node that the publisher's own offer names.
+fn is_accepted(shared: &Shared) -> bool {
+    let offers = Arc::clone(&shared.state().offers);
+    let ledger = shared.ledger();
+    let is_own = |pin: &Scope| matches!(pin, Scope::Dataset(dataset) if ledger.has_files(dataset));
+    let accepts = |offer: &Offer| {
+        offer.accepts(&shared.own) || (offer.room_bytes > 0 && offer.pins.iter().any(is_own))
+    };
+    ledger.datasets().next().is_some() && offers.iter().any(|(_, offer)| accepts(offer))
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::id::NodeId;
+
+    use super::*;
+
+    #[test]
+    fn an_offer_that_keeps_being_replaced_is_signed_about_once_a_day() {
+        let (start, offer) = (Instant::now(), Offer::new(NodeId::from_bytes([1; 32]), 1, true));
+        let mut signed = Signed::after(None, offer.clone(), start);
+        let mut count = 1;
+        while signed.retry_at < start + RETRY_MAX * 30 {
+            let at = signed.retry_at;
+            signed = Signed::after(Some(signed), offer.clone(), at);
+            count += 1;
+        }
+        assert_eq!(count, 36);
+        let changed = Offer::new(offer.node, 2, true);
+        assert_eq!(Signed::after(Some(signed), changed, start).backoff, RETRY_MIN);
+    }
+}

@@ -1,0 +1,308 @@
+//! Steps the planner and carries out its actions: audits, downloads and deletions.
+//!
+//! Invariants:
+//! - Every audit and download is reported back to the planner.
+//! - The deletions of a step are done before its downloads start.
+//! - A download that is deleted is cancelled, and deleted again when its task has ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_os::clock::now;
+use dela_os::disk::Disk;
+use dela_protocol::file_replicas::wire::{Answer, Question};
+use dela_protocol::file_replicas::{Action, FetchOutcome, FileKey};
+use dela_protocol::id::{AgencyId, NodeId};
+use dela_protocol::time::Timestamp;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
+
+use super::storage::Holding;
+use super::{Shared, State, listings};
+use crate::control::status::DriverStatus;
+use crate::files::download::DownloadError;
+
+/// The shortest sleep, so that a wake time in the past cannot cause a busy loop.
+const SLEEP_MIN: Duration = Duration::from_millis(10);
+
+/// The longest sleep. The planner follows the system clock, which may jump.
+const SLEEP_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// The end of an action.
+#[derive(Debug)]
+enum Finished {
+    Audit(AgencyId, Option<Answer>),
+    Fetch(FileKey, FetchOutcome),
+}
+
+#[derive(Debug)]
+struct Runner {
+    shared: Arc<Shared>,
+    tasks: FuturesUnordered<BoxFuture<'static, Finished>>,
+    /// The running downloads, with their sizes.
+    downloads: BTreeMap<FileKey, (u64, CancellationToken)>,
+    /// The connected nodes, and when each connected.
+    peers: BTreeMap<NodeId, Timestamp>,
+    /// The callers that wait for cancelled downloads to end.
+    waiting: Vec<oneshot::Sender<()>>,
+    /// Whether there may be interrupted downloads, which each step then checks.
+    has_partials: bool,
+}
+
+/// Runs the planner until the driver stops.
+pub(super) async fn run(shared: Arc<Shared>) {
+    let (mut live, mut liars) = (shared.index.live(), shared.cache.downloader().liars());
+    // Until the listings are loaded, every replica would look unlisted.
+    shared.blocking(listings::refresh).await;
+    let mut runner = Runner {
+        shared: Arc::clone(&shared),
+        tasks: FuturesUnordered::new(),
+        downloads: BTreeMap::new(),
+        peers: BTreeMap::new(),
+        waiting: Vec::new(),
+        has_partials: true,
+    };
+    loop {
+        let peers = connected(&live.borrow_and_update());
+        runner.set_peers(peers);
+        let sleep = runner.step().await;
+        tokio::select! {
+            () = shared.wake.notified() => {}
+            () = tokio::time::sleep(sleep) => {}
+            Some(finished) = runner.tasks.next() => runner.report(finished),
+            Ok(node) = liars.recv() => shared.state().planner.caught(&node, now()),
+            is_running = live.wait_for(|live| connected(live) != runner.peers).map(|it| it.is_ok()) => {
+                if !is_running {
+                    return;
+                }
+            }
+        }
+    }
+}
+
+/// Returns the connected nodes. The time reveals a reconnection between two looks.
+pub(super) fn connected(live: &DriverStatus) -> BTreeMap<NodeId, Timestamp> {
+    live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect()
+}
+
+impl Runner {
+    fn set_peers(&mut self, peers: BTreeMap<NodeId, Timestamp>) {
+        let mut state = self.shared.state();
+        for (node, _) in self.peers.iter().filter(|(node, at)| peers.get(*node) != Some(*at)) {
+            state.planner.peer_left(node, now());
+        }
+        for (node, _) in peers.iter().filter(|(node, at)| self.peers.get(*node) != Some(*at)) {
+            state.planner.peer_joined(node, now());
+        }
+        self.peers = peers;
+    }
+
+    /// Carries out one step of the planner, and returns how long to sleep.
+    async fn step(&mut self) -> Duration {
+        let (actions, wake_at) = {
+            let mut state = self.shared.state();
+            let State { planner, complete, waiting, .. } = &mut *state;
+            self.waiting.append(waiting);
+            let is_complete = |agency: &AgencyId| {
+                complete.contains(agency) || listings::is_out(&self.shared.index, agency)
+            };
+            (planner.step(now(), is_complete), planner.next_wake())
+        };
+        let (changes, transfers): (Vec<Action>, Vec<Action>) = actions
+            .into_iter()
+            .partition(|action| matches!(action, Action::Delete { .. } | Action::Reassign { .. }));
+        self.change_disk(changes).await;
+        for action in transfers {
+            self.start(action);
+        }
+        if !self.downloads.values().any(|(_, cancel)| cancel.is_cancelled()) {
+            for done in self.waiting.drain(..) {
+                done.send(()).ok();
+            }
+        }
+        self.shared.steps.send_replace(());
+        let sleep = wake_at.map_or(SLEEP_MAX, |at| at.since(now()));
+        sleep.clamp(SLEEP_MIN, SLEEP_MAX)
+    }
+
+    /// Deletes and reassigns replicas, and tidies the interrupted downloads.
+    async fn change_disk(&mut self, changes: Vec<Action>) {
+        for change in &changes {
+            if let Action::Delete { key, .. } = change
+                && let Some((_, cancel)) = self.downloads.get(key)
+            {
+                cancel.cancel();
+            }
+        }
+        let must_tidy = self.has_partials;
+        if changes.is_empty() && !must_tidy {
+            return;
+        }
+        let running: BTreeSet<FileKey> = self.downloads.keys().copied().collect();
+        let changed = self.shared.blocking(move |shared| {
+            for change in &changes {
+                shared.apply(change, &running);
+            }
+            must_tidy && shared.tidy_partials(&running)
+        });
+        self.has_partials = changed.await.unwrap_or(true);
+    }
+
+    fn start(&mut self, action: Action) {
+        let shared = Arc::clone(&self.shared);
+        match action {
+            Action::Ask { agency, node, challenges } => {
+                let task = tokio::spawn(async move {
+                    let asked = shared.ask(node, Question::Audit(challenges));
+                    shared.stop.run_until_cancelled(asked).await.flatten()
+                });
+                self.tasks
+                    .push(task.map(move |it| Finished::Audit(agency, it.ok().flatten())).boxed());
+            }
+            Action::Fetch { key, dataset, bytes, role } => {
+                let running = self.downloads.values().map(|(bytes, _)| *bytes);
+                let needed = running.fold(bytes, u64::saturating_add);
+                let cancel = shared.stop.child_token();
+                self.downloads.insert(key, (bytes, cancel.clone()));
+                let holding = Holding { role, dataset };
+                let task = tokio::spawn(fetch(shared, key, (bytes, needed), holding, cancel));
+                self.tasks
+                    .push(task.map(move |it| Finished::Fetch(key, outcome(&key, it))).boxed());
+            }
+            Action::Delete { .. } | Action::Reassign { .. } => {}
+        }
+    }
+
+    fn report(&mut self, finished: Finished) {
+        let mut state = self.shared.state();
+        match finished {
+            Finished::Audit(agency, answer) => {
+                let audited = state.planner.answered(&agency, answer.as_ref(), now());
+                state.counters.audits_passed += audited.passed;
+                state.counters.audits_failed += audited.failed;
+                if audited.failed > 0 {
+                    tracing::warn!(agency.id = %agency, "a holder of replicas failed an audit");
+                }
+            }
+            Finished::Fetch(key, outcome) => {
+                self.downloads.remove(&key);
+                self.has_partials |= outcome != FetchOutcome::Stored;
+                state.counters.stored_files += u64::from(outcome == FetchOutcome::Stored);
+                state.planner.fetched(&key, outcome, now());
+            }
+        }
+    }
+}
+
+/// Stores one replica, from this disk or from other nodes. The disk must have room for `needed`
+/// bytes, which include the other running downloads. Returns whether the file was found.
+async fn fetch(
+    shared: Arc<Shared>,
+    key: FileKey,
+    (bytes, needed): (u64, u64),
+    holding: Holding,
+    cancel: CancellationToken,
+) -> io::Result<bool> {
+    let local = shared.blocking(move |shared| {
+        if shared.storage.share(&key, bytes, holding)? {
+            return Ok(true);
+        }
+        if !Disk::of(shared.storage.files().folder()).takes_replicas(needed) {
+            return Err(io::Error::from(io::ErrorKind::StorageFull));
+        }
+        shared.storage.prepare_download()?;
+        shared.link(&key, bytes, holding)
+    });
+    if local.await.transpose()? == Some(true) {
+        return Ok(true);
+    }
+    let path = shared.storage.partial_path(&key);
+    let download = Box::pin(shared.cache.downloader().fetch_in_background(key, bytes, &path));
+    let leaves = match cancel.run_until_cancelled(download).await {
+        Some(Ok(leaves)) => leaves,
+        Some(Err(DownloadError::Disk(error))) => return Err(error),
+        Some(Err(_)) | None => return Ok(false),
+    };
+    let kept = shared.blocking(move |it| it.storage.keep(&key, bytes, holding, &path, &leaves));
+    kept.await.unwrap_or(Ok(false))
+}
+
+fn outcome(key: &FileKey, ended: Result<io::Result<bool>, tokio::task::JoinError>) -> FetchOutcome {
+    match ended {
+        Ok(Ok(true)) => {
+            tracing::debug!(agency.id = %key.agency.short(), file = %key.file, "stored a replica");
+            FetchOutcome::Stored
+        }
+        Ok(Ok(false)) | Err(_) => FetchOutcome::NoSource,
+        // Whatever is wrong with the disk, other nodes should not wait for this one.
+        Ok(Err(error)) => {
+            tracing::warn!(file = %key.file, %error, "cannot store a replica; trying again later");
+            FetchOutcome::DiskFull
+        }
+    }
+}
+
+impl Shared {
+    /// Stores a replica from the agency's own files or from the cache. Only a file that any peer
+    /// could download is used, so that naming a hash reveals nothing.
+    fn link(&self, key: &FileKey, bytes: u64, holding: Holding) -> io::Result<bool> {
+        let own = FileKey { agency: self.own, ..*key };
+        if self.is_servable(&own)
+            && self.storage.link(key, bytes, holding, self.publisher.files())?
+        {
+            return Ok(true);
+        }
+        Ok(self.cache.may_serve(&key.file)
+            && self.storage.link(key, bytes, holding, self.cache.files())?)
+    }
+
+    fn apply(&self, change: &Action, running: &BTreeSet<FileKey>) {
+        match change {
+            Action::Delete { key, reason, .. } => {
+                tracing::debug!(file = %key.file, ?reason, "deleting a replica");
+                self.release(key);
+                if !running.contains(key) {
+                    // Usually there is none. One that cannot be deleted is tidied later.
+                    std::fs::remove_file(self.storage.partial_path(key)).ok();
+                }
+            }
+            Action::Reassign { key, role } => {
+                if let Err(error) = self.storage.reassign(key, *role) {
+                    tracing::warn!(file = %key.file, %error, "cannot store the role of a replica");
+                }
+            }
+            Action::Ask { .. } | Action::Fetch { .. } => {}
+        }
+    }
+
+    /// Stops holding a file for an agency. Returns whether its bytes were deleted.
+    pub(super) fn release(&self, key: &FileKey) -> bool {
+        let is_deleted = self.storage.release(key).unwrap_or_else(|error| {
+            tracing::error!(
+                file = %key.file, %error,
+                "cannot delete a replica; it is deleted at the next start"
+            );
+            false
+        });
+        self.state().counters.deleted_files += u64::from(is_deleted);
+        is_deleted
+    }
+
+    /// Deletes the interrupted downloads that are not wanted. Returns whether any remain.
+    fn tidy_partials(&self, running: &BTreeSet<FileKey>) -> bool {
+        let room_bytes = self.state().planner.rules().room_bytes;
+        let is_wanted = |key: &FileKey| {
+            let state = self.state();
+            state.planner.listing(key).is_some() && state.planner.may_serve(&key.file)
+        };
+        self.storage.tidy_partials(running, room_bytes, is_wanted).unwrap_or_else(|error| {
+            tracing::debug!(%error, "cannot tidy the interrupted downloads of replicas");
+            true
+        })
+    }
+}

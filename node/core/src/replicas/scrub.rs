@@ -1,0 +1,92 @@
+//! Verifies each replica against its hash every week, and a suspect one at once.
+//!
+//! An audit reads only one piece of a file, so it may miss damage for a long time.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use dela_os::clock::now;
+use dela_protocol::id::FileId;
+use tokio::time::Instant;
+
+use super::Shared;
+
+/// How often each replica is verified.
+const SCRUB_EVERY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// The shortest time between two searches for replicas that are due.
+const SEARCH_EVERY: Duration = Duration::from_secs(6 * 60 * 60);
+
+/// The average pace, which leaves most of a slow disk to visitors: the default room takes a quarter
+/// of an hour.
+const BYTES_PER_MILLISECOND: u64 = 12 * 1024;
+
+/// The pause after each file in addition, for the seeks.
+const PAUSE_PER_FILE: Duration = Duration::from_millis(20);
+
+/// Scrubs replicas until the runtime stops.
+pub(super) async fn run(shared: Arc<Shared>) {
+    let (mut due, mut search_at) = (Vec::new(), Instant::now());
+    loop {
+        let suspect = shared.state().suspects.pop_first();
+        if let Some(file) = suspect.or_else(|| due.pop()) {
+            let Some(bytes) = shared.blocking(move |it| scrub(it, &file)).await else { return };
+            let pause = Duration::from_millis(bytes / BYTES_PER_MILLISECOND);
+            tokio::time::sleep(pause + PAUSE_PER_FILE).await;
+        } else if search_at <= Instant::now() {
+            let Some((found, wait)) = shared.blocking(find_due).await else { return };
+            (due, search_at) = (found, Instant::now() + wait.max(SEARCH_EVERY));
+        } else {
+            tokio::time::timeout_at(search_at, shared.suspicion.notified()).await.ok();
+        }
+    }
+}
+
+/// Returns the replicas that are due, the most overdue last, and the time until the next one is.
+fn find_due(shared: &Shared) -> (Vec<FileId>, Duration) {
+    let held: Vec<FileId> = shared.state().planner.copies().map(|copy| copy.key.file).collect();
+    let (mut due, mut wait) = (Vec::new(), SCRUB_EVERY);
+    for file in held {
+        let age = age(shared.storage.files().verified_at(&file));
+        match SCRUB_EVERY.checked_sub(age) {
+            Some(left) => wait = wait.min(left),
+            None => due.push((age, file)),
+        }
+    }
+    due.sort_unstable();
+    due.dedup_by_key(|(_, file)| *file);
+    (due.into_iter().map(|(_, file)| file).collect(), wait)
+}
+
+/// Returns the time since a verification. One that is unknown or in the future counts as none.
+fn age(verified_at: Option<SystemTime>) -> Duration {
+    verified_at.and_then(|at| at.elapsed().ok()).unwrap_or(Duration::MAX)
+}
+
+/// Verifies a replica, and has it fetched again if it is damaged. Returns the bytes that were read.
+fn scrub(shared: &Shared, file: &FileId) -> u64 {
+    let files = shared.storage.files();
+    let bytes = files.length(file);
+    match files.scrub(file) {
+        Ok(true) => {}
+        Ok(false) => discard(shared, file),
+        Err(error) => tracing::warn!(%file, %error, "cannot verify a replica"),
+    }
+    bytes
+}
+
+fn discard(shared: &Shared, file: &FileId) {
+    // It may have been deleted on purpose since it was chosen.
+    if !shared.state().planner.copies().any(|copy| copy.key.file == *file) {
+        return;
+    }
+    tracing::warn!(%file, "a replica is damaged or missing; fetching it again");
+    if let Err(error) = shared.storage.discard(file) {
+        tracing::error!(%file, %error, "cannot delete a damaged replica");
+        return;
+    }
+    let mut state = shared.state();
+    state.counters.damaged_files += 1;
+    state.planner.lost(file, now());
+    shared.wake.notify_one();
+}

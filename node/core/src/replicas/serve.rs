@@ -1,0 +1,270 @@
+//! Answers peers: pieces of files, audits, and questions about removals.
+//!
+//! Invariants:
+//! - A piece or a proof is sent only if the store lists its file at that moment.
+//! - Nothing is sent that does not verify, because a wrong proof voids all of a holder's audits.
+//! - `Removed` is sent only if the node has the removal and none of the file's bytes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use std::{fmt, io};
+
+use dela_files::{Files, is_damage};
+use dela_os::clock::now;
+use dela_p2p::FileService;
+use dela_protocol::bucket::Bucket;
+use dela_protocol::file_replicas::wire::{Answer, Challenge, Question, Reply};
+use dela_protocol::file_replicas::{FileKey, Proof};
+use dela_protocol::id::{AgencyId, FileId, NodeId};
+use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion};
+use dela_protocol::record::Position;
+use dela_protocol::time::Timestamp;
+
+use super::{Shared, listings, lock};
+use crate::files::availability::servable_editions;
+use crate::files::cache::DatasetRef;
+use crate::publish::own_files::hashes;
+
+/// The bytes that one peer's questions may read at once, and in each [`BUDGET_PERIOD`]. That is a
+/// full audit of large files each second, or all of the default room in three minutes.
+const BUDGET_BYTES: u64 = 256 * 1024 * 1024;
+
+/// See [`BUDGET_BYTES`].
+const BUDGET_PERIOD: Duration = Duration::from_secs(4);
+
+/// The least that a file in a question costs, for the lookups in the store and on the disk.
+const LOOKUP_BYTES: u64 = 32 * 1024;
+
+/// The longest wait for the budget. Only concurrent questions from one peer exceed it.
+const DELAY_MAX: Duration = Duration::from_millis(1_500);
+
+/// The disk work that each peer has recently caused. A peer is forgotten within seconds.
+#[derive(Debug, Default)]
+pub(super) struct AuditBudgets(Mutex<BTreeMap<NodeId, Bucket>>);
+
+impl AuditBudgets {
+    /// Charges a peer, and returns how long it must wait. Returns `None` if that is too long.
+    fn charge(&self, node: NodeId, bytes: u64, now: Timestamp) -> Option<Duration> {
+        let mut buckets = lock(&self.0);
+        buckets.retain(|_, bucket| !bucket.is_full(now));
+        let full = Bucket::new(BUDGET_BYTES, BUDGET_BYTES, BUDGET_PERIOD);
+        let bucket = buckets.entry(node).or_insert(full);
+        let delay = Some(bucket.ready_at(bytes, now).since(now)).filter(|it| *it <= DELAY_MAX)?;
+        bucket.charge(bytes, now);
+        Some(delay)
+    }
+}
+
+/// The network's view of the replica service.
+pub(super) struct PeerService(pub(super) Arc<Shared>);
+
+impl fmt::Debug for PeerService {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PeerService").finish_non_exhaustive()
+    }
+}
+
+impl FileService for PeerService {
+    fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
+        let (PieceQuestion::Leaves(file) | PieceQuestion::Piece(file, _)) = question;
+        let shared = &*self.0;
+        let read = |place: Place| {
+            let files = shared.files(place);
+            files.find(file).filter(|_| shared.may_serve(place, file))?;
+            files
+                .read_verified(question)
+                .map_err(|error| shared.report(place, file, &error))
+                .ok()?
+        };
+        Place::ALL.into_iter().find_map(read)
+    }
+
+    fn answer(&self, from: NodeId, question: Question) -> Answer {
+        let shared = &*self.0;
+        let Some(delay) = shared.budgets.charge(from, shared.cost(&question), now()) else {
+            // An answer without replies counts as none, and the peer asks again later.
+            return Answer { agency: shared.own, replies: Vec::new() };
+        };
+        std::thread::sleep(delay);
+        let replies = match question {
+            Question::Audit(challenges) => shared.audit(&from, &challenges),
+            Question::Removal { agency, position, files } => {
+                shared.confirm_removal(&agency, position, &files)
+            }
+        };
+        Answer { agency: shared.own, replies }
+    }
+}
+
+/// A folder of files.
+#[derive(Debug, Clone, Copy)]
+enum Place {
+    Own,
+    Replicas,
+    Cache,
+}
+
+impl Place {
+    const ALL: [Self; 3] = [Self::Own, Self::Replicas, Self::Cache];
+}
+
+impl Shared {
+    fn files(&self, place: Place) -> &Files {
+        match place {
+            Place::Own => self.publisher.files(),
+            Place::Replicas => self.storage.files(),
+            Place::Cache => self.cache.files(),
+        }
+    }
+
+    /// Returns whether the store lists a file now. The planner only supplies the dataset.
+    pub(super) fn is_servable(&self, key: &FileKey) -> bool {
+        let listing = self.state().planner.listing(key);
+        let named = listing.map(|(dataset, _)| DatasetRef { agency: key.agency, dataset });
+        let files = named.and_then(|named| servable_editions(&self.index, named));
+        files.is_some_and(|files| hashes(&files).contains(&key.file))
+    }
+
+    fn may_serve(&self, place: Place, file: &FileId) -> bool {
+        let is_listed_by = |agency: AgencyId| self.is_servable(&FileKey { file: *file, agency });
+        match place {
+            Place::Own => {
+                listings::refresh_own(self);
+                is_listed_by(self.own)
+            }
+            Place::Replicas => {
+                if !self.followers.is_loaded() {
+                    listings::refresh(self);
+                }
+                let is_allowed = self.state().planner.may_serve(file);
+                is_allowed
+                    && self.storage.note(file).unwrap_or_default().into_keys().any(is_listed_by)
+            }
+            Place::Cache => self.cache.may_serve(file),
+        }
+    }
+
+    /// Starts the repair of a file that could not be read.
+    fn report(&self, place: Place, file: &FileId, error: &io::Error) {
+        tracing::debug!(%file, ?place, %error, "cannot read a file for a peer");
+        if !is_damage(error) {
+            return;
+        }
+        match place {
+            // The check records the damage, and is cached.
+            Place::Own | Place::Cache => {
+                self.files(place).condition(file);
+            }
+            Place::Replicas => {
+                self.state().suspects.insert(*file);
+                self.suspicion.notify_one();
+            }
+        }
+    }
+
+    /// Returns the bytes that the answer to a question may read.
+    fn cost(&self, question: &Question) -> u64 {
+        match question {
+            Question::Audit(challenges) => {
+                let state = self.state();
+                let size = |key: &FileKey| state.planner.listing(key).map_or(0, |(_, bytes)| bytes);
+                challenges.iter().map(|it| size(&it.key).clamp(LOOKUP_BYTES, PIECE_BYTES)).sum()
+            }
+            Question::Removal { files, .. } => files.iter().map(|_| LOOKUP_BYTES).sum(),
+        }
+    }
+
+    fn audit(&self, from: &NodeId, challenges: &[Challenge]) -> Vec<Reply> {
+        if challenges.is_empty() {
+            return Vec::new();
+        }
+        listings::refresh_for_peer(self);
+        let reply = |challenge: &Challenge| {
+            let decided = self.state().planner.reply(from, challenge, now());
+            decided.unwrap_or_else(|| self.prove(challenge))
+        };
+        let replies = challenges.iter().map(reply).collect();
+        self.wake.notify_one();
+        replies
+    }
+
+    /// Proves a chunk from the one piece that contains it.
+    fn prove(&self, Challenge { key, chunk, .. }: &Challenge) -> Reply {
+        let listing = self.state().planner.listing(key);
+        let Some((_, bytes)) = listing.filter(|_| self.is_servable(key)) else {
+            return Reply::Unlisted;
+        };
+        if *chunk >= Proof::chunks(bytes) {
+            return Reply::Absent;
+        }
+        let place = if key.agency == self.own { Place::Own } else { Place::Replicas };
+        let proof = self.files(place).piece(&key.file, Proof::piece_of(*chunk)).and_then(|piece| {
+            let proof = piece.and_then(|it| Proof::build(&it.leaves, bytes, *chunk, &it.bytes));
+            let proof = proof.filter(|proof| proof.verify(&key.file, bytes, *chunk));
+            proof.ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData))
+        });
+        match proof {
+            Ok(proof) => Reply::Proof(proof),
+            Err(error) => {
+                self.report(place, &key.file, &error);
+                Reply::Absent
+            }
+        }
+    }
+
+    /// Replies for each removed file. `Unlisted` also means that the deletion is not done yet.
+    fn confirm_removal(
+        &self,
+        agency: &AgencyId,
+        position: Position,
+        files: &[FileId],
+    ) -> Vec<Reply> {
+        let has_removal = self.index.reader().catalogue(agency).is_some_and(|catalogue| {
+            let head = catalogue.head.as_ref();
+            catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
+        });
+        listings::refresh_for_peer(self);
+        // A download moves from there into its folder, so the downloads are read first.
+        let partials = self.storage.partials().ok().filter(|_| has_removal);
+        let Some(partials) = partials else { return vec![Reply::Unlisted; files.len()] };
+        let partials: BTreeSet<FileId> = partials.into_iter().map(|(_, key, _)| key.file).collect();
+        let reply = |file: &FileId| {
+            let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
+            let places = Place::ALL.into_iter().filter(|it| self.files(*it).find(file).is_some());
+            let places: Vec<Place> = places.collect();
+            if listing.is_some() || partials.contains(file) {
+                Reply::Unlisted
+            } else if places.is_empty() {
+                Reply::Removed
+            } else if places.iter().any(|place| self.may_serve(*place, file)) {
+                Reply::Kept
+            } else {
+                Reply::Unlisted
+            }
+        };
+        files.iter().map(reply).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_peer_is_delayed_and_then_refused_while_others_are_not() {
+        let (budgets, now) = (AuditBudgets::default(), Timestamp::from_millis(1_000_000));
+        let [greedy, other] = [1, 2].map(|byte| NodeId::from_bytes([byte; 32]));
+        let audit = 64 * PIECE_BYTES;
+        for _ in 0..4 {
+            assert_eq!(budgets.charge(greedy, audit, now), Some(Duration::ZERO));
+        }
+        assert_eq!(budgets.charge(greedy, audit, now), Some(Duration::from_secs(1)));
+        assert_eq!(budgets.charge(greedy, audit, now), None);
+        assert_eq!(budgets.charge(other, audit, now), Some(Duration::ZERO));
+
+        let later = now.after(BUDGET_PERIOD * 2);
+        assert_eq!(budgets.charge(greedy, audit, later), Some(Duration::ZERO));
+        assert_eq!(lock(&budgets.0).len(), 1);
+    }
+}

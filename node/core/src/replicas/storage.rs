@@ -1,0 +1,291 @@
+//! Replicas on disk: their bytes, their notes and the unfinished downloads.
+//!
+//! Several agencies may publish the same bytes, so a file's note has one line for each agency for
+//! which it is held: the agency, the role and the dataset.
+//!
+//! Invariants:
+//! - The note is written before the bytes, and the bytes are deleted with the note's last line.
+//! - A replica is held only under its true size, so an agency cannot understate its share.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, SystemTime};
+use std::{fs, io};
+
+use dela_files::Files;
+use dela_os::data_folder;
+use dela_protocol::file_replicas::{FileKey, Role};
+use dela_protocol::id::{AgencyId, EntityId, FileId};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_protocol::pieces::Leaves;
+
+use super::lock;
+
+/// The most interrupted downloads that are kept: twice as many as run at once.
+const PARTIALS_MAX: usize = 8;
+
+/// Their total size, unless the room is smaller: two files of the maximum size.
+const PARTIAL_BYTES_MAX: u64 = 2 * SHARED_FILE_BYTES_MAX;
+
+/// How long an interrupted download is kept: longer than a holiday weekend's outage.
+const PARTIAL_AGE_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Why a replica is held for one agency.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Holding {
+    pub(super) role: Role,
+    /// The dataset for which it was fetched.
+    pub(super) dataset: EntityId,
+}
+
+pub(super) type Note = BTreeMap<AgencyId, Holding>;
+
+/// The folder of replicas. All methods block.
+#[derive(Debug)]
+pub(super) struct ReplicaStorage {
+    files: Files,
+    /// Held while a note or the bytes that it describes change.
+    changing: Mutex<()>,
+}
+
+impl ReplicaStorage {
+    pub(super) fn new(files: Files) -> Self {
+        Self { files, changing: Mutex::default() }
+    }
+
+    pub(super) const fn files(&self) -> &Files {
+        &self.files
+    }
+
+    /// Returns every replica with its size and role, and deletes files without a readable note.
+    pub(super) fn load(&self) -> io::Result<Vec<(FileKey, u64, Role)>> {
+        let (mut copies, mut orphans) = (Vec::new(), BTreeSet::new());
+        for file in self.files.all()? {
+            let (note, bytes) = (self.note(&file)?, self.files.length(&file));
+            if note.is_empty() {
+                orphans.insert(file);
+            }
+            copies.extend(
+                note.into_iter().map(|(agency, it)| (FileKey { file, agency }, bytes, it.role)),
+            );
+        }
+        self.files.remove(&orphans)?;
+        Ok(copies)
+    }
+
+    /// Returns the agencies for which a file is held.
+    pub(super) fn note(&self, file: &FileId) -> io::Result<Note> {
+        let parse = |line: &str| {
+            let mut words = line.split(' ');
+            let agency: AgencyId = words.next()?.parse().ok()?;
+            let role = Role::from_word(words.next()?)?;
+            Some((agency, Holding { role, dataset: words.next()?.parse().ok()? }))
+        };
+        Ok(self.files.note_of(file)?.lines().filter_map(parse).collect())
+    }
+
+    fn write_note(&self, file: &FileId, note: &Note) -> io::Result<()> {
+        let lines =
+            note.iter().map(|(agency, it)| format!("{agency} {} {}", it.role.word(), it.dataset));
+        self.files.note(file, &lines.collect::<Vec<_>>().join("\n"))
+    }
+
+    fn add_line(&self, key: &FileKey, holding: Holding) -> io::Result<()> {
+        let mut note = self.note(&key.file)?;
+        note.insert(key.agency, holding);
+        self.write_note(&key.file, &note)
+    }
+
+    /// Holds stored bytes for another agency as well. Returns whether they were there.
+    pub(super) fn share(&self, key: &FileKey, bytes: u64, holding: Holding) -> io::Result<bool> {
+        let _alone = lock(&self.changing);
+        if self.files.find(&key.file).is_none() || self.files.length(&key.file) != bytes {
+            return Ok(false);
+        }
+        self.add_line(key, holding).map(|()| true)
+    }
+
+    /// Links a file from another folder of this node. Returns whether it has the right bytes.
+    pub(super) fn link(
+        &self,
+        key: &FileKey,
+        bytes: u64,
+        holding: Holding,
+        from: &Files,
+    ) -> io::Result<bool> {
+        let path = from.find(&key.file).filter(|_| from.length(&key.file) == bytes);
+        // A cached file may be evicted at any moment.
+        let received = path.and_then(|path| self.files.receive_from(&path).ok());
+        let Some(received) = received.filter(|it| it.file == key.file) else { return Ok(false) };
+        self.keep(key, bytes, holding, received.draft.path(), received.leaves())
+    }
+
+    /// Moves a verified file into place. Returns whether it has the size that its agency signed.
+    pub(super) fn keep(
+        &self,
+        key: &FileKey,
+        bytes: u64,
+        holding: Holding,
+        source: &Path,
+        leaves: &Leaves,
+    ) -> io::Result<bool> {
+        if source.metadata()?.len() != bytes {
+            return fs::remove_file(source).map(|()| false);
+        }
+        let _alone = lock(&self.changing);
+        self.add_line(key, holding)?;
+        self.files.keep_unparsed(&key.file, source, leaves).map(|()| true)
+    }
+
+    /// Stores the new role of a replica.
+    pub(super) fn reassign(&self, key: &FileKey, role: Role) -> io::Result<()> {
+        let _alone = lock(&self.changing);
+        let mut note = self.note(&key.file)?;
+        let Some(holding) = note.get_mut(&key.agency) else { return Ok(()) };
+        holding.role = role;
+        self.write_note(&key.file, &note)
+    }
+
+    /// Stops holding a file for an agency. Returns whether its bytes were deleted.
+    pub(super) fn release(&self, key: &FileKey) -> io::Result<bool> {
+        let _alone = lock(&self.changing);
+        let mut note = self.note(&key.file)?;
+        let was_held = note.remove(&key.agency).is_some();
+        if note.is_empty() {
+            self.files.remove(&BTreeSet::from([key.file]))?;
+        } else if was_held {
+            self.write_note(&key.file, &note)?;
+        }
+        Ok(was_held && note.is_empty())
+    }
+
+    /// Deletes a file for all agencies.
+    pub(super) fn discard(&self, file: &FileId) -> io::Result<()> {
+        let _alone = lock(&self.changing);
+        self.files.remove(&BTreeSet::from([*file]))
+    }
+
+    fn partial_folder(&self) -> PathBuf {
+        self.files.folder().join(data_folder::PARTIAL_REPLICAS)
+    }
+
+    /// Creates the folder of downloads, which the operator may have deleted to free space.
+    pub(super) fn prepare_download(&self) -> io::Result<()> {
+        fs::create_dir_all(self.partial_folder())
+    }
+
+    /// Returns the path of a download. Each agency has its own, because each states its own size.
+    pub(super) fn partial_path(&self, key: &FileKey) -> PathBuf {
+        self.partial_folder().join(format!("{}-{}", key.file, key.agency))
+    }
+
+    /// Returns the unfinished downloads with their sizes, most recently written first.
+    pub(super) fn partials(&self) -> io::Result<Vec<(SystemTime, FileKey, u64)>> {
+        let describe = |entry: &fs::DirEntry| {
+            let (name, metadata) = (entry.file_name(), entry.metadata().ok()?);
+            let (file, agency) = name.to_str()?.split_once('-')?;
+            let key = FileKey { file: file.parse().ok()?, agency: agency.parse().ok()? };
+            Some((metadata.modified().ok()?, key, metadata.len()))
+        };
+        let entries = match fs::read_dir(self.partial_folder()) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries?,
+        };
+        let mut partials = Vec::new();
+        for entry in entries {
+            partials.extend(describe(&entry?));
+        }
+        partials.sort_unstable_by(|one, other| other.cmp(one));
+        Ok(partials)
+    }
+
+    /// Deletes the interrupted downloads that are unwanted, too old or beyond the limits. Returns
+    /// whether any remain.
+    pub(super) fn tidy_partials(
+        &self,
+        running: &BTreeSet<FileKey>,
+        room_bytes: u64,
+        is_wanted: impl Fn(&FileKey) -> bool,
+    ) -> io::Result<bool> {
+        let (mut count, mut left) = (0, room_bytes.min(PARTIAL_BYTES_MAX));
+        for (written_at, key, bytes) in self.partials()? {
+            if running.contains(&key) {
+                continue;
+            }
+            let is_recent = written_at.elapsed().unwrap_or_default() < PARTIAL_AGE_MAX;
+            if is_recent && count < PARTIALS_MAX && (1..=left).contains(&bytes) && is_wanted(&key) {
+                count += 1;
+                left -= bytes;
+            } else {
+                fs::remove_file(self.partial_path(&key))?;
+            }
+        }
+        Ok(count > 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOLDING: Holding =
+        Holding { role: Role::Replica, dataset: EntityId::from_bytes([3; 16]) };
+
+    fn key(agency: u8) -> FileKey {
+        let file = FileId::from_bytes(*blake3::hash(b"abc").as_bytes());
+        FileKey { file, agency: AgencyId::from_bytes([agency; 32]) }
+    }
+
+    fn open(data: &Path) -> ReplicaStorage {
+        ReplicaStorage::new(Files::replicas(data).unwrap())
+    }
+
+    #[test]
+    fn shared_bytes_stay_until_the_last_agency_releases_them() {
+        let folder = tempfile::tempdir().unwrap();
+        let (storage, own) = (open(folder.path()), Files::own(folder.path()).unwrap());
+        fs::write(own.folder().join(key(1).file.to_string()), "abc").unwrap();
+        assert!(!storage.link(&key(1), 2, HOLDING, &own).unwrap(), "the size is understated");
+        assert!(storage.link(&key(1), 3, HOLDING, &own).unwrap());
+        assert!(!storage.share(&key(2), 1, HOLDING).unwrap(), "the size is understated");
+        assert!(storage.share(&key(2), 3, HOLDING).unwrap());
+        storage.reassign(&key(2), Role::Pinned).unwrap();
+
+        let storage = open(folder.path());
+        assert_eq!(
+            storage.load().unwrap(),
+            [(key(1), 3, Role::Replica), (key(2), 3, Role::Pinned)]
+        );
+        assert!(!storage.release(&key(1)).unwrap());
+        assert!(storage.release(&key(2)).unwrap());
+        assert_eq!(fs::read_dir(storage.files.folder()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn a_damaged_source_is_not_linked() {
+        let folder = tempfile::tempdir().unwrap();
+        let (storage, own) = (open(folder.path()), Files::own(folder.path()).unwrap());
+        fs::write(own.folder().join(key(1).file.to_string()), "abd").unwrap();
+        assert!(!storage.link(&key(1), 3, HOLDING, &own).unwrap());
+        assert!(storage.load().unwrap().is_empty());
+    }
+
+    #[test]
+    fn interrupted_downloads_survive_a_restart_within_limits() {
+        let folder = tempfile::tempdir().unwrap();
+        let storage = open(folder.path());
+        storage.prepare_download().unwrap();
+        for agency in 1..=12 {
+            fs::write(storage.partial_path(&key(agency)), "ab").unwrap();
+        }
+        let (storage, running) = (open(folder.path()), BTreeSet::from([key(1)]));
+        let count = || storage.partials().unwrap().len();
+        storage.tidy_partials(&running, u64::MAX, |_| true).unwrap();
+        assert_eq!(count(), PARTIALS_MAX + 1);
+        storage.tidy_partials(&running, 5, |_| true).unwrap();
+        assert_eq!(count(), 3);
+        assert!(!storage.tidy_partials(&BTreeSet::new(), u64::MAX, |_| false).unwrap());
+        assert_eq!(count(), 0);
+    }
+}

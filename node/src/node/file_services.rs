@@ -1,0 +1,47 @@
+//! Starts the services that store and transfer files: the publisher, the cache and the replicas.
+
+use std::path::Path;
+
+use dela_core::control::command::Command;
+use dela_core::files::cache::FileCache;
+use dela_core::publish::Publisher;
+use dela_core::query::Index;
+use dela_core::replicas::{ReplicaSettings, Replicas, ReplicasParts};
+use dela_core::sandbox::Sandbox;
+use dela_files::Files;
+use dela_os::subprocess::Program;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use super::{StartError, system};
+
+/// Opens the three folders of files, and starts their background tasks.
+pub(super) fn start(
+    program: Program,
+    data: &Path,
+    settings: ReplicaSettings,
+    index: &Index,
+    commands: &mpsc::Sender<Command>,
+    stop: &CancellationToken,
+) -> Result<(Publisher, FileCache, Replicas), StartError> {
+    let open = || Ok((Files::own(data)?, Files::copies(data)?, Files::replicas(data)?));
+    let (own, copies, files) = open().map_err(system("opening the shared files"))?;
+    let readers = Sandbox::new(program);
+    let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
+    let cache = cache.with_replicas(files.clone());
+    let publisher = Publisher::new(index.clone(), readers, own, commands.clone());
+    let parts = ReplicasParts {
+        settings,
+        files,
+        index: index.clone(),
+        publisher: publisher.clone(),
+        cache: cache.clone(),
+        commands: commands.clone(),
+    };
+    let replicas = Replicas::start(data, parts, stop.clone());
+    let replicas = replicas.map_err(system("opening the replicas"))?;
+    tokio::spawn(cache.clone().tidy(stop.clone()));
+    tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
+    tokio::spawn(publisher.clone().tidy_with(cache.clone(), stop.clone()));
+    Ok((publisher, cache, replicas))
+}
