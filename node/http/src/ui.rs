@@ -269,7 +269,7 @@ async fn dataset_page(app: App, name: DatasetName, visit: PageRequest) -> Respon
     let secret = admin::csrf_token_of(&app, &visit.headers);
     let is_private = secret.is_some();
     let (loader, usage) = (app.clone(), UsageRecorder::here());
-    // If the check fails, the page says that the holders are not checked, or shows the error itself.
+    // Its error is ignored, because rendering the page reports the same one.
     let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
     let (table, _) = futures::future::join(app.table_for_page(name.clone()), holders).await;
     let make = move |index: &Index, frame: &Frame| {
