@@ -6,6 +6,7 @@
 mod fuzz;
 mod http;
 mod network;
+mod replicas;
 mod sample;
 mod search;
 mod storage;

@@ -144,7 +144,7 @@ struct Shared {
     ledger_changed: Notify,
     /// Changes with the listings, the offers and the rules.
     inputs: watch::Sender<()>,
-    /// Changes after each step of the planner.
+    /// Changes after each step of the planner, and after each reply about removals.
     steps: watch::Sender<()>,
     stop: CancellationToken,
 }
@@ -346,6 +346,11 @@ impl Replicas {
     /// Returns the agency's removed editions, newest first. Their names may be sensitive.
     pub fn removals(&self) -> Vec<Removal> {
         self.shared.ledger().removals().collect()
+    }
+
+    /// Returns a channel that changes whenever the results of the other methods may have.
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.shared.steps.subscribe()
     }
 
     /// Returns the totals since the node started.

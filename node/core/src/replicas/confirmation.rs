@@ -130,6 +130,7 @@ impl Collector {
         let was_settled = answer.is_some_and(|answer| {
             self.shared.ledger().record(&agency, &numbers, &answer.replies, now())
         });
+        self.shared.steps.send_replace(());
         let before = self.backoffs.get(&agency).filter(|it| it.was_settled == was_settled);
         let wait = before.map_or(RETRY_MIN, |it| (it.wait * 2).min(RETRY_MAX));
         let (retry_at, asked_through) =
