@@ -136,8 +136,7 @@ impl Node {
         let domains = domains(&config, &outbound, &stop)?;
         let council = Council::new(index.clone(), commands.clone(), keys, place.clone(), domains);
         let (publisher, copies, replicas) =
-            file_services::start(program, &config.data, room, &index, &commands, &stop)?;
-        network.serve_files(replicas.service());
+            file_services::start(program, &config, room, &index, &mut network, &commands, &stop)?;
         read_links(&config, &outbound, &links, &index, &publisher, &stop)?;
         let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
         let keeper = keeper(&config, &outbound, publisher.clone(), agency, stop.clone())?;

@@ -20,7 +20,7 @@ use std::time::Duration;
 use dela_files::Files;
 use dela_os::clock::now;
 use dela_os::data_folder;
-use dela_p2p::FileService;
+use dela_p2p::{FileService, ReplicaRequest};
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::file_replicas::{
     FileKey, FileStatus, HeldCopy, Offers, Planner, Rules, Scope, Usage,
@@ -113,6 +113,8 @@ pub struct ReplicasParts {
     pub cache: FileCache,
     /// The driver.
     pub commands: mpsc::Sender<Command>,
+    /// The channel for questions to other nodes, from [`dela_p2p::Network::replica_requests`].
+    pub requests: mpsc::Sender<ReplicaRequest>,
 }
 
 /// The replica service of a node. Cloning shares it.
@@ -129,6 +131,7 @@ struct Shared {
     publisher: Publisher,
     cache: FileCache,
     commands: mpsc::Sender<Command>,
+    requests: mpsc::Sender<ReplicaRequest>,
     storage: ReplicaStorage,
     state: Mutex<State>,
     followers: Followers,
@@ -188,7 +191,7 @@ impl Shared {
     /// Sends a question to a node. Returns `None` if it is not reached.
     async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
         let (reply, answer) = oneshot::channel();
-        self.commands.send(Command::Replicas { node, question, reply }).await.ok()?;
+        self.requests.send(ReplicaRequest { node, question, reply }).await.ok()?;
         answer.await.ok()
     }
 
@@ -216,7 +219,7 @@ impl Replicas {
     /// Reads the replicas, rules and removals in a data folder, and starts the background tasks,
     /// which run until `stop` is cancelled. Must be called within a tokio runtime.
     pub fn start(data: &Path, parts: ReplicasParts, stop: CancellationToken) -> io::Result<Self> {
-        let ReplicasParts { settings, files, index, publisher, cache, commands } = parts;
+        let ReplicasParts { settings, files, index, publisher, cache, commands, requests } = parts;
         let mut rules = rules::read(&data.join(data_folder::REPLICA_RULES))?;
         let is_open = index.live().borrow().council.is_open();
         rules.room_bytes = settings.room_bytes;
@@ -236,6 +239,7 @@ impl Replicas {
             publisher,
             cache,
             commands,
+            requests,
             storage,
             state: Mutex::new(State {
                 planner,

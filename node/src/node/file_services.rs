@@ -1,7 +1,6 @@
 //! Starts the services that store and transfer files: the publisher, the cache and the replicas.
 
-use std::path::Path;
-
+use dela_core::config::Config;
 use dela_core::control::command::Command;
 use dela_core::files::cache::FileCache;
 use dela_core::publish::Publisher;
@@ -10,20 +9,23 @@ use dela_core::replicas::{ReplicaSettings, Replicas, ReplicasParts};
 use dela_core::sandbox::Sandbox;
 use dela_files::Files;
 use dela_os::subprocess::Program;
+use dela_p2p::Network;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::{StartError, system};
 
-/// Opens the three folders of files, and starts their background tasks.
+/// Opens the three folders of files, serves them to peers, and starts their background tasks.
 pub(super) fn start(
     program: Program,
-    data: &Path,
+    config: &Config,
     settings: ReplicaSettings,
     index: &Index,
+    network: &mut Network,
     commands: &mpsc::Sender<Command>,
     stop: &CancellationToken,
 ) -> Result<(Publisher, FileCache, Replicas), StartError> {
+    let data = config.data.as_path();
     let open = || Ok((Files::own(data)?, Files::copies(data)?, Files::replicas(data)?));
     let (own, copies, files) = open().map_err(system("opening the shared files"))?;
     let readers = Sandbox::new(program);
@@ -37,9 +39,11 @@ pub(super) fn start(
         publisher: publisher.clone(),
         cache: cache.clone(),
         commands: commands.clone(),
+        requests: network.replica_requests(),
     };
     let replicas = Replicas::start(data, parts, stop.clone());
     let replicas = replicas.map_err(system("opening the replicas"))?;
+    network.serve_files(replicas.service());
     tokio::spawn(cache.clone().tidy(stop.clone()));
     tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
     tokio::spawn(publisher.clone().tidy_with(cache.clone(), stop.clone()));

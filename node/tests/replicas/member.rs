@@ -166,7 +166,7 @@ impl Member {
             started_at: now(),
         });
         let ((commands, inbox), stop) = (mpsc::channel(16), CancellationToken::new());
-        let (publisher, replicas) = self.start_services(&index, &commands, &stop);
+        let (publisher, replicas) = self.start_services(&index, &network, &commands, &stop);
         network.serve_files(replicas.service());
         let driver = Driver::new(DriverParts {
             replica,
@@ -188,6 +188,7 @@ impl Member {
     fn start_services(
         &self,
         index: &Index,
+        network: &Network,
         commands: &mpsc::Sender<Command>,
         stop: &CancellationToken,
     ) -> (Publisher, Replicas) {
@@ -201,6 +202,7 @@ impl Member {
             publisher: publisher.clone(),
             cache: FileCache::new(copies, index.clone(), sandbox, commands.clone()),
             commands: commands.clone(),
+            requests: network.replica_requests(),
         };
         (publisher, Replicas::start(data, parts, stop.clone()).unwrap())
     }
