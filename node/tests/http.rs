@@ -44,6 +44,7 @@ mod notices;
 mod own_files;
 mod peer_downloads;
 mod pxweb;
+mod replicas;
 mod roles;
 mod schema_pages;
 mod share;

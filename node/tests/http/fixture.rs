@@ -99,7 +99,7 @@ pub(crate) struct Node {
     pub(crate) index: Index,
     pub(crate) history: History,
     pub(crate) counting: Counting,
-    publisher: Publisher,
+    pub(crate) publisher: Publisher,
     link_reach: LinkReach,
     pub(crate) dir: TempDir,
 }

@@ -23,7 +23,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let report = move |sheet: &FormPage<'_>| {
         examined.reporter().health_for(sheet.holder.role, sheet.language())
     };
-    signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?))).await
+    Box::pin(signed.show(app, move |_, sheet| Ok(show(sheet, &report(sheet)?)))).await
 }
 
 fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {

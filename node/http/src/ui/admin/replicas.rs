@@ -59,7 +59,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         };
         Ok(sheet.around(sheet.text(say::NAME), PATH, &main))
     };
-    signed.show(app, move |_, sheet| make(sheet)).await
+    Box::pin(signed.show(app, move |_, sheet| make(sheet))).await
 }
 
 fn bytes(language: Language, bytes: u64) -> String {
@@ -231,15 +231,14 @@ fn held(sheet: &FormPage<'_>, overview: &ReplicaOverview) -> Markup {
 /// Lists the copies that this node holds, for one agency or for all.
 pub(super) async fn copies(State(app): State<App>, signed: SignedIn) -> Response {
     let (services, agency, after) = (app.clone(), signed.asked("agency"), signed.asked("after"));
-    signed
-        .show(app, move |index, sheet| {
-            let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;
-            let after = (!after.is_empty()).then(|| after.parse::<Cursor>()).transpose()?;
-            let request = PageRequest { after, limit: COPIES_SHOWN };
-            let list = services.replica_reporter(sheet.language())?.copies(id, &request)?;
-            Ok(copies_page(sheet, &list, &agency))
-        })
-        .await
+    let shown = signed.show(app, move |index, sheet| {
+        let id = (!agency.is_empty()).then(|| index.agency_named(&agency)).transpose()?;
+        let after = (!after.is_empty()).then(|| after.parse::<Cursor>()).transpose()?;
+        let request = PageRequest { after, limit: COPIES_SHOWN };
+        let list = services.replica_reporter(sheet.language())?.copies(id, &request)?;
+        Ok(copies_page(sheet, &list, &agency))
+    });
+    Box::pin(shown).await
 }
 
 fn copies_page(sheet: &FormPage<'_>, list: &ReplicaCopyList, agency: &str) -> Markup {
