@@ -1,7 +1,7 @@
 //! Prepares the data folders of stopped nodes with thousands of small files and their replicas.
 //!
-//! An upload starts a parser process for each file, and a node serves a peer at most 2,048 requests
-//! a minute, so uploading and replicating 10,000 files would take a quarter of an hour.
+//! An upload starts a parser process for each file, and replication is rate limited, so 10,000
+//! files would take many minutes.
 //!
 //! Invariant: the publisher's files and records are written by the node's own libraries and signed
 //! with its own key, so it treats them as uploads.

@@ -62,25 +62,23 @@ struct SharedFile {
 
 /// The two nodes. They are in an open federation, where only pinned files are replicated.
 #[derive(Debug)]
-struct Pair {
+struct Pair<'a> {
     cluster: Cluster,
-    content: Vec<u8>,
+    content: &'a mut [u8],
     datasets: u64,
     is_quick: bool,
 }
 
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let bytes = if settings.quick { FILE_BYTES_QUICK } else { FILE_BYTES };
-    let mut pair = Pair {
-        cluster: Cluster::start(&settings.program, sample::agencies(2), None)?,
-        content: Chance::new(1).bytes(bytes),
-        datasets: 0,
-        is_quick: settings.quick,
-    };
+    let mut content = Chance::new(1).bytes(bytes);
     let mut repeats = Vec::new();
     for repeat in 1..=settings.repeats {
         talk(&format!("{NAME}: repeat {repeat} of {} ...", settings.repeats));
-        repeats.push(pair.repeat()?);
+        // New nodes have not used any of each other's rate limits.
+        let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
+        let pair = Pair { cluster, content: &mut content, datasets: 0, is_quick: settings.quick };
+        repeats.push(pair.measure()?);
     }
     let row = |what: &str, unit, of: fn(&Repeat) -> f64| {
         let what = format!("{what}, {} MB", bytes / 1_000_000);
@@ -107,8 +105,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     ])
 }
 
-impl Pair {
-    fn repeat(&mut self) -> anyhow::Result<Repeat> {
+impl Pair<'_> {
+    fn measure(mut self) -> anyhow::Result<Repeat> {
         let target = self.cluster.folder().join("download");
         let shared = self.share()?;
         let source = self.path(PUBLISHER, "files", &shared.file)?;
@@ -126,11 +124,9 @@ impl Pair {
         let visitor_cpu = nodes::cpu_time(&self.cluster).saturating_sub(cpu_before);
         self.check(&target)?;
         fs::remove_file(&target)?;
-        self.remove(&shared)?;
 
         let shared = self.share()?;
         let pinned = self.pin(&shared)?;
-        self.remove(&shared)?;
         let milliseconds = |time: Duration| time.as_secs_f64() * 1_000.0;
         Ok(Repeat {
             plain: milliseconds(plain.written),
@@ -157,7 +153,7 @@ impl Pair {
         };
         let client = self.cluster.member(PUBLISHER)?.client.clone();
         let dataset = client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
-        let mut body = self.content.as_slice();
+        let mut body: &[u8] = self.content;
         let upload = Upload {
             bytes: u64::try_from(body.len())?,
             body: &mut body,
@@ -173,7 +169,7 @@ impl Pair {
         if !self.is_quick {
             nodes::wait_until_idle(&self.cluster)?;
         }
-        let file = FileId::from_bytes(*blake3::hash(&self.content).as_bytes());
+        let file = FileId::from_bytes(*blake3::hash(self.content).as_bytes());
         for folder in ["copies", "replicas"] {
             let path = self.path(RECEIVER, folder, &file)?;
             ensure!(!path.exists(), "the receiver already has {}", path.display());
@@ -200,13 +196,8 @@ impl Pair {
         Ok(took)
     }
 
-    /// Removes a file from both nodes, so that the repeats do not fill the disk.
-    fn remove(&mut self, shared: &SharedFile) -> anyhow::Result<()> {
-        Ok(self.cluster.member(PUBLISHER)?.client.take_back(&shared.dataset, FILE_NAME)?)
-    }
-
     fn check(&self, path: &Path) -> anyhow::Result<()> {
-        ensure!(fs::read(path)? == self.content, "{} differs from the source", path.display());
+        ensure!(fs::read(path)? == *self.content, "{} differs from the source", path.display());
         Ok(())
     }
 
