@@ -109,9 +109,9 @@ fn a_removal_is_confirmed_also_by_a_holder_that_was_stopped() {
     absent.stop();
 
     publisher.remove(dataset, "a.bin");
-    let confirmations = |it: &Replicas| it.removals().first().map_or(0, |it| it.confirmed.len());
+    let confirmations = |it: &Replicas| it.removal(&key.file).map_or(0, |it| it.confirmed.len());
     publisher.until(|replicas| confirmations(replicas) == 1);
-    let removal = publisher.replicas.removals().remove(0);
+    let removal = publisher.replicas.removal(&key.file).unwrap();
     assert_eq!((&*removal.name, removal.confirmed[0].0), ("a.bin", second.id()));
     assert_eq!(removal.waiting, [third.id()]);
     assert!(!second.replica_path(&key).exists() && third.replica_path(&key).exists());
@@ -139,7 +139,7 @@ fn bytes_that_another_agency_publishes_are_reported_as_kept() {
     other.until_holding(1);
 
     one.remove(dataset, "a.bin");
-    one.until(|replicas| replicas.removals().iter().any(|it| it.kept == [second.id()]));
+    one.until(|replicas| replicas.removal(&key.file).is_some_and(|it| it.kept == [second.id()]));
     other.until_holding(0);
     assert!(!second.replica_path(&key).exists() && serves(&other, &key));
     [one, other].into_iter().for_each(Running::stop);
@@ -175,7 +175,8 @@ fn replicas_survive_a_restart_and_a_lost_store_until_their_removal_arrives() {
     let holder = second.start(&[&publisher]);
     let (dataset, removed) = publisher.share("a.bin", &content(1));
     let (_, kept) = publisher.share("b.bin", &content(2));
-    holder.until_holding(2);
+    let (unwanted, excluded) = publisher.share("c.bin", &content(3));
+    holder.until_holding(3);
     holder.stop();
 
     let alone = second.start(&[]);
@@ -187,8 +188,10 @@ fn replicas_survive_a_restart_and_a_lost_store_until_their_removal_arrives() {
     }
     let alone = second.start(&[]);
     alone.settle();
-    assert_eq!(alone.replicas.copies().len(), 2);
+    assert_eq!(alone.replicas.copies().len(), 3);
     assert!(!serves(&alone, &removed), "it may have been removed meanwhile");
+    alone.set_rule(Scope::Dataset(unwanted), Some(Rule::Exclude));
+    assert!(!second.replica_path(&excluded).exists(), "an exclusion needs no catalogue");
     alone.stop();
 
     publisher.remove(dataset, "a.bin");
@@ -211,6 +214,7 @@ fn a_node_without_room_publishes_an_offer_and_confirms_removals() {
     assert_eq!(audit(&other, key, 0), Reply::Declined);
     publisher.settle();
     publisher.remove(dataset, "a.txt");
-    publisher.until(|replicas| replicas.removals().iter().any(|it| it.confirmed.len() == 1));
+    publisher
+        .until(|replicas| replicas.removal(&key.file).is_some_and(|it| it.confirmed.len() == 1));
     [publisher, other].into_iter().for_each(Running::stop);
 }

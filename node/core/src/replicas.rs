@@ -47,7 +47,7 @@ mod settings;
 mod storage;
 
 use ledger::Ledger;
-pub use ledger::Removal;
+pub use ledger::{Removal, RemovalSummary};
 use listings::Followers;
 pub use rules::Rule;
 use serve::{AuditBudgets, PeerService};
@@ -205,6 +205,10 @@ impl Shared {
         let mut changed = self.state().planner.rules().clone();
         rules::set(&mut changed, scope, rule)?;
         rules::write(&self.data.join(data_folder::REPLICA_RULES), &changed)?;
+        if rule == Some(Rule::Exclude) {
+            // The planner does not know the dataset of a replica whose catalogue is missing.
+            listings::delete_unlisted(self, None, |_, dataset| scope == Scope::Dataset(*dataset));
+        }
         let (done, applied) = oneshot::channel();
         let mut state = self.state();
         state.planner.set_rules(changed);
@@ -249,7 +253,7 @@ impl Replicas {
                 waiting: Vec::new(),
                 counters: Counters::default(),
             }),
-            followers: Followers::new(ledger.datasets().collect()),
+            followers: Followers::new(),
             ledger: Mutex::new(ledger),
             budgets: AuditBudgets::default(),
             rules_lock: Mutex::default(),
@@ -347,9 +351,14 @@ impl Replicas {
         done.and_then(Result::ok).ok_or(ReplicasError::Stopped)
     }
 
-    /// Returns the agency's removed editions, newest first. Their names may be sensitive.
-    pub fn removals(&self) -> Vec<Removal> {
-        self.shared.ledger().removals().collect()
+    /// Returns the agency's removed editions, newest first.
+    pub fn removals(&self) -> Vec<RemovalSummary> {
+        self.shared.ledger().summaries()
+    }
+
+    /// Returns a removed edition with its confirmations. Its name may be sensitive.
+    pub fn removal(&self, file: &FileId) -> Option<Removal> {
+        self.shared.ledger().removal(file)
     }
 
     /// Returns a channel that changes whenever the results of the other methods may have.

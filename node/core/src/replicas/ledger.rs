@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 pub(super) const FORM: &str = "dela removals 1";
 
-/// The most removals in the list, which then takes about 3 MB. Confirmed ones are dropped first.
+/// The most removals in the list, which then takes about 3 MB. The oldest are dropped first.
 const REMOVALS_MAX: usize = 10_000;
 
 /// The most confirmation times for one agency. Older confirmations get the next later time.
@@ -56,6 +56,20 @@ pub struct Removal {
     pub kept: Vec<AgencyId>,
     /// The agencies that have not confirmed yet.
     pub waiting: Vec<AgencyId>,
+}
+
+/// A [`Removal`] without its agencies, which in a large federation are too many to list for all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RemovalSummary {
+    /// The hash of the edition.
+    pub file: FileId,
+    /// Its dataset.
+    pub dataset: EntityId,
+    /// When it was removed.
+    pub removed_at: Timestamp,
+    /// Whether some agency has not confirmed yet.
+    pub is_waiting: bool,
 }
 
 /// An edition of one of the agency's files.
@@ -282,27 +296,38 @@ impl Ledger {
     }
 
     /// Returns the removals, newest first.
-    pub(super) fn removals(&self) -> impl ExactSizeIterator<Item = Removal> {
-        self.removed.iter().rev().map(|(number, removed)| {
-            let mut removal = Removal {
-                file: removed.edition.file,
-                dataset: removed.dataset,
-                name: removed.edition.name.clone(),
-                bytes: removed.edition.bytes,
-                removed_at: removed.at,
-                confirmed: Vec::new(),
-                kept: Vec::new(),
-                waiting: Vec::new(),
-            };
-            for (agency, replies) in &self.agencies {
-                match replies.confirmed_at(*number) {
-                    Some(at) => removal.confirmed.push((*agency, at)),
-                    None if replies.kept.contains_key(number) => removal.kept.push(*agency),
-                    None => removal.waiting.push(*agency),
-                }
+    pub(super) fn summaries(&self) -> Vec<RemovalSummary> {
+        let answered = self.agencies.values().map(Confirmations::through).min();
+        let summaries = self.removed.iter().rev().map(|(number, removed)| RemovalSummary {
+            file: removed.edition.file,
+            dataset: removed.dataset,
+            removed_at: removed.at,
+            is_waiting: answered.is_some_and(|through| through < *number),
+        });
+        summaries.collect()
+    }
+
+    /// Returns one removal, with the reply of each agency.
+    pub(super) fn removal(&self, file: &FileId) -> Option<Removal> {
+        let (number, removed) = self.removed.iter().rfind(|(_, it)| it.edition.file == *file)?;
+        let mut removal = Removal {
+            file: *file,
+            dataset: removed.dataset,
+            name: removed.edition.name.clone(),
+            bytes: removed.edition.bytes,
+            removed_at: removed.at,
+            confirmed: Vec::new(),
+            kept: Vec::new(),
+            waiting: Vec::new(),
+        };
+        for (agency, replies) in &self.agencies {
+            match replies.confirmed_at(*number) {
+                Some(at) => removal.confirmed.push((*agency, at)),
+                None if replies.kept.contains_key(number) => removal.kept.push(*agency),
+                None => removal.waiting.push(*agency),
             }
-            removal
-        })
+        }
+        Some(removal)
     }
 }
 
@@ -326,8 +351,12 @@ mod tests {
         ledger.set_agencies([HOLDER].into_iter(), |_| false);
     }
 
+    fn removals(ledger: &Ledger) -> Vec<Removal> {
+        ledger.summaries().iter().map(|it| ledger.removal(&it.file).unwrap()).collect()
+    }
+
     fn names(ledger: &Ledger) -> Vec<String> {
-        ledger.removals().map(|removal| removal.name).collect()
+        removals(ledger).into_iter().map(|removal| removal.name).collect()
     }
 
     fn reply(ledger: &mut Ledger, replies: &[Reply], now: Timestamp) -> bool {
@@ -357,7 +386,9 @@ mod tests {
 
         let mut ledger = Ledger::read(&path).unwrap();
         share(&mut ledger, 1, []);
-        let removals: Vec<_> = ledger.removals().collect();
+        let waiting: Vec<_> = ledger.summaries().iter().map(|it| it.is_waiting).collect();
+        assert_eq!(waiting, [true, false]);
+        let removals = removals(&ledger);
         assert_eq!(removals[0].waiting, [HOLDER]);
         assert_eq!(removals[1].kept, [HOLDER]);
     }
@@ -370,15 +401,15 @@ mod tests {
         assert!(!reply(&mut ledger, &[Reply::Removed, Reply::Unlisted, Reply::Removed], START));
         let later = START.after(CONFIRMED_FOR * 6);
         ledger.expire(later);
-        assert_eq!(ledger.removals().len(), 2, "unconfirmed removals stay");
+        assert_eq!(ledger.summaries().len(), 2, "unconfirmed removals stay");
 
         assert!(reply(&mut ledger, &[Reply::Kept, Reply::Removed], later));
         assert_eq!(ledger.outstanding(&HOLDER), (false, true));
         assert!(reply(&mut ledger, &[Reply::Removed], later));
-        assert!(ledger.removals().all(|removal| removal.confirmed == [(HOLDER, later)]));
+        assert!(removals(&ledger).iter().all(|removal| removal.confirmed == [(HOLDER, later)]));
         assert!(ledger.question(OWN, &HOLDER, 0).is_none());
         ledger.expire(later.after(CONFIRMED_FOR));
-        assert_eq!(ledger.removals().len(), 0);
+        assert_eq!(ledger.summaries().len(), 0);
     }
 
     #[test]
@@ -386,7 +417,7 @@ mod tests {
         let mut ledger = Ledger::default();
         share(&mut ledger, 1, 0..=REMOVALS_MAX);
         share(&mut ledger, 1, []);
-        assert_eq!(ledger.removals().len(), REMOVALS_MAX);
+        assert_eq!(ledger.summaries().len(), REMOVALS_MAX);
         assert_eq!(ledger.question(OWN, &HOLDER, 0).unwrap().1.len(), CHALLENGES_MAX);
     }
 }

@@ -55,9 +55,8 @@ pub(super) struct Followers {
 }
 
 impl Followers {
-    /// Makes followers that will compare these datasets with the list of removals.
-    pub(super) fn new(unrecorded: BTreeSet<EntityId>) -> Self {
-        let own = Mutex::new(Follower { is_own: true, unrecorded, ..Follower::default() });
+    pub(super) fn new() -> Self {
+        let own = Mutex::new(Follower { is_own: true, ..Follower::default() });
         Self { own, others: Mutex::default(), is_loaded: AtomicBool::new(false) }
     }
 
@@ -276,7 +275,7 @@ impl Follower {
         } else {
             shared.state().complete.remove(&agency);
             if !self.is_own && changed.is_none_or(|changed| !changed.is_empty()) {
-                delete_removed(shared, &agency)?;
+                delete_removed(shared, &agency);
             }
         }
         if self.is_own {
@@ -418,28 +417,34 @@ fn listed(files: &[DataFile]) -> Vec<ListedFile> {
 
 /// Deletes the replicas of an incomplete catalogue whose removal has arrived. The planner keeps
 /// them, because it cannot tell a removal from a record that has not arrived.
-fn delete_removed(shared: &Shared, agency: &AgencyId) -> Result<(), IndexError> {
-    let is_unlisted =
-        |key: &FileKey, dataset: Option<EntityId>| key.agency == *agency && dataset.is_none();
+fn delete_removed(shared: &Shared, agency: &AgencyId) {
+    let index = &shared.index;
+    delete_unlisted(shared, Some(agency), |key, dataset| {
+        let editions = EntityId::of(agency, &Editions::iri(dataset));
+        let is_known = index.hidden().hides(dataset)
+            || matches!(index.reader().newest_of(agency, &editions), Ok(Some(_)));
+        is_known
+            && index.public_files(agency, dataset).is_ok_and(|it| !hashes(&it).contains(&key.file))
+    });
+}
+
+/// Deletes some of the replicas without a listing, of one agency or of all. `must_go` receives the
+/// dataset for which each was fetched.
+pub(super) fn delete_unlisted(
+    shared: &Shared,
+    agency: Option<&AgencyId>,
+    must_go: impl Fn(&FileKey, &EntityId) -> bool,
+) {
     let unlisted: Vec<FileKey> = {
         let state = shared.state();
-        let copies = state.planner.copies();
-        copies.filter(|it| is_unlisted(&it.key, it.dataset)).map(|it| it.key).collect()
+        let keys = state.planner.copies().filter(|it| it.dataset.is_none()).map(|it| it.key);
+        keys.filter(|key| agency.is_none_or(|agency| key.agency == *agency)).collect()
     };
     for key in unlisted {
         let note = shared.storage.note(&key.file).unwrap_or_default();
-        let Some(dataset) = note.get(agency).map(|holding| holding.dataset) else { continue };
-        let editions = EntityId::of(agency, &Editions::iri(&dataset));
-        let is_known = shared.index.hidden().hides(&dataset)
-            || shared.index.reader().newest_of(agency, &editions)?.is_some();
-        let is_removed = is_known
-            && shared
-                .index
-                .public_files(agency, &dataset)
-                .is_ok_and(|it| !hashes(&it).contains(&key.file));
-        if is_removed && shared.release(&key) {
+        let is_due = note.get(&key.agency).is_some_and(|holding| must_go(&key, &holding.dataset));
+        if is_due && shared.release(&key) {
             shared.state().planner.lost(&key.file, now());
         }
     }
-    Ok(())
 }

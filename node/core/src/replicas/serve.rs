@@ -228,7 +228,8 @@ impl Shared {
         // A download moves from there into its folder, so the downloads are read first.
         let partials = self.storage.partials().ok().filter(|_| has_removal);
         let Some(partials) = partials else { return vec![Reply::Unlisted; files.len()] };
-        let partials: BTreeSet<FileId> = partials.into_iter().map(|(_, key, _)| key.file).collect();
+        let partials: BTreeSet<FileId> =
+            partials.iter().filter(|(.., bytes)| *bytes > 0).map(|(_, key, _)| key.file).collect();
         let reply = |file: &FileId| {
             let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
             let places = Place::ALL.into_iter().filter(|it| self.files(*it).find(file).is_some());

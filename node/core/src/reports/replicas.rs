@@ -239,7 +239,7 @@ impl<'a> ReplicaReporter<'a> {
         let (mut removals, agency) = (self.replicas.removals(), self.index.own());
         removals.retain(|removal| {
             filter.dataset.is_none_or(|dataset| removal.dataset == dataset)
-                && !(filter.is_unconfirmed && removal.waiting.is_empty())
+                && (removal.is_waiting || !filter.is_unconfirmed)
         });
         let page = request.page(removals, |removal| {
             let key = FileKey { file: removal.file, agency };
@@ -248,7 +248,9 @@ impl<'a> ReplicaReporter<'a> {
         let mut list = RemovalList::default();
         list.total = page.total;
         list.next = page.next;
-        list.removals = page.items.iter().map(|it| self.removal(it)).collect::<Result<_, _>>()?;
+        let removals: Vec<Removal> =
+            page.items.iter().filter_map(|it| self.replicas.removal(&it.file)).collect();
+        list.removals = removals.iter().map(|it| self.removal(it)).collect::<Result<_, _>>()?;
         Ok(list)
     }
 

@@ -31,7 +31,7 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         (shortfall, count(short.count()))
     });
     let offers = offers.iter().filter(|(agency, offer)| *agency != own && offer.accepts(own));
-    let unconfirmed = removals.iter().filter(|removal| !removal.waiting.is_empty());
+    let unconfirmed = removals.iter().filter(|removal| removal.is_waiting);
     let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
     let overdue = unconfirmed.clone().filter(|removal| now.since(removal.removed_at) > allowed);
     ReplicaFigures {
