@@ -8,7 +8,7 @@ use dela_os::atomic_file;
 use dela_protocol::id::FileId;
 use dela_protocol::pieces::Leaves;
 
-use crate::{Files, NOTE, PIECES, link_or_copy, with_end};
+use crate::{Files, PIECES, link_or_copy, with_end};
 
 impl Files {
     /// Stores a hard link to the file at `path`, which the caller has verified.
@@ -22,10 +22,5 @@ impl Files {
         fs::rename(linked.path(), &place)?;
         self.verdicts.forget(file);
         atomic_file::sync_folder(&self.folder)
-    }
-
-    /// Returns the note beside a file.
-    pub fn read_note(&self, file: &FileId) -> Option<String> {
-        fs::read_to_string(with_end(&self.place(file), NOTE)).ok()
     }
 }

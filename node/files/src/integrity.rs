@@ -13,7 +13,7 @@ use std::time::{Duration, Instant, SystemTime};
 use dela_protocol::id::FileId;
 
 use crate::repair::FaultObserver;
-use crate::{Contents, Files, PIECES, TABLES, with_end};
+use crate::{Contents, Files, PIECES, Parsing, TABLES, with_end};
 
 /// How long a result is used for serving. This bounds how long corruption that leaves the
 /// metadata unchanged goes unnoticed, and how often a visitor can cause a file to be hashed.
@@ -137,7 +137,7 @@ impl Files {
             // It may have been removed while it was read.
             if path.exists() { Condition::Damaged } else { return Condition::Missing }
         } else if self.leaves(file).is_ok()
-            && (!self.is_parsed || has_tables(&path).unwrap_or(false))
+            && (self.parsing != Parsing::Always || has_tables(&path).unwrap_or(false))
         {
             Condition::Intact
         } else {

@@ -1,8 +1,8 @@
 //! Content-addressed storage for shared files and their parsed tables, in the folder `files`.
 //!
 //! A file is stored under the hash of its content. Next to it are the parser's output (`.tables`)
-//! and the hashes of its pieces (`.pieces`). A cached file also has a reference to the dataset that
-//! names it (`.of`). A replica has a note and piece hashes, but no tables.
+//! and the hashes of its pieces (`.pieces`). A cached file also has a note of the datasets that
+//! list it (`.of`), and has no tables until it is queried. A replica has a note, but no tables.
 //!
 //! Invariants: a file is written atomically, even across a crash; it is verified against its hash
 //! before it is served; and it is parsed by a separate process before its tables are used.
@@ -61,8 +61,17 @@ pub struct Files {
     drafts: Arc<AtomicU64>,
     ready: Arc<TableCache>,
     verdicts: Arc<Verdicts>,
-    /// Whether each file has tables. Replicas do not.
-    is_parsed: bool,
+    parsing: Parsing,
+}
+
+/// When the files of a folder are parsed into tables.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Parsing {
+    /// Before they are stored. A file without whole tables is incomplete.
+    Always,
+    /// At their first query.
+    OnDemand,
+    Never,
 }
 
 /// A file that is not whole, or not kept yet: it goes when this is dropped, unless it waits
@@ -128,20 +137,20 @@ impl Received {
 impl Files {
     /// Opens the agency's own files within a data folder.
     pub fn own(data: &Path) -> io::Result<Self> {
-        Self::open(data.join(data_folder::FILES))
+        Self::open(data.join(data_folder::FILES), Parsing::Always)
     }
 
     /// Opens the copies of others' files within a data folder.
     pub fn copies(data: &Path) -> io::Result<Self> {
-        Self::open(data.join(data_folder::COPIES))
+        Self::open(data.join(data_folder::COPIES), Parsing::OnDemand)
     }
 
     /// Opens the replicas within a data folder. They are stored without tables.
     pub fn replicas(data: &Path) -> io::Result<Self> {
-        Ok(Self { is_parsed: false, ..Self::open(data.join(data_folder::REPLICAS))? })
+        Self::open(data.join(data_folder::REPLICAS), Parsing::Never)
     }
 
-    fn open(folder: PathBuf) -> io::Result<Self> {
+    fn open(folder: PathBuf, parsing: Parsing) -> io::Result<Self> {
         fs::create_dir_all(&folder)?;
         // What was on its way when the node ended: drafts, and what was to lie beside them.
         for entry in fs::read_dir(&folder)? {
@@ -155,7 +164,7 @@ impl Files {
         }
         let (drafts, ready, verdicts) = Default::default();
         exports::clear(&folder)?;
-        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts, is_parsed: true })
+        Ok(Self { folder: Arc::new(folder), drafts, ready, verdicts, parsing })
     }
 
     /// Returns the folder in which they lie.
@@ -306,7 +315,7 @@ impl Files {
                 }
             }
         }
-        if self.is_parsed { self.remove_exports(gone) } else { Ok(()) }
+        if self.parsing == Parsing::Never { Ok(()) } else { self.remove_exports(gone) }
     }
 
     /// Answers another node; `None` if the file is missing or damaged, or has no such piece.

@@ -181,8 +181,7 @@ impl FileCache {
         (has_size && replicas.condition(file) == Condition::Intact).then_some(path)
     }
 
-    /// Caches an edition with its tables, or waits for the work that is in progress. The agency's
-    /// own file is not parsed, because it is parsed when it is restored from the cache.
+    /// Caches an edition with its tables, or waits for the work that is in progress.
     ///
     /// The work goes on when the caller gives up, so that a later request finds the file.
     pub async fn fetch(
@@ -191,15 +190,11 @@ impl FileCache {
         name: &str,
         edition: &Edition,
     ) -> Result<(), CacheError> {
-        let job = if named.agency == self.index.own() {
-            self.store(named, edition)
-        } else {
-            let (cache, name, wanted) = (self.clone(), name.to_owned(), edition.clone());
-            self.parses.join_or_start(named, edition, |_| async move {
-                cache.store(named, &wanted).finished().await?;
-                cache.parse(named, &name, &wanted).await
-            })
-        };
+        let (cache, name, wanted) = (self.clone(), name.to_owned(), edition.clone());
+        let job = self.parses.join_or_start(named, edition, |_| async move {
+            cache.store(named, &wanted).finished().await?;
+            cache.parse(named, &name, &wanted).await
+        });
         timeout(WAIT_MAX, job.finished()).await.map_err(|_| CacheError::Coming)?
     }
 
