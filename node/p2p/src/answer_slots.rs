@@ -20,8 +20,8 @@ const FIRST_PIECES_MAX: usize = 64;
 const FURTHER_PIECES_MAX: usize = 32;
 
 /// The maximum number of questions about replicas that are being answered, at most one per peer.
-/// Each occupies a thread, and may read 64 pieces from the disk.
-const QUESTIONS_MAX: usize = 4;
+/// Each occupies a thread, which reads one piece at a time or waits for the peer's disk budget.
+const QUESTIONS_MAX: usize = 16;
 
 /// The slots that all peers share. Cloning shares them.
 #[derive(Debug, Clone)]
@@ -86,7 +86,7 @@ impl PeerSlots {
         Ok(permits)
     }
 
-    /// Waits for a slot to answer a question, and returns the peer's permit and the shared one.
+    /// Waits for a slot to answer a question. Dropping the permits releases it.
     pub(crate) async fn for_question(
         &self,
     ) -> io::Result<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {

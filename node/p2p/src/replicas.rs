@@ -5,7 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use dela_protocol::file_replicas::wire::{ANSWER_BYTES_MAX, Answer, QUESTION_BYTES_MAX, Question};
 use dela_protocol::id::NodeId;
@@ -24,9 +24,6 @@ use crate::serving::{FileService, Incoming};
 /// The maximum number of concurrent streams on a connection: two each way, and as many that are
 /// closing.
 pub(crate) const STREAMS_MAX: usize = 8;
-
-/// The longest pause between two answers to one peer. It is far below the request timeout.
-const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// A question to another node about its replicas. See [`Network::replica_requests`].
 #[derive(Debug)]
@@ -101,35 +98,19 @@ impl request_response::Codec for ReplicasCodec {
     {
         let answer = match answer {
             ReplicasAnswer::Deferred { from, question, service, slots } => {
-                compute(&slots, move || service.answer(from, question)).await?
+                // The thread holds the slot, because it keeps running if the stream times out.
+                let slot = slots.for_question().await?;
+                let answering = tokio::task::spawn_blocking(move || {
+                    let answer = service.answer(from, question);
+                    drop(slot);
+                    answer
+                });
+                answering.await.map_err(io::Error::other)?
             }
             ReplicasAnswer::Ready(answer) => answer,
         };
         write_frame(io, &answer.encode(), ANSWER_BYTES_MAX).await
     }
-}
-
-/// Computes an answer on a blocking thread. The peer's next question then waits for as long as this
-/// one took, so that one peer uses at most half of a thread, however costly its questions are.
-async fn compute(
-    slots: &PeerSlots,
-    answer: impl FnOnce() -> Answer + Send + 'static,
-) -> io::Result<Answer> {
-    let (of_peer, shared) = slots.for_question().await?;
-    let begun = Instant::now();
-    let (answer, of_peer) = tokio::task::spawn_blocking(move || {
-        let answer = answer();
-        drop(shared);
-        (answer, of_peer)
-    })
-    .await
-    .map_err(io::Error::other)?;
-    let pause = begun.elapsed().min(PAUSE_MAX);
-    tokio::spawn(async move {
-        tokio::time::sleep(pause).await;
-        drop(of_peer);
-    });
-    Ok(answer)
 }
 
 impl Network {
