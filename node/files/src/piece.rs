@@ -47,6 +47,10 @@ impl Files {
 
     /// Returns a verified piece of a file, or `None` if the file has no piece of that number.
     pub fn piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
+        self.read_piece(file, number).inspect_err(|error| self.report(file, error))
+    }
+
+    fn read_piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
         let leaves = self.leaves(file)?;
         let mut opened = File::open(self.place(file))?;
         let length = opened.metadata()?.len();
@@ -67,9 +71,17 @@ impl Files {
     /// Returns the verified bytes that a peer requests, without hashing the rest of the file.
     pub fn read_verified(&self, question: &PieceQuestion) -> io::Result<Option<Vec<u8>>> {
         Ok(match question {
-            PieceQuestion::Leaves(file) => Some(self.leaves(file)?.bytes()),
+            PieceQuestion::Leaves(file) => {
+                Some(self.leaves(file).inspect_err(|error| self.report(file, error))?.bytes())
+            }
             PieceQuestion::Piece(file, number) => self.piece(file, *number)?.map(|it| it.bytes),
         })
+    }
+
+    fn report(&self, file: &FileId, error: &io::Error) {
+        if is_damage(error) {
+            self.verdicts.observer.notify(file);
+        }
     }
 
     /// Returns the error for a file that does not match its hash, and stops treating it as intact.

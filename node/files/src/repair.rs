@@ -1,12 +1,12 @@
-//! Support for repairing stored files: reports of those that cannot be served, and reuse of the
-//! tables of a copy.
+//! Reports the requested files that cannot be served, so that their owner can repair them.
 
+use std::fmt;
+use std::path::PathBuf;
 use std::sync::OnceLock;
-use std::{fmt, io};
 
 use dela_protocol::id::FileId;
 
-use crate::{Draft, Files, TABLES, link_or_copy, with_end};
+use crate::Files;
 
 type Callback = Box<dyn Fn(&FileId) + Send + Sync>;
 
@@ -29,18 +29,19 @@ impl fmt::Debug for FaultObserver {
 }
 
 impl Files {
-    /// Calls `callback` whenever [`Self::condition`] finds that a file is not intact. That includes
-    /// requests for files that were never stored here. Only the first callback is kept.
+    /// Calls `callback` whenever a requested file or piece is not intact. That includes requests
+    /// for files that were never stored here. Only the first callback is kept.
     pub fn on_fault(&self, callback: impl Fn(&FileId) + Send + Sync + 'static) {
         self.verdicts.observer.0.get_or_init(|| Box::new(callback));
     }
 
-    /// Returns the tables of a file in `other` as a draft for [`Self::keep`], so that the file is
-    /// not parsed again.
-    pub fn tables_from(&self, other: &Self, file: &FileId) -> io::Result<Draft> {
-        let draft = self.draft();
-        link_or_copy(&with_end(&other.place(file), TABLES), draft.path())?;
-        Ok(draft)
+    /// Like [`Self::find`], for a file that was requested: its absence counts as a fault.
+    pub fn find_requested(&self, file: &FileId) -> Option<PathBuf> {
+        let path = self.find(file);
+        if path.is_none() {
+            self.verdicts.observer.notify(file);
+        }
+        path
     }
 }
 
@@ -64,6 +65,10 @@ mod tests {
         for file in [damaged, missing] {
             assert_eq!(files.answer(&PieceQuestion::Leaves(file)), None);
             assert_eq!(reported.try_recv(), Ok(file));
+            assert!(files.piece(&file, 0).is_err());
+            assert_eq!(reported.try_recv(), Ok(file));
         }
+        assert_eq!(files.find_requested(&missing), None);
+        assert_eq!(reported.try_recv(), Ok(missing));
     }
 }

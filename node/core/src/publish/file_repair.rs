@@ -47,7 +47,7 @@ impl Publisher {
         let ReadFile { received, tables, .. } = read;
         let is_stored = self.store_repaired(dataset, received, tables).await?;
         if is_stored {
-            tracing::info!(%dataset, name, edition = %hash, "repaired a shared file");
+            tracing::debug!(%dataset, name, edition = %hash, "repaired a shared file");
         }
         Ok(is_stored)
     }
@@ -69,58 +69,26 @@ impl Publisher {
         if self.index.hidden().hides(dataset) {
             return Err(RecoveryFailure::Hidden);
         }
-        let (copies, hash) = (cache.files().clone(), edition.file);
-        // A cached copy can be a hard link to the damaged file, and would prevent the download.
-        blocking(move || match copies.condition(&hash) {
-            Condition::Intact | Condition::Missing => Ok(()),
-            Condition::Incomplete | Condition::Damaged => {
-                copies.remove(&BTreeSet::from([hash])).map_err(PublishError::Disk)
-            }
-        })
-        .await?;
         let named = DatasetRef { agency: self.index.own(), dataset: *dataset };
-        loop {
-            match cache.fetch(named, name, edition).await {
-                Ok(()) => return Ok(self.take_from_cache(*dataset, hash, cache).await?),
-                // The download goes on, within its own time limit.
-                Err(CacheError::Coming) => {}
-                Err(CacheError::Nowhere(_)) => return Err(RecoveryFailure::NoSource),
-                // The next check no longer lists it.
-                Err(CacheError::TakenBack) if !self.is_signed(*dataset, hash).await? => {
-                    return Ok(());
-                }
-                Err(error) => return Err(RecoveryFailure::Local(error.to_string())),
-            }
+        let (checked, hash) = (cache.clone(), edition.file);
+        // This removes a damaged copy, such as a hard link to the damaged file.
+        blocking(move || checked.has_intact(named, &hash).map_err(PublishError::Disk)).await?;
+        let mut fetched = Err(CacheError::Coming);
+        // The download goes on after a wait, within its own time limit.
+        while matches!(fetched, Err(CacheError::Coming)) {
+            fetched = cache.fetch(named, name, edition).await;
         }
-    }
-
-    /// Moves a downloaded edition and its tables from the cache to the agency's files.
-    async fn take_from_cache(
-        &self,
-        dataset: EntityId,
-        hash: FileId,
-        cache: &FileCache,
-    ) -> Result<(), PublishError> {
-        let (files, copies) = (self.files.clone(), cache.files().clone());
-        let taken = blocking(move || {
-            let take = || -> io::Result<(Received, Draft)> {
-                let path = copies.find(&hash).ok_or(io::ErrorKind::NotFound)?;
-                let received = files.receive_from(&path)?;
-                if received.file != hash {
-                    return Err(io::Error::other("the downloaded copy was damaged on the disk"));
-                }
-                Ok((received, files.tables_from(&copies, &hash)?))
-            };
-            take().map_err(PublishError::Disk)
-        });
-        match taken.await {
-            Ok((received, tables)) => {
-                self.store_repaired(dataset, received, tables).await?;
-                remove_cached(cache, hash).await
-            }
-            // Another dataset has the same bytes, and its repair has taken them.
-            Err(_) if self.is_intact(hash).await? => Ok(()),
-            Err(error) => Err(error),
+        if fetched.is_ok() && self.repair(*dataset, name, edition).await? {
+            return Ok(remove_cached(cache, hash).await?);
+        }
+        // If it was removed meanwhile, the next check no longer lists it.
+        if !self.is_signed(*dataset, hash).await? {
+            return Ok(());
+        }
+        match fetched {
+            Ok(()) => Err(RecoveryFailure::Local("the download left the cache too early".into())),
+            Err(CacheError::Nowhere(_)) => Err(RecoveryFailure::NoSource),
+            Err(error) => Err(RecoveryFailure::Local(error.to_string())),
         }
     }
 

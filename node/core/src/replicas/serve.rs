@@ -71,7 +71,7 @@ impl FileService for PeerService {
         let shared = &*self.0;
         let read = |place: Place| {
             let files = shared.files(place);
-            files.find(file).filter(|_| shared.may_serve(place, file))?;
+            files.find_requested(file).filter(|_| shared.may_serve(place, file))?;
             files
                 .read_verified(question)
                 .map_err(|error| shared.report(place, file, &error))
