@@ -59,6 +59,12 @@ impl Timing {
     fn short_grace(&self) -> Duration {
         self.replace_after.min(MINUTE)
     }
+
+    /// Returns how long a holder that has lied, or keeps losing a file, takes no place in a target.
+    /// One audit proves little of such a node: a replayed proof is right for one chunk.
+    fn probation(&self) -> Duration {
+        self.audit_every.saturating_mul(30)
+    }
 }
 
 /// An edition that a dataset shares.

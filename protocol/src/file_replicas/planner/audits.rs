@@ -12,7 +12,7 @@ use super::peer::Peer;
 use super::watch::{Check, Outcome};
 use super::{Action, Audited, Flaw, Planner};
 use crate::file_replicas::wire::{Answer, Challenge, Reply};
-use crate::file_replicas::{Proof, Role};
+use crate::file_replicas::{HolderState, Proof, Role};
 use crate::id::{AgencyId, NodeId};
 use crate::limits::CHALLENGES_MAX;
 use crate::time::Timestamp;
@@ -162,12 +162,17 @@ impl Planner {
         let had_it = matches!(before, Some(Outcome::Passed | Outcome::Unconfirmed));
         let continued = check.filter(|check| !had_it && (check.was_wanted || !was_wanted));
         let since = continued.map_or(now, |check| check.since);
-        *check = Some(Check { outcome, at: now, since, was_wanted });
+        let is_loss = had_it && outcome != Outcome::Passed;
+        let losses = check.map_or([None; 2], |check| check.losses);
+        let is_lacking =
+            matches!(outcome, Outcome::Fetching | Outcome::Refused(HolderState::Absent));
+        let losses = if is_loss && is_lacking { [Some(now), losses[0]] } else { losses };
+        *check = Some(Check { outcome, at: now, since, was_wanted, losses });
         if outcome == Outcome::Passed && before == Some(Outcome::Fetching) {
             peer.delivered_at = now;
         }
         // A node that has lost one file may have lost them all.
-        if had_it && outcome != Outcome::Passed && peer.doubt(now, &self.timing) {
+        if is_loss && peer.doubt(now, &self.timing) {
             self.review_files_of(agency);
         }
     }
@@ -257,7 +262,7 @@ impl Planner {
             let is_undecided = challenge.is_wanted || self.changed.contains(&key);
             return Some(if is_undecided { Reply::Unlisted } else { Reply::Absent });
         }
-        self.watches.propose(key, now, now.after(self.timing.audit_every));
+        self.watches.propose(key, now, now.after(2 * self.timing.audit_every));
         let watch = self.watches.get(&key);
         // The sender may know of a failure that this node's last walk did not see.
         let is_recent = |at: Timestamp| now.since(at) < self.timing.probe_every;

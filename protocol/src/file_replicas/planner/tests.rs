@@ -28,6 +28,10 @@ struct Member {
     has_file: bool,
     /// What its disk has in place of the file.
     forgery: Option<Vec<u8>>,
+    /// Whether it keeps nothing, and fetches the file again for each audit.
+    discards: bool,
+    /// The members whose next audit it will pass in that way.
+    prepared_for: BTreeSet<usize>,
 }
 
 /// Agency 0 publishes one file.
@@ -54,6 +58,8 @@ impl Federation {
             is_up: true,
             has_file: number == 0,
             forgery: None,
+            discards: false,
+            prepared_for: BTreeSet::new(),
         };
         let (members, key) =
             ((0..count).map(member).collect(), FileKey { file, agency: agency(0) });
@@ -148,6 +154,10 @@ impl Federation {
     fn answer(&mut self, from: usize, to: usize, challenges: &[Challenge]) -> Option<Answer> {
         let member = Some(&mut self.members[to]).filter(|member| member.is_up)?;
         let replies = challenges.iter().map(|challenge| {
+            if member.discards && !member.prepared_for.remove(&from) {
+                member.prepared_for.insert(from);
+                return Reply::Fetching;
+            }
             member.planner.reply(&node(from), challenge, self.now).unwrap_or_else(|| {
                 let content = member.forgery.as_ref().unwrap_or(&self.content);
                 let proof = Proof::build(
@@ -235,6 +245,44 @@ fn a_holder_with_a_wrong_proof_is_not_counted_and_is_replaced() {
     let status = federation.status(0);
     assert_eq!(status.others, [(agency(order[0]), HolderState::FailedAudit)]);
     assert_eq!((status.holders.len(), federation.holders()), (3, order[..4].to_vec()));
+}
+
+#[test]
+fn a_holder_that_has_lied_does_not_displace_its_successor_by_passing_again() {
+    let mut federation = Federation::new(7, false);
+    let order = federation.order();
+    federation.run(HOUR);
+    federation.members[order[0]].forgery = Some(vec![8; 5_000]);
+    federation.run(DAY + MINUTE);
+    federation.members[order[0]].forgery = None;
+    federation.run(20 * DAY);
+    assert_eq!(
+        (federation.status(0).holders.len(), federation.holders()),
+        (4, order[..4].to_vec())
+    );
+    federation.run(20 * DAY);
+    assert_eq!(federation.holders(), order[..3]);
+}
+
+#[test]
+fn a_holder_that_deletes_the_file_after_each_audit_is_replaced() {
+    for is_publisher_up in [true, false] {
+        let mut federation = Federation::new(7, false);
+        let order = federation.order();
+        federation.run(HOUR);
+        federation.set_up(0, is_publisher_up);
+        federation.members[order[0]].discards = true;
+        federation.run(7 * DAY);
+        assert_eq!(federation.holders(), order[..4], "{is_publisher_up}");
+    }
+}
+
+#[test]
+fn a_broken_promise_is_checked_daily_in_the_end() {
+    let (timing, at) = (Timing::default(), START.after(3 * DAY));
+    let outcome = watch::Outcome::Fetching;
+    let check = watch::Check { outcome, at, since: START, was_wanted: true, losses: [None; 2] };
+    assert_eq!(check.due(&agency(1), &Peer::new(START, &timing), &timing), at.after(DAY));
 }
 
 #[test]

@@ -2,7 +2,8 @@
 //! whether this node must fetch it or may release it.
 //!
 //! A place in the target is taken by a verified holder. For a limited time, it is also taken by an
-//! agency that has not answered yet, that is fetching the file, or that is away.
+//! agency that has not answered yet, that is fetching the file, or that is away. An agency that has
+//! lied, or that keeps losing the file, takes no place for a month.
 //!
 //! Invariant: a copy is released only if the publisher has just passed an audit of the file. The
 //! exception is a node that holds more than its room, for which enough other holders suffice.
@@ -50,8 +51,7 @@ struct Walk {
     listing: Listing,
     watch: Watch,
     visited: Vec<(AgencyId, Option<Check>)>,
-    /// How long a verified holder may be away.
-    grace: Duration,
+
     /// The start of the current attempt to release this node's copy.
     releasing_since: Option<Timestamp>,
     /// Whether a reachable agency's answer is awaited.
@@ -80,7 +80,10 @@ impl Walk {
 impl Planner {
     pub(super) fn review(&mut self, key: &FileKey) {
         let (now, watch) = (self.now, self.watches.take(key));
-        let (Some(watch), Some(listing)) = (watch, self.listings.get(key)) else { return };
+        let (Some(mut watch), Some(listing)) = (watch, self.listings.get(key)) else { return };
+        if self.is_endangered(key, &watch) {
+            watch.endangered_at = Some(now);
+        }
         let is_stored = self.copies.get(key).is_some_and(|copy| match copy.state {
             State::Held => copy.role != Role::SmallCopy || !listing.is_small(),
             State::Leaving => true,
@@ -90,7 +93,7 @@ impl Planner {
         let mut walk = Walk {
             key: *key,
             listing,
-            grace: self.grace(key, &watch),
+
             releasing_since: watch.release_at.filter(|at| *at <= now),
             watch,
             visited: Vec::new(),
@@ -124,8 +127,8 @@ impl Planner {
         *self.watches.review(*key, wake) = watch;
     }
 
-    /// Returns how long a holder may be away: briefly, if few copies are left.
-    fn grace(&mut self, key: &FileKey, watch: &Watch) -> Duration {
+    /// Returns whether so few copies are reachable that absent holders are replaced at once.
+    fn is_endangered(&mut self, key: &FileKey, watch: &Watch) -> bool {
         let has_publisher = key.agency == self.own
             || (self.offers.get(&key.agency).is_some()
                 && self.peer(key.agency).away_since.is_none());
@@ -133,12 +136,7 @@ impl Planner {
             *agency != key.agency && self.holder_state(agency, *check, 0).is_ok()
         });
         let is_here = self.copies.get(key).is_some_and(|copy| copy.state == State::Held);
-        let copies = others.count() + usize::from(has_publisher) + usize::from(is_here);
-        if copies >= REPLICAS_TARGET {
-            self.timing.replace_after
-        } else {
-            self.timing.short_grace()
-        }
+        others.count() + usize::from(has_publisher) + usize::from(is_here) < REPLICAS_TARGET
     }
 
     /// Walks the order until the places of the target are taken.
@@ -215,6 +213,12 @@ impl Planner {
             peer.enqueue(walk.key, is_wanted);
             walk.is_waiting |= peer.away_since.is_none();
         }
+        let has_lied = peer.failed_at.is_some_and(|at| now.since(at) < timing.probation());
+        if agency != walk.key.agency
+            && (has_lied || check.is_some_and(|check| check.keeps_losing(&timing)))
+        {
+            return Standing::Skipped;
+        }
         let outcome = check.map(|check| check.outcome);
         let expected_until = match (outcome, peer.away_since) {
             (Some(Outcome::Passed), None) => return Standing::Verified,
@@ -228,8 +232,11 @@ impl Planner {
                 return Standing::Stalled;
             }
             (Some(Outcome::Refused(_)), _) => None,
-            (Some(Outcome::Passed | Outcome::Unconfirmed), Some(since)) => {
-                Some(since.after(walk.grace))
+            // A holder that was replaced at once must not get its place back from that repair.
+            (Some(Outcome::Passed | Outcome::Unconfirmed), Some(since))
+                if walk.watch.endangered_at.is_none_or(|at| at < since) =>
+            {
+                Some(since.after(timing.replace_after))
             }
             (_, Some(since)) => Some(since.after(timing.short_grace())),
             (Some(Outcome::Fetching | Outcome::Unlisted), None) => {

@@ -11,6 +11,7 @@ use crate::file_replicas::placement::prefix;
 use crate::file_replicas::wire::Reply;
 use crate::file_replicas::{FileKey, HolderState};
 use crate::id::AgencyId;
+use crate::limits::SHARED_FILE_BYTES_MAX;
 use crate::time::Timestamp;
 
 /// The files that are watched for visitors, and those that other nodes have proposed, each. A watch
@@ -53,9 +54,18 @@ pub(super) struct Check {
     /// The time of the first reply since the holder last passed, or was first asked to hold.
     pub(super) since: Timestamp,
     pub(super) was_wanted: bool,
+    /// The last two times that the holder lacked the file after passing an audit, the latest first.
+    pub(super) losses: [Option<Timestamp>; 2],
 }
 
 impl Check {
+    /// Returns whether the holder has recently lost the file twice. It may be deleting the file
+    /// after each audit, and fetching it again for the next.
+    pub(super) fn keeps_losing(&self, timing: &Timing) -> bool {
+        let [_, earlier] = self.losses;
+        earlier.is_some_and(|at| self.at.since(at) < timing.probation())
+    }
+
     /// Returns when the holder is asked again.
     pub(super) fn due(&self, agency: &AgencyId, peer: &Peer, timing: &Timing) -> Timestamp {
         let waited = self.at.since(self.since);
@@ -63,6 +73,16 @@ impl Check {
         let due = match self.outcome {
             Outcome::Passed => audit_round(agency, self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
+            // Nobody waits for a holder that has broken its promise, or that keeps losing the file.
+            Outcome::Fetching | Outcome::Unlisted
+                if self.keeps_losing(timing)
+                    || (waited >= HOUR
+                        && self
+                            .promised_until(peer, SHARED_FILE_BYTES_MAX)
+                            .is_some_and(|until| until <= self.at)) =>
+            {
+                after(waited.max(timing.probe_every), timing.audit_every)
+            }
             Outcome::Fetching | Outcome::Unlisted => {
                 after((waited / 4).max(Duration::from_millis(500)), timing.probe_every)
             }
@@ -114,6 +134,8 @@ pub(super) struct Watch {
     pub(super) proposed_at: Option<Timestamp>,
     /// The time of the next attempt to release this node's copy.
     pub(super) release_at: Option<Timestamp>,
+    /// The last time that too few copies were reachable.
+    pub(super) endangered_at: Option<Timestamp>,
 }
 
 impl Watch {
@@ -206,6 +228,10 @@ impl Watches {
     /// Watches a file that another holder wants this node to hold.
     pub(super) fn propose(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
         self.request(key, now, until, |it| &mut it.proposed, |it| &mut it.proposed_until);
+        // A repeated request extends the watch, so that this node sees the same losses as the sender.
+        if let Some((watch, _)) = self.files.get_mut(&key) {
+            watch.proposed_until = until;
+        }
     }
 
     /// Starts a request unless one is running, and ends the oldest if there are too many.
