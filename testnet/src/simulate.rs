@@ -15,6 +15,7 @@ use dela_protocol::sim::{
 
 /// Arguments of `dela-testnet sim`.
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub struct Arguments {
     /// Run this many seeds
     #[arg(long, default_value_t = 100, conflicts_with = "seed")]

@@ -48,7 +48,7 @@ pub use tally::{Event, Fault, Lie, Tally};
 pub use violation::{Failure, Violation};
 
 use super::trace::Trace;
-use crate::file_replicas::{Flaw, transfer};
+use crate::file_replicas::{Flaw, Timing, transfer};
 use crate::id::{AgencyId, Digest, FileId, NodeId};
 use crate::time::Timestamp;
 
@@ -162,6 +162,7 @@ pub struct Simulation {
     catalogue: Catalogue,
     downloads: BTreeMap<u64, Download>,
     loss_per_mille: u64,
+    timing: Timing,
     activity: Activity,
     tally: Tally,
     trace: Trace,
@@ -185,6 +186,7 @@ impl Simulation {
             catalogue: Catalogue::default(),
             downloads: BTreeMap::new(),
             loss_per_mille: chance.pick(&[5, 20, 50, 100]).unwrap_or(0),
+            timing: population::timing(&mut chance),
             chance,
             activity: Activity::default(),
             tally: Tally::default(),

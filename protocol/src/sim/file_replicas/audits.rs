@@ -65,8 +65,10 @@ impl Simulation {
             replies.push(reply);
             audit.truths.push(is_true);
         }
+        if !challenges.is_empty() {
+            self.step(to)?;
+        }
         audit.challenges = challenges;
-        self.step(to)?;
         if self.is_lost() {
             self.schedule(TIMEOUT, Happening::Answer(audit));
             return Ok(());

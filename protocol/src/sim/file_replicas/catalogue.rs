@@ -112,7 +112,7 @@ impl Simulation {
                 roster.expelled.insert(index);
             } else if node.is_member {
                 roster.members.insert(index);
-                offers.push((node.agency, node.rules.offer(node.offered_node)));
+                offers.push((node.agency, node.rules.offer(node.offered_id)));
             }
         }
         roster.offers = Arc::new(offers.into_iter().collect());

@@ -16,7 +16,7 @@ const PLAN: &[(Fault, u64)] = &[
     (Fault::LongAbsence, 8),
     (Fault::Arrival, 3),
     (Fault::Departure, 5),
-    (Fault::PublisherDeath, 3),
+    (Fault::PublisherDeath, 2),
     (Fault::Expulsion, 1),
     (Fault::FullDisk, 12),
     (Fault::LoweredRoom, 2),
@@ -176,7 +176,7 @@ impl Simulation {
                 rules.pins.insert(scope);
             }
             (Fault::LoweredRoom, _) => {
-                rules.room_bytes = (used * self.chance.below(5) / 2).min(rules.room_bytes)
+                rules.room_bytes = (used * self.chance.below(5) / 2).min(rules.room_bytes);
             }
             _ => {}
         }

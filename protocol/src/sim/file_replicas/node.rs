@@ -9,7 +9,7 @@ use super::chance::Chance;
 use super::downloads::Purpose;
 use super::liar::Loot;
 use super::{AGENCIES, Bug, DAY, Event, Happening, Lie, Run, START, Simulation, TIMEOUT};
-use crate::file_replicas::{Action, Deletion, FetchOutcome, FileKey, Planner, Role, Rules, Timing};
+use crate::file_replicas::{Action, Deletion, FetchOutcome, FileKey, Planner, Role, Rules};
 use crate::id::{AgencyId, EntityId, FileId, NodeId};
 use crate::time::Timestamp;
 
@@ -36,7 +36,7 @@ pub(super) struct Node {
     pub(super) agency: AgencyId,
     pub(super) id: NodeId,
     /// The node that the agency's offer names.
-    pub(super) offered_node: NodeId,
+    pub(super) offered_id: NodeId,
     pub(super) lie: Option<Lie>,
     pub(super) rules: Rules,
     pub(super) is_member: bool,
@@ -74,7 +74,7 @@ impl Node {
         Self {
             agency: AgencyId::from_bytes(chance.bytes()),
             id,
-            offered_node: id,
+            offered_id: id,
             lie,
             rules,
             is_member: false,
@@ -126,7 +126,7 @@ impl Simulation {
         node.starts += 1;
         node.changed_at = self.now;
         if node.is_honest() {
-            let (rules, timing) = (node.rules.clone(), Timing::default());
+            let (rules, timing) = (node.rules.clone(), self.timing);
             let mut planner = Planner::new(node.agency, rules, timing, seed, self.now);
             if let Some(Bug::Planner(flaw)) = self.bug {
                 planner.plant(flaw);

@@ -4,13 +4,14 @@
 //! and no small copy, and some for a few small copies, so that every limit is reached. One run in
 //! eight also has a file of several pieces.
 
+use core::time::Duration;
 use std::rc::Rc;
 
 use super::chance::Chance;
 use super::content::Content;
 use super::node::Node;
 use super::{AGENCIES, DAY, HOUR, Happening, Lie, MINUTE, Simulation};
-use crate::file_replicas::Rules;
+use crate::file_replicas::{Rules, Timing};
 use crate::id::FileId;
 use crate::pieces::PIECE_BYTES;
 
@@ -20,7 +21,7 @@ const KIB: u64 = 1024;
 const NEWCOMERS: usize = 3;
 
 /// The number of honest agencies that publish files from the start.
-const PUBLISHERS: usize = 6;
+const PUBLISHERS: usize = 4;
 
 /// Creates the nodes. Every third one is dishonest.
 pub(super) fn nodes(chance: &mut Chance) -> Vec<Node> {
@@ -45,6 +46,12 @@ pub(super) fn nodes(chance: &mut Chance) -> Vec<Node> {
         .collect()
 }
 
+/// Chooses the intervals. Hourly probes would be most of a run's work, so few runs have them.
+pub(super) fn timing(chance: &mut Chance) -> Timing {
+    let probe_every = Duration::from_millis(if chance.per_mille(50) { HOUR } else { 8 * HOUR });
+    Timing { probe_every, ..Timing::default() }
+}
+
 impl Simulation {
     /// Publishes the first offers and datasets, and starts the founders within a few minutes.
     pub(super) fn found_federation(&mut self) {
@@ -58,7 +65,7 @@ impl Simulation {
             match self.nodes[node].lie {
                 Some(Lie::Impersonate) => {
                     let victim = self.chance.pick(&honest).unwrap_or(0);
-                    self.nodes[node].offered_node = self.nodes[victim].id;
+                    self.nodes[node].offered_id = self.nodes[victim].id;
                 }
                 Some(Lie::Push) => self.schedule_within(DAY, Happening::Push { node }),
                 Some(_) => {}
@@ -68,7 +75,7 @@ impl Simulation {
         self.publish_offers();
         for publisher in honest.iter().take(PUBLISHERS) {
             for _ in 0..self.chance.between(1, 2) {
-                let editions = (0..self.chance.between(1, 3)).map(|_| self.any_file()).collect();
+                let editions = (0..self.chance.between(1, 2)).map(|_| self.any_file()).collect();
                 self.add_dataset(*publisher, editions);
             }
         }
@@ -78,7 +85,7 @@ impl Simulation {
             self.add_dataset(honest[0], vec![file]);
         }
         if let Some(pusher) = self.nodes.iter().position(|node| node.lie == Some(Lie::Push)) {
-            let editions = (0..3).map(|_| self.new_file(3 * KIB)).collect();
+            let editions = (0..2).map(|_| self.new_file(3 * KIB)).collect();
             self.add_dataset(pusher, editions);
         }
         self.schedule(HOUR, Happening::Visit);
