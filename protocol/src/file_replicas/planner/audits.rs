@@ -45,7 +45,7 @@ impl Planner {
     /// Returns the state of an agency's node, which is probed for as long as this is called daily.
     pub(super) fn peer(&mut self, agency: AgencyId) -> &mut Peer {
         let peer = self.peers.entry(agency).or_insert_with(|| Peer::new(self.now, &self.timing));
-        peer.needed_at = self.now;
+        peer.needed_until = self.now.after(2 * self.timing.audit_every);
         peer
     }
 
@@ -68,13 +68,13 @@ impl Planner {
     }
 
     pub(super) fn start_audits(&mut self) {
-        let (now, timing) = (self.now, self.timing);
+        let now = self.now;
         let mut ready: Vec<_> = self.askable().filter(|(at, _)| *at <= now).collect();
         ready.sort_unstable();
         let mut slots = self.free_audit_slots();
         for (_, agency) in ready {
             let Some(peer) = self.peers.get_mut(&agency) else { continue };
-            let is_needed = now.since(peer.needed_at) <= 2 * timing.audit_every;
+            let is_needed = now <= peer.needed_until;
             let Some(offer) = self.offers.get(&agency).filter(|_| is_needed) else {
                 self.peers.remove(&agency);
                 continue;
@@ -219,7 +219,9 @@ impl Planner {
         let timing = self.timing;
         for agency in self.agencies_of(node) {
             // Even if no file depends on it yet: this node may soon be asked to replace it.
-            self.peer(agency).disconnected(now, &timing);
+            // That need is brief, or the closing of each probe's connection would renew it.
+            let peer = self.peers.entry(agency).or_insert_with(|| Peer::new(now, &timing));
+            peer.disconnected(now, &timing);
         }
     }
 

@@ -23,8 +23,8 @@ pub(super) struct Peer {
     pub(super) asked_at: Timestamp,
     /// The time at which the node is contacted even if no audit is due.
     probe_at: Timestamp,
-    /// The last time that a watched file depended on the node.
-    pub(super) needed_at: Timestamp,
+    /// The time after which the node is forgotten, unless a watched file depends on it again.
+    pub(super) needed_until: Timestamp,
     pub(super) away_since: Option<Timestamp>,
     /// The time of its last wrong proof or piece.
     pub(super) failed_at: Option<Timestamp>,
@@ -44,7 +44,7 @@ impl Peer {
             in_flight: None,
             asked_at: Timestamp::default(),
             probe_at: now.after(timing.probe_every),
-            needed_at: now,
+            needed_until: now.after(10 * timing.short_grace()),
             away_since: None,
             failed_at: None,
             delivered_at: Timestamp::default(),

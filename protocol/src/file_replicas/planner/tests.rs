@@ -286,6 +286,25 @@ fn a_broken_promise_is_checked_daily_in_the_end() {
 }
 
 #[test]
+fn an_idle_connection_that_closes_causes_one_probe() {
+    let mut planner = Planner::new(agency(0), rules(0), Timing::default(), [1; 32], START);
+    let offers = [(agency(1), rules(0).offer(node(1)))];
+    planner.set_offers(Arc::new(offers.into_iter().collect()), START);
+    planner.peer_left(&node(1), START);
+    let (mut now, mut probes) = (START, 0);
+    while now.since(START) < 5 * DAY {
+        for _ in planner.step(now, |_| true) {
+            probes += 1;
+            planner.answered(&agency(1), Some(&Answer { agency: agency(1), replies: vec![] }), now);
+            now = now.after(MINUTE);
+            planner.peer_left(&node(1), now);
+        }
+        now = planner.next_wake().unwrap().max(now);
+    }
+    assert_eq!(probes, 1);
+}
+
+#[test]
 fn a_publisher_that_signs_another_size_cannot_discredit_a_holder() {
     let mut federation = Federation::new(4, false);
     federation.run(HOUR);
