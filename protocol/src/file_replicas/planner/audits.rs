@@ -244,7 +244,10 @@ impl Planner {
             self.want(&key, &listing, Role::Replica).ok();
         }
         if let Some(copy) = self.copies.get(&key).copied() {
-            if is_wanted {
+            if is_wanted && !is_publisher && copy.role == Role::SmallCopy && copy.is_stored() {
+                // It becomes a replica only if this node's own walk agrees, or its role would flap.
+                self.watches.propose(key, now, now.after(2 * self.timing.audit_every));
+            } else if is_wanted {
                 self.requested(&key, is_publisher);
             }
             return match copy.state {

@@ -132,7 +132,7 @@ impl Copies {
                 self.queues.entry(key.agency).or_default().insert((at, key.file));
             }
             State::Fetching | State::Held | State::Leaving => {
-                self.disk_bytes = self.disk_bytes.saturating_add(cost(copy.bytes))
+                self.disk_bytes = self.disk_bytes.saturating_add(cost(copy.bytes));
             }
         }
         self.files.insert(key, copy);

@@ -328,6 +328,23 @@ fn a_request_from_another_member_does_not_add_a_needless_copy() {
 }
 
 #[test]
+fn a_small_copy_becomes_a_replica_at_a_members_request_only_if_it_is_needed() {
+    let mut federation = Federation::new(7, true);
+    let order = federation.order();
+    federation.run(HOUR);
+    let role = |it: &Federation| it.members[order[3]].planner.copies().next().unwrap().role;
+    let challenge = Challenge { key: federation.key, chunk: 0, is_wanted: true };
+    federation.answer(order[5], order[3], &[challenge]);
+    federation.run(MINUTE);
+    assert_eq!(role(&federation), Role::SmallCopy);
+    for number in [0, order[0], order[1]] {
+        federation.set_up(number, false);
+    }
+    federation.run(5 * MINUTE);
+    assert_eq!(role(&federation), Role::Replica);
+}
+
+#[test]
 fn a_visitor_gets_the_count_at_a_node_without_the_file() {
     let mut federation = Federation::new(7, false);
     let last = federation.order()[5];

@@ -104,8 +104,12 @@ impl Planner {
             is_needed_here: false,
         };
         let is_inspected = walk.is_before(walk.watch.inspected_until, now);
-        let is_proposed =
-            self.copies.get(key).is_none() && walk.is_before(walk.watch.proposed_until, now);
+        let is_proposed = !is_stored
+            && self
+                .copies
+                .get(key)
+                .is_none_or(|copy| copy.role == Role::SmallCopy && copy.is_stored())
+            && walk.is_before(walk.watch.proposed_until, now);
         if !(is_responsible || is_inspected || is_proposed) {
             return;
         }
@@ -159,7 +163,11 @@ impl Planner {
                 walk.is_needed_here = true;
                 if is_proposed {
                     // The proposer goes on with the order. This node joins in once it has the file.
-                    self.want(&walk.key, &walk.listing, Role::Replica).ok();
+                    if self.copies.get(&walk.key).is_some() {
+                        self.reassign(&walk.key, Role::Replica);
+                    } else {
+                        self.want(&walk.key, &walk.listing, Role::Replica).ok();
+                    }
                     return;
                 }
                 let copy = self.copies.get(&walk.key);
