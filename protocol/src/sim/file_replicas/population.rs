@@ -17,6 +17,9 @@ use crate::pieces::PIECE_BYTES;
 
 const KIB: u64 = 1024;
 
+/// A room in which every file fits.
+const ROOMY_BYTES: u64 = 64 * KIB * KIB;
+
 /// The number of agencies that join during the run.
 const NEWCOMERS: usize = 3;
 
@@ -32,7 +35,7 @@ pub(super) fn nodes(chance: &mut Chance) -> Vec<Node> {
         .map(|index| {
             let lie = (index % 3 == 2).then(|| Lie::ALL[index / 3 % Lie::ALL.len()]);
             let room_bytes = if lie.is_some() || chance.per_mille(roomy_per_mille) {
-                64 * KIB * KIB
+                ROOMY_BYTES
             } else if chance.per_mille(80) {
                 0
             } else if chance.per_mille(2 * roomy_per_mille) {
@@ -72,6 +75,13 @@ impl Simulation {
                 None => self.schedule_within(DAY, Happening::Upkeep { node }),
             }
         }
+        let has_large_file = self.seed.is_multiple_of(8);
+        if has_large_file {
+            for node in honest.iter().rev().take(4) {
+                self.nodes[*node].rules =
+                    Rules { room_bytes: ROOMY_BYTES, is_for_everyone: true, ..Rules::default() };
+            }
+        }
         self.publish_offers();
         for publisher in honest.iter().take(PUBLISHERS) {
             for _ in 0..self.chance.between(1, 2) {
@@ -79,7 +89,7 @@ impl Simulation {
                 self.add_dataset(*publisher, editions);
             }
         }
-        if self.chance.per_mille(125) {
+        if has_large_file {
             let length = self.chance.between(PIECE_BYTES + 1, 2 * PIECE_BYTES + 9 * KIB);
             let file = self.new_file(length);
             self.add_dataset(honest[0], vec![file]);
