@@ -26,7 +26,7 @@ pub struct Field {
     pub(crate) cells_left_out: usize,
 }
 
-/// What is derived from all cells of a column.
+/// The facts that are derived from all cells of a column.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Facts {
     #[serde(with = "StoredRole")]

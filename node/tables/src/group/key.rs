@@ -154,7 +154,7 @@ pub(super) fn read_within(
     Ok(input.cells.values(&spans))
 }
 
-/// What the cells of one group have in common.
+/// The value that the cells of one group have in common.
 #[derive(PartialEq, Eq, Hash)]
 enum Identity<'a> {
     Missing,

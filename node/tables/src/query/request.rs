@@ -8,7 +8,7 @@ use super::{Query, Unanswerable};
 use crate::sentence::{Refusal, excerpt, say};
 use crate::table::Table;
 
-/// What is asked of a stored table.
+/// A query of a stored table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Request {
@@ -17,7 +17,7 @@ pub struct Request {
     pub query: Query,
     /// The columns whose values form the groups.
     pub groups: Vec<GroupBy>,
-    /// What is computed for each group, or for all rows if there are no groups.
+    /// The aggregates for each group, or for all rows if there are no groups.
     pub aggregates: Vec<Aggregate>,
 }
 
@@ -51,7 +51,7 @@ pub enum Period {
 pub struct Aggregate {
     /// The key of the column. It is empty for a count of rows.
     pub column: String,
-    /// What is computed.
+    /// The aggregate function.
     pub function: Function,
 }
 

@@ -28,7 +28,7 @@ pub(super) struct FormattedBatch {
 /// The formatted values of a column, by their codes.
 #[derive(Debug)]
 struct FormattedColumn {
-    /// What precedes each value: a delimiter, or a JSON key.
+    /// The prefix of each value: a delimiter, or a JSON key.
     prefix: Vec<u8>,
     bytes: Vec<u8>,
     /// Where each value starts, and where the last one ends. That one is the empty value.
