@@ -14,7 +14,7 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use dela_files::Files;
@@ -141,6 +141,8 @@ struct Shared {
     rules_lock: Mutex<()>,
     /// Wakes the runner after any input to the planner.
     wake: Notify,
+    /// Signals [`State::has_stepped`].
+    first_step: Condvar,
     /// Wakes the scrubber for a suspect replica.
     suspicion: Notify,
     /// Wakes the task that stores the list of removals.
@@ -156,6 +158,8 @@ struct Shared {
 struct State {
     planner: Planner,
     offers: Arc<Offers>,
+    /// Whether the planner has made a step. Before that, no restored replica counts as held.
+    has_stepped: bool,
     /// The agencies whose files are all listed.
     complete: BTreeSet<AgencyId>,
     /// The replicas that could not be read, until they are scrubbed.
@@ -248,6 +252,7 @@ impl Replicas {
             state: Mutex::new(State {
                 planner,
                 offers: Arc::default(),
+                has_stepped: false,
                 complete: BTreeSet::new(),
                 suspects: BTreeSet::new(),
                 waiting: Vec::new(),
@@ -258,6 +263,7 @@ impl Replicas {
             budgets: AuditBudgets::default(),
             rules_lock: Mutex::default(),
             wake: Notify::new(),
+            first_step: Condvar::new(),
             suspicion: Notify::new(),
             ledger_changed: Notify::new(),
             inputs: watch::Sender::new(()),

@@ -295,7 +295,8 @@ impl Running {
     pub(super) fn share(&self, name: &str, content: &[u8]) -> (EntityId, FileKey) {
         let title = vec![Text { text: name.to_owned(), language: None }];
         let iri = Some(format!("https://data.example/{name}"));
-        let dataset = NewDataset { iri, title, ..NewDataset::default() };
+        let dataset =
+            NewDataset { iri, description: title.clone(), title, ..NewDataset::default() };
         let published =
             Box::pin(self.publisher.publish(dataset, CheckOptions::default(), false, None));
         let dataset = self.run(published).unwrap().id;

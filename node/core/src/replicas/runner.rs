@@ -106,7 +106,10 @@ impl Runner {
     async fn step(&mut self) -> Duration {
         let (actions, wake_at) = {
             let mut state = self.shared.state();
-            let State { planner, complete, waiting, .. } = &mut *state;
+            let State { planner, has_stepped, complete, waiting, .. } = &mut *state;
+            if !core::mem::replace(has_stepped, true) {
+                self.shared.first_step.notify_all();
+            }
             self.waiting.append(waiting);
             let is_complete = |agency: &AgencyId| {
                 complete.contains(agency) || listings::is_out(&self.shared.index, agency)

@@ -21,7 +21,7 @@ use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion};
 use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
 
-use super::{Shared, listings, lock};
+use super::{Shared, State, listings, lock};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
 use crate::publish::own_files::hashes;
@@ -38,6 +38,10 @@ const LOOKUP_BYTES: u64 = 32 * 1024;
 
 /// The longest wait for the budget. Only concurrent questions from one peer exceed it.
 const DELAY_MAX: Duration = Duration::from_millis(1_500);
+
+/// How long an audit waits for the planner's first step, which follows the loading of the listings.
+/// After that, it gets no replies.
+const STARTUP_WAIT: Duration = Duration::from_secs(10);
 
 /// The disk work that each peer has recently caused. A peer is forgotten within seconds.
 #[derive(Debug, Default)]
@@ -180,6 +184,11 @@ impl Shared {
             return Vec::new();
         }
         listings::refresh_for_peer(self);
+        let is_starting = |state: &mut State| !state.has_stepped;
+        let waited = self.first_step.wait_timeout_while(self.state(), STARTUP_WAIT, is_starting);
+        if !waited.is_ok_and(|(state, _)| state.has_stepped) {
+            return Vec::new();
+        }
         let reply = |challenge: &Challenge| {
             let decided = self.state().planner.reply(from, challenge, now());
             decided.unwrap_or_else(|| self.prove(challenge))
