@@ -184,7 +184,7 @@ fn files_outlive_their_publisher_and_two_holders_and_the_count_recovers() {
         let lacking = rest.iter().find(|index| !scene.holders(file).contains(index));
         let visited = *lacking.unwrap_or(index);
         assert!(scene.download(visited, file).unwrap() == file.content, "{}", file.name);
-        let rows = scene.client(*index).rows(&dataset, &[("file", file.name.as_str())]).unwrap();
+        let rows = scene.client(*index).rows(&dataset, &[("_file", file.name.as_str())]).unwrap();
         assert_eq!(rows.value.total, ROWS);
     }
     for file in &files {
