@@ -89,15 +89,15 @@ impl Network {
     /// Dials a peer for a request that has `waited` for it, unless a dial is in progress or there
     /// is no room yet. Returns false if the peer cannot be reached.
     pub(crate) fn dial_on_demand(&mut self, peer: PeerId, waited: Duration, now: Instant) -> bool {
-        let failed_at = self.on_demand.failed_at.get(&peer);
-        if failed_at.is_some_and(|at| now.duration_since(*at) < RETRY_AFTER) {
-            return false;
-        }
         if self.on_demand.has(&peer)
             || self.dialler.is_dialling(&peer)
             || self.book_dials.values().any(|dial| dial.peer == peer)
         {
             return true;
+        }
+        let failed_at = self.on_demand.failed_at.get(&peer);
+        if failed_at.is_some_and(|at| now.duration_since(*at) < RETRY_AFTER) {
+            return false;
         }
         let mut places = self.dialler.places_of(&peer);
         if self.discover {
