@@ -187,9 +187,9 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
             "The copies use more space than the node offers.",
         ));
         Some(say.of(
-            "En kopia raderas när andra har tagit över den. `dela replicas exclude` raderar kopior \
-             direkt.",
-            "A copy is deleted once other agencies have taken it over. `dela replicas exclude` \
+            "En kopia raderas när noden har kontrollerat att filen finns på annat håll. `dela \
+             replicas exclude` raderar kopior direkt.",
+            "A copy is deleted once the file has been verified elsewhere. `dela replicas exclude` \
              deletes copies immediately.",
         ))
     } else {
