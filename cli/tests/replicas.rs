@@ -38,7 +38,9 @@ fn a_rule_needs_exactly_one_subject() {
 
 #[test]
 fn an_older_node_is_recognised() {
-    let node = FakeNode::answering(|_| Canned::problem(404, "not-found", "no such path", "look"));
+    let node = FakeNode::answering(|request| {
+        Canned::problem(404, "not-found", &format!("no such path: {}", request.line), "look")
+    });
     let commands: [&[&str]; 3] = [&[], &["removals"], &["pin", "--dataset", "44444444"]];
     let ended = commands.map(|arguments| replicas(&node, arguments));
     for ended in ended.into_iter().chain([node.dela(&["replicas", "holders", "44444444"])]) {

@@ -66,7 +66,7 @@ impl ReplicasArgs {
 fn explain(error: ClientError) -> Error {
     match &error {
         ClientError::Refused { problem, .. }
-            if problem.status == 404 && problem.detail == "no such path" =>
+            if problem.status == 404 && problem.detail.starts_with("no such path") =>
         {
             Error::refused("this node is too old to hold replicas or to report on them")
                 .hint("upgrade the node; `dela status` shows its version")

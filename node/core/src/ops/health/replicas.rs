@@ -152,16 +152,22 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Healt
     result(state, sentences.join(" "), Some(hints.join(" ")))
 }
 
+/// Returns a size in the largest unit in which it has at least two digits.
+fn size(bytes: u64) -> String {
+    let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
+    let (unit, name) = units.into_iter().find(|(unit, _)| bytes / unit >= 10).unwrap_or((1, "B"));
+    format!("{} {name}", bytes / unit)
+}
+
 fn holding(figures: &ReplicaFigures, say: Localiser) -> HealthCheck {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
-    let megabytes = |bytes: u64| bytes.div_ceil(1_000_000);
-    let (used, room) = (megabytes(figures.used_bytes), megabytes(figures.room_bytes));
+    let (used, room) = (size(figures.used_bytes), size(figures.room_bytes));
     let mut sentences = vec![if held == 0 {
         say.of("Noden förvarar inga kopior åt andra.", "This node holds no copies for others.")
     } else {
         say.of(
-            format!("Kopior åt andra organisationer: {held} ({used} av {room} MB)."),
-            format!("Copies held for other agencies: {held} ({used} of {room} MB)."),
+            format!("Kopior åt andra organisationer: {held} ({used} av {room})."),
+            format!("Copies held for other agencies: {held} ({used} of {room})."),
         )
     }];
     if waiting > 0 {
@@ -258,6 +264,11 @@ mod tests {
         assert!(check.message.contains("progress (1). Other agencies"), "{check:?}");
         assert!(check.message.ends_with("free space (2)."), "{check:?}");
         assert!(check.hint.unwrap().contains("replicas.room_bytes"));
+    }
+
+    #[test]
+    fn sizes_have_a_readable_unit() {
+        assert_eq!([0, 53_248, 2_500_000, 10 << 30].map(size), ["0 B", "53 kB", "2500 kB", "10 GB"]);
     }
 
     #[test]

@@ -34,12 +34,13 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
     }
     let agencies = if file.replicas == 1 { say::OTHER_AGENCY } else { say::OTHER_AGENCIES };
     html! {
-        @if file.replicas == 0 { (say::NONE_CONFIRMED.text(language)) } @else {
+        @if file.replicas == 0 {
+            (say::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
+        } @else {
             (say::KEPT_BY.text(language)) " "
             @if !file.is_exhaustive { (say::AT_LEAST.text(language)) " " }
-            (file.replicas) " " (agencies.text(language))
+            (file.replicas) " " (agencies.text(language)) ", " (checked(today, language, checked_at)) "."
         }
-        ", " (checked(today, language, checked_at)) "."
         @if let Some(reason) = &file.reason {
             @if file.replicas > 0 { " " (say::AIM.text(language)) " " (REPLICAS_TARGET) "." }
             " " (reason)
@@ -131,7 +132,7 @@ mod tests {
         );
         assert_eq!(
             english(&file(0, 10, Some(Shortfall::Unreachable))),
-            "No copy at another agency is confirmed, checked today. Some agencies could not be \
+            "No copy at another agency is confirmed (checked today). Some agencies could not be \
              reached."
         );
         let mut lone = file(0, 10, Some(Shortfall::TooFewOffers));
