@@ -220,7 +220,7 @@ impl World {
             heartbeat_by: agency.confirm_by,
         };
         catalogue.head = Some(Head::sign(&agency.signer, &federation(), &commitment));
-        catalogue.cursor = position;
+        (catalogue.cursor, catalogue.checked) = (position, position);
         agency.catalogue = batch.catalogue.clone();
         self.store.commit(batch).unwrap();
         self.tell();
