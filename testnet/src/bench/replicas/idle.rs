@@ -35,6 +35,9 @@ const AUDITED_PER_SECOND: usize = 200;
 /// The time without an audit after which a round has ended.
 const ROUND_ENDED_AFTER: Duration = Duration::from_secs(2);
 
+/// The bytes of a file in one proof.
+const CHUNK_BYTES: f64 = 1_024.0;
+
 const OFFERS_POLL: Duration = Duration::from_millis(200);
 
 /// The folder of replicas in a data folder.
@@ -114,6 +117,10 @@ fn measure_with(
     talk(&format!("{NAME}: measuring with an audit round every {seconds} s ..."));
     start(cluster, &format!("audit_seconds = {seconds}"), datasets)?;
     let auditing = audit_round(cluster, Duration::from_secs(seconds))?;
+    ensure!(
+        settings.quick || auditing.rate().bytes > auditing.audits() * CHUNK_BYTES,
+        "the nodes counted less traffic than their audits need"
+    );
     stop(cluster)?;
 
     talk(&format!("{NAME}: measuring with replicas turned off ..."));
@@ -204,7 +211,7 @@ fn wait_for_first_round(cluster: &Cluster, files: usize) -> anyhow::Result<()> {
     let patience = PATIENCE + Duration::from_secs(u64::try_from(2 * files / AUDITED_PER_SECOND)?);
     let (begun, mut before) = (Instant::now(), 0.0);
     loop {
-        let metrics = read_metrics(cluster)?;
+        let metrics = cluster.members.iter().map(Metrics::read).collect::<Result<Vec<_>, _>>()?;
         let sum = |name| metrics.iter().map(|node| node.value(name)).sum::<anyhow::Result<f64>>();
         let (audits, short) = (sum(AUDITS)?, sum("dela_files_below_target")?);
         ensure!(
@@ -223,15 +230,12 @@ fn wait_for_first_round(cluster: &Cluster, files: usize) -> anyhow::Result<()> {
     }
 }
 
-fn read_metrics(cluster: &Cluster) -> anyhow::Result<Vec<Metrics>> {
-    cluster.members.iter().map(Metrics::read).collect()
-}
-
 /// Measures the nodes for some time.
 fn period(cluster: &Cluster, window: Duration) -> anyhow::Result<Period> {
-    let before = read_metrics(cluster)?;
+    let read = || cluster.members.iter().map(Metrics::read_current).collect::<Result<Vec<_>, _>>();
+    let before = read()?;
     let cpu = nodes::cpu_time_during(cluster, window)?;
-    let after = read_metrics(cluster)?;
+    let after = read()?;
     let mut period = Period { publisher: Usage::default(), holder: Usage::default() };
     let counters = before.iter().zip(&after).zip(cpu);
     for (index, (member, ((before, after), cpu))) in

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
-use dela_protocol::api::{NewFederation, NewVote};
+use anyhow::{Context as _, bail, ensure};
+use dela_protocol::api::{NewFederation, NewVote, NodePolicy};
 use serde_json::json;
 
 use crate::bench::{Settings, processor};
@@ -93,6 +93,19 @@ impl Metrics {
     pub(super) fn read(member: &Member) -> anyhow::Result<Self> {
         let mut response = agent().get(format!("{}/metrics", member.http)).call()?;
         Ok(Self(response.body_mut().read_to_string()?))
+    }
+
+    /// Reads the metrics of a node under a charter, with current traffic counters.
+    ///
+    /// The driver updates those only when it has work, which can be a minute apart. It refuses an
+    /// allowlist under a charter, and then updates them without any other effect.
+    pub(super) fn read_current(member: &Member) -> anyhow::Result<Self> {
+        let allowlist = NodePolicy { blocked: Vec::new(), allowed: Some(Vec::new()) };
+        match member.client.set_policy(&allowlist) {
+            Err(error) if matches!(error.status(), Some(400..500)) => Self::read(member),
+            Err(error) => Err(error.into()),
+            Ok(_) => bail!("a node under a charter accepted an allowlist"),
+        }
     }
 
     /// Returns a metric, summed over its labels.

@@ -40,9 +40,14 @@ pub(super) struct Cost {
 
 impl Cost {
     pub(super) fn rows(self, what: &str) -> [Row; 2] {
+        let (unit, time) = if self.cpu_seconds < 10.0 {
+            (Unit::Milliseconds, self.cpu_seconds * 1e3)
+        } else {
+            (Unit::Seconds, self.cpu_seconds)
+        };
         [
             Row::new(NAME, format!("{what}, traffic"), Unit::Megabytes, vec![self.bytes / 1e6]),
-            Row::new(NAME, format!("{what}, CPU time"), Unit::Seconds, vec![self.cpu_seconds]),
+            Row::new(NAME, format!("{what}, CPU time"), unit, vec![time]),
         ]
     }
 
