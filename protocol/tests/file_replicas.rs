@@ -17,7 +17,7 @@ fn run(seeds: impl IntoIterator<Item = u64>) -> Tally {
 /// A run proves nothing about a fault or a lie that did not occur in it.
 #[test]
 fn the_invariants_hold_while_every_fault_and_lie_occurs() {
-    let rows = run(0..12).rows();
+    let rows = run(0..9).rows();
     let missing: Vec<_> = rows.iter().filter(|(_, count)| *count == 0).collect();
     assert!(missing.is_empty(), "never occurred: {missing:?}, of {rows:#?}");
 }

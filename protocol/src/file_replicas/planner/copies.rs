@@ -2,7 +2,8 @@
 //! deletes them.
 //!
 //! Invariant: every copy that is not leaving has its space in the room, from the moment that it is
-//! wanted. A download starts only if the copies on the disk leave space for it.
+//! wanted. A download starts only if the copies on the disk leave space for it, in the room
+//! and in its agency's share.
 
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,6 +61,10 @@ impl LocalCopy {
         Self { bytes, role, state, requested_at: None, checked_at: None, failures: 0 }
     }
 
+    fn share_cost(&self) -> u64 {
+        if self.role == Role::Pinned { 0 } else { cost(self.bytes) }
+    }
+
     pub(super) const fn is_stored(&self) -> bool {
         matches!(self.state, State::Held | State::Leaving)
     }
@@ -84,6 +89,8 @@ pub(super) struct Copies {
     pub(super) is_unbalanced: bool,
     /// The disk space of the copies that are stored or being fetched.
     disk_bytes: u64,
+    /// The part of it that counts towards each agency's share, which includes leaving copies.
+    agency_bytes: BTreeMap<AgencyId, u64>,
     queues: BTreeMap<AgencyId, BTreeSet<(Timestamp, FileId)>>,
     /// The downloads in flight, each with the role that the caller stores with it.
     in_flight: BTreeMap<FileKey, Role>,
@@ -104,6 +111,7 @@ impl Copies {
             agencies: 0,
             is_unbalanced: false,
             disk_bytes: 0,
+            agency_bytes: BTreeMap::new(),
             queues: BTreeMap::new(),
             in_flight: BTreeMap::new(),
             displacing: BTreeSet::new(),
@@ -133,6 +141,8 @@ impl Copies {
             }
             State::Fetching | State::Held | State::Leaving => {
                 self.disk_bytes = self.disk_bytes.saturating_add(cost(copy.bytes));
+                let used = self.agency_bytes.entry(key.agency).or_default();
+                *used = used.saturating_add(copy.share_cost());
             }
         }
         self.files.insert(key, copy);
@@ -143,6 +153,9 @@ impl Copies {
         let copy = self.files.remove(key)?;
         let State::Wanted(at) = copy.state else {
             self.disk_bytes = self.disk_bytes.saturating_sub(cost(copy.bytes));
+            let used = self.agency_bytes.remove(&key.agency).unwrap_or(0);
+            let used = used.saturating_sub(copy.share_cost());
+            self.agency_bytes.extend((used > 0).then_some((key.agency, used)));
             return Some(copy);
         };
         let queue = self.queues.entry(key.agency).or_default();
@@ -352,8 +365,25 @@ impl Planner {
         while let Some(key) = next {
             if let Some(listing) = self.listings.get(&key) {
                 self.place(&key, &listing);
+                self.watch_if_orphaned(&key);
             }
             next = self.listings.next_key(next);
+        }
+    }
+
+    /// Checks the replicas of a small copy whose publisher is gone. They may be gone too, and then
+    /// no other node watches the file.
+    fn watch_if_orphaned(&mut self, key: &FileKey) {
+        let (now, timing) = (self.now, self.timing);
+        let is_small_copy = |copy: &LocalCopy| copy.role == Role::SmallCopy && copy.is_stored();
+        if self.copies.get(key).is_some_and(is_small_copy)
+            && self.offers.get(&key.agency).is_some()
+            && self
+                .peer(key.agency)
+                .away_since
+                .is_some_and(|at| now.since(at) >= timing.replace_after)
+        {
+            self.watches.propose(*key, now, now.after(2 * timing.audit_every));
         }
     }
 
@@ -440,9 +470,14 @@ impl Planner {
             let &(at, file) = queue.first()?;
             let key = FileKey { file, agency: *agency };
             let running = in_flight.keys().filter(|other| other.agency == *agency).count();
-            let needed = disk_bytes.saturating_add(cost(self.copies.get(&key)?.bytes));
+            let copy = self.copies.get(&key)?;
+            let needed = disk_bytes.saturating_add(cost(copy.bytes));
+            let used = self.copies.agency_bytes.get(agency).copied().unwrap_or(0);
+            let is_within_share = copy.role == Role::Pinned
+                || used.saturating_add(copy.share_cost()) <= self.copies.room.share_bytes();
             let may_start = running < FETCHES_PER_AGENCY
                 && needed <= self.rules.room_bytes
+                && is_within_share
                 && in_flight.range(FileKey::all_of(file)).next().is_none();
             // Among the downloads that are due, the agency with the fewest in flight goes first.
             may_start.then_some((at.max(self.now), running, at, key))

@@ -345,6 +345,42 @@ fn a_small_copy_becomes_a_replica_at_a_members_request_only_if_it_is_needed() {
 }
 
 #[test]
+fn a_small_copy_that_outlives_the_publisher_and_the_replicas_repairs_the_file() {
+    let mut federation = Federation::new(7, true);
+    let order = federation.order();
+    // These have room for a replica, but none for a small copy.
+    for number in [order[3], order[4]] {
+        federation.members[number].planner.set_rules(rules(100_000));
+    }
+    federation.publish_offers();
+    federation.run(HOUR);
+    for number in [0, order[0], order[1], order[2]] {
+        federation.members[number].is_up = false;
+    }
+    assert_eq!(federation.holders().len(), 4);
+    federation.run(4 * DAY);
+    assert_eq!(federation.holders(), order);
+}
+
+#[test]
+fn a_leaving_copy_counts_towards_its_agencys_share() {
+    let file =
+        |byte, bytes| ListedFile { file: FileId::from_bytes([byte; 32]), bytes, is_newest: false };
+    let mut planner = Planner::new(agency(1), rules(1 << 20), Timing::default(), [1; 32], START);
+    let offers = (0..4).map(|it| (agency(it), rules(1 << 20).offer(node(it))));
+    planner.set_offers(Arc::new(offers.collect()), START);
+    planner.restore(FileKey { file: file(1, 0).file, agency: agency(0) }, 600_000, Role::Replica);
+    planner.list(agency(0), DATASET, &[file(1, 600_000), file(2, 1)], START);
+    let now = START.after(HOUR);
+    let fetches = |planner: &mut Planner| {
+        planner.step(now, |_| true).iter().any(|action| matches!(action, Action::Fetch { .. }))
+    };
+    assert!(!fetches(&mut planner));
+    planner.list(agency(0), DATASET, &[file(2, 1)], now);
+    assert!(fetches(&mut planner));
+}
+
+#[test]
 fn a_visitor_gets_the_count_at_a_node_without_the_file() {
     let mut federation = Federation::new(7, false);
     let last = federation.order()[5];
