@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_protocol::file_replicas::FileKey;
 use dela_protocol::limits::{REPLICAS_TARGET, SHARED_FILE_BYTES_MAX};
 
-use super::planners::Federation;
+use super::planners::{Federation, PROBE_EVERY};
 use crate::bench::table::{Row, Unit, figure, quantile};
 use crate::bench::{Settings, talk};
 use crate::chance::Chance;
@@ -69,7 +69,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let mut ratios = all(|one| one.bytes);
     let mean = ratios.iter().sum::<f64>() / figure(ratios.len());
     let ratio = |what: &str, values| Row::new(NAME, what, Unit::Ratio, values);
-    let pairs = figure(agencies * (agencies - 1));
+    let probes = figure(agencies * (agencies - 1)) * DAY.div_duration_f64(PROBE_EVERY);
     Ok(vec![
         ratio("bytes moved / ideal share, mean", vec![mean]).at_most(RATIO_MAX).note(format!(
             "{} changes among {agencies} agencies, with {} files of {:.0} MB in all",
@@ -92,8 +92,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         ratio("first placement, bytes fetched / bytes of all replicas", vec![first]),
         ratio("steady day, audits per file", vec![figure(day.audits) / figure(sizes.len())]),
         ratio(
-            "steady day, questions from one agency to another",
-            vec![figure(day.questions) / pairs],
+            "steady day, questions per pair and probe interval",
+            vec![figure(day.questions) / probes],
         ),
     ])
 }

@@ -24,6 +24,9 @@ use crate::chance::Chance;
 /// When a run starts.
 pub(super) const START: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
+/// How often holders are probed. Probes move no files, and hourly ones would take most of the time.
+pub(super) const PROBE_EVERY: Duration = Duration::from_secs(6 * 60 * 60);
+
 /// The real size of every file. Its nominal size only sets the duration of a fetch.
 const CONTENT_BYTES: u64 = 8;
 
@@ -223,7 +226,9 @@ impl Federation {
     fn start(&mut self, number: usize) {
         let (agency, node) = ids(number);
         let seed = *blake3::hash(node.as_bytes()).as_bytes();
-        let mut planner = Planner::new(agency, rules(), Timing::default(), seed, self.now);
+        let mut timing = Timing::default();
+        timing.probe_every = PROBE_EVERY;
+        let mut planner = Planner::new(agency, rules(), timing, seed, self.now);
         planner.set_offers(Arc::clone(&self.offers), self.now);
         for key in self.files.keys() {
             // As an older edition, a file gets no small copies whatever its size.
