@@ -306,6 +306,13 @@ impl Replicas {
                 shared.state().planner.inspect(key, now());
             }
             shared.wake.notify_one();
+            for &key in keys {
+                // After a restart, no other node may be there to audit this one.
+                let needs_check = shared.state().planner.needs_check(&key);
+                if needs_check {
+                    shared.blocking(move |it| it.audit_own_copy(&key)).await;
+                }
+            }
             while statuses().iter().flatten().any(|status| status.is_checking) {
                 steps.changed().await.ok();
             }

@@ -17,7 +17,7 @@ use dela_protocol::bucket::Bucket;
 use dela_protocol::file_replicas::wire::{Answer, Challenge, Question, Reply};
 use dela_protocol::file_replicas::{FileKey, Proof};
 use dela_protocol::id::{AgencyId, FileId, NodeId};
-use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion};
+use dela_protocol::pieces::{self, PIECE_BYTES, PieceQuestion};
 use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
 
@@ -146,6 +146,18 @@ impl Shared {
                     && self.storage.note(file).unwrap_or_default().into_keys().any(is_listed_by)
             }
             Place::Cache => self.cache.may_serve(file),
+        }
+    }
+
+    /// Audits this node's own replica with a random piece, as a peer would. Blocks.
+    pub(super) fn audit_own_copy(&self, key: &FileKey) {
+        let files = self.files(Place::Replicas);
+        let count = pieces::count(files.length(&key.file)).max(1);
+        let number = getrandom::u64().unwrap_or_default() % count;
+        match files.piece(&key.file, u32::try_from(number).unwrap_or_default()) {
+            Ok(Some(_)) => self.state().planner.checked(key, now()),
+            Ok(None) => {}
+            Err(error) => self.report(Place::Replicas, &key.file, &error),
         }
     }
 

@@ -54,6 +54,20 @@ impl Planner {
         }
     }
 
+    /// Returns whether this node has a copy that is not counted for lack of a recent check, as
+    /// after a restart. The caller may check it and call [`Self::checked`].
+    pub fn needs_check(&self, key: &FileKey) -> bool {
+        self.own_state(key) == Some(Err(HolderState::Unchecked))
+    }
+
+    /// Records that this node has verified its own copy.
+    pub fn checked(&mut self, key: &FileKey, now: Timestamp) {
+        self.now = now;
+        if self.needs_check(key) {
+            self.copies.mark_checked(key, now);
+        }
+    }
+
     /// Returns what this node has checked about the holders of a file, if it is listed.
     pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
         let listing = self.listings.get(key)?;

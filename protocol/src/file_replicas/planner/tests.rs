@@ -452,6 +452,22 @@ fn a_restored_copy_is_deleted_only_once_its_catalogue_is_known_to_lack_it() {
 }
 
 #[test]
+fn a_restored_copy_counts_once_this_node_has_checked_it() {
+    let key = FileKey { file: FileId::from_bytes([1; 32]), agency: agency(0) };
+    let mut planner = Planner::new(agency(1), rules(1 << 30), Timing::default(), [1; 32], START);
+    planner.restore(key, 100, Role::Replica);
+    let file = ListedFile { file: key.file, bytes: 100, is_newest: true };
+    planner.list(agency(0), DATASET, &[file], START);
+    planner.inspect(&key, START);
+    planner.step(START, |_| true);
+    assert!(planner.needs_check(&key));
+    assert_eq!(planner.status(&key).unwrap().holders, []);
+    planner.checked(&key, START);
+    assert!(!planner.needs_check(&key));
+    assert_eq!(planner.status(&key).unwrap().holders, [(agency(1), START)]);
+}
+
+#[test]
 fn files_beyond_an_agencys_limit_are_not_listed() {
     let file = |number: usize| {
         let mut hash = [0; 32];
