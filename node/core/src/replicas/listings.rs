@@ -244,7 +244,9 @@ impl Follower {
             before.filter(|_| is_same).map_or_else(|| is_whole(catalogue), |it| it.is_whole);
         let is_served = is_served(index, &agency);
         let has_gaps = before.is_some_and(|it| it.has_gaps);
-        let must_scan = before.is_none_or(|it| it.is_served != is_served) || (has_gaps && is_whole);
+        let has_arrived = is_filled(catalogue) && before.is_none_or(|it| !is_filled(&it.catalogue));
+        let must_scan = before.is_none_or(|it| it.is_served != is_served)
+            || (has_gaps && (is_whole || has_arrived));
         let looked_up = match changed.filter(|_| !must_scan) {
             Some(changed) => changed_datasets(index.reader(), catalogue, changed)?,
             None => None,
@@ -274,8 +276,8 @@ impl Follower {
             shared.state().complete.insert(agency);
         } else {
             shared.state().complete.remove(&agency);
-            if !self.is_own && changed.is_none_or(|changed| !changed.is_empty()) {
-                delete_removed(shared, &agency);
+            if !self.is_own && (has_arrived || changed.is_none_or(|changed| !changed.is_empty())) {
+                delete_removed(shared, catalogue);
             }
         }
         if self.is_own {
@@ -353,6 +355,11 @@ fn is_whole(catalogue: &Catalogue) -> bool {
         && catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head))
 }
 
+/// Returns whether the store has shown all records of some head, although a newer one may be known.
+fn is_filled(catalogue: &Catalogue) -> bool {
+    catalogue.head.is_some() && catalogue.is_checked()
+}
+
 /// Returns the offer that an agency has signed, whatever its standing.
 pub(super) fn signed_offer(index: &Index, agency: &AgencyId) -> Result<Option<Offer>, StoreError> {
     Ok(index.reader().newest_of(agency, &Offer::entity(agency))?.and_then(|record| record.offer()))
@@ -417,12 +424,16 @@ fn listed(files: &[DataFile]) -> Vec<ListedFile> {
 
 /// Deletes the replicas of an incomplete catalogue whose removal has arrived. The planner keeps
 /// them, because it cannot tell a removal from a record that has not arrived.
-fn delete_removed(shared: &Shared, agency: &AgencyId) {
-    let index = &shared.index;
+///
+/// While the catalogue is first being filled, a dataset that drops a file proves nothing: another
+/// dataset may share it.
+fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
+    let (index, agency) = (&shared.index, &catalogue.id());
     delete_unlisted(shared, Some(agency), |key, dataset| {
         let editions = EntityId::of(agency, &Editions::iri(dataset));
         let is_known = index.hidden().hides(dataset)
-            || matches!(index.reader().newest_of(agency, &editions), Ok(Some(_)));
+            || (is_filled(catalogue)
+                && matches!(index.reader().newest_of(agency, &editions), Ok(Some(_))));
         is_known
             && index.public_files(agency, dataset).is_ok_and(|it| !hashes(&it).contains(&key.file))
     });
