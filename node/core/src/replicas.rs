@@ -270,6 +270,7 @@ impl Replicas {
             steps: watch::Sender::new(()),
             stop,
         });
+        scrub::watch_for_damage(&shared);
         spawn(&shared, listings::follow);
         spawn(&shared, runner::run);
         spawn(&shared, offer::publish);

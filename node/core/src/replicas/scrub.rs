@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use dela_files::Condition;
 use dela_os::clock::now;
 use dela_protocol::id::FileId;
 use tokio::time::Instant;
@@ -23,6 +24,19 @@ const BYTES_PER_MILLISECOND: u64 = 12 * 1024;
 
 /// The pause after each file in addition, for the seeks.
 const PAUSE_PER_FILE: Duration = Duration::from_millis(20);
+
+/// Has a replica scrubbed at once if a visitor's request finds it damaged.
+pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
+    let weak = Arc::downgrade(shared);
+    shared.storage.files().on_fault(move |file| {
+        let Some(shared) = weak.upgrade() else { return };
+        let known = shared.storage.files().known_condition(file, Duration::MAX);
+        if matches!(known, Some(Condition::Damaged | Condition::Incomplete)) {
+            shared.state().suspects.insert(*file);
+            shared.suspicion.notify_one();
+        }
+    });
+}
 
 /// Scrubs replicas until the runtime stops.
 pub(super) async fn run(shared: Arc<Shared>) {
