@@ -139,6 +139,8 @@ struct Shared {
     budgets: AuditBudgets,
     /// Held while the rules change.
     rules_lock: Mutex<()>,
+    /// Held while a visitor's request refreshes the listings, so that only one thread waits.
+    visitor_refresh: Arc<tokio::sync::Mutex<()>>,
     /// Wakes the runner after any input to the planner.
     wake: Notify,
     /// Signals [`State::has_stepped`].
@@ -262,6 +264,7 @@ impl Replicas {
             ledger: Mutex::new(ledger),
             budgets: AuditBudgets::default(),
             rules_lock: Mutex::default(),
+            visitor_refresh: Arc::default(),
             wake: Notify::new(),
             first_step: Condvar::new(),
             suspicion: Notify::new(),
@@ -300,7 +303,12 @@ impl Replicas {
         let checked = async {
             if statuses().iter().any(Option::is_none) {
                 // A file that was published a moment ago is not listed yet.
-                shared.blocking(listings::refresh).await;
+                let turn = Arc::clone(&shared.visitor_refresh).lock_owned().await;
+                let refresh = move |shared: &Shared| {
+                    listings::refresh(shared);
+                    drop(turn);
+                };
+                shared.blocking(refresh).await;
             }
             let mut steps = shared.steps.subscribe();
             for key in keys {
