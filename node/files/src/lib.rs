@@ -284,8 +284,11 @@ impl Files {
             let entry = entry?;
             let name = entry.file_name();
             let file = name.to_string_lossy().strip_suffix(NOTE).and_then(|name| name.parse().ok());
-            if let Some(file) = file {
-                notes.push((file, fs::read_to_string(entry.path())?));
+            let Some(file) = file else { continue };
+            match fs::read(entry.path()) {
+                // It was removed meanwhile.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                read => notes.push((file, String::from_utf8_lossy(&read?).into_owned())),
             }
         }
         Ok(notes)
@@ -383,6 +386,16 @@ mod tests {
         assert_eq!(files.all().unwrap(), BTreeSet::from([file]), "a start leaves it where it is");
         files.remove(&BTreeSet::from([file])).unwrap();
         assert_eq!(fs::read_dir(folder.path().join(data_folder::FILES)).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn a_damaged_note_does_not_hide_the_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        let (good, damaged) = (FileId::from_bytes([1; 32]), FileId::from_bytes([2; 32]));
+        files.note(&good, "text").unwrap();
+        fs::write(with_end(&files.place(&damaged), NOTE), [0xff]).unwrap();
+        assert!(files.notes().unwrap().contains(&(good, "text".to_owned())));
     }
 
     #[test]
