@@ -268,7 +268,10 @@ mod tests {
 
     #[test]
     fn sizes_have_a_readable_unit() {
-        assert_eq!([0, 53_248, 2_500_000, 10 << 30].map(size), ["0 B", "53 kB", "2500 kB", "10 GB"]);
+        assert_eq!(
+            [0, 53_248, 2_500_000, 10 << 30].map(size),
+            ["0 B", "53 kB", "2500 kB", "10 GB"]
+        );
     }
 
     #[test]
