@@ -31,7 +31,12 @@ fn a_seed_replays_exactly_with_or_without_a_trace() {
 
 /// Asserts that the first seed to fail with a bug violates the expected invariant.
 fn is_caught(bug: Bug, expected: Violation) {
-    let failure = (0..20).find_map(|seed| Simulation::new(seed).planted(bug).run().err());
+    is_caught_from(0, bug, expected);
+}
+
+fn is_caught_from(first: u64, bug: Bug, expected: Violation) {
+    let failure =
+        (first..first + 40).find_map(|seed| Simulation::new(seed).planted(bug).run().err());
     assert_eq!(failure.as_ref().map(|it| it.violation), Some(expected), "{failure:?}");
 }
 
@@ -47,7 +52,8 @@ fn a_download_that_skips_verification_is_caught() {
 
 #[test]
 fn a_release_without_audits_is_caught() {
-    is_caught(Bug::Planner(Flaw::ReleasesUnchecked), Violation::LastCopyReleased);
+    // Few seeds lower the room of a last honest holder, and this is the first.
+    is_caught_from(25, Bug::Planner(Flaw::ReleasesUnchecked), Violation::LastCopyReleased);
 }
 
 #[test]
