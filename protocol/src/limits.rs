@@ -483,7 +483,7 @@ pub const CHALLENGES_MAX: usize = 64;
 
 /// The maximum number of another agency's editions that a node considers for replication. The
 /// largest Swedish publisher would have 71,000 with twelve editions of each dataset, and each takes
-/// about 200 bytes of memory.
+/// about 320 bytes of memory.
 pub const LISTED_FILES_PER_AGENCY_MAX: usize = 200_000;
 
 /// The maximum number of editions that a node considers for replication, from all agencies. This is

@@ -282,7 +282,19 @@ fn a_broken_promise_is_checked_daily_in_the_end() {
     let (timing, at) = (Timing::default(), START.after(3 * DAY));
     let outcome = watch::Outcome::Fetching;
     let check = watch::Check { outcome, at, since: START, was_wanted: true, losses: [None; 2] };
-    assert_eq!(check.due(&agency(1), &Peer::new(START, &timing), &timing), at.after(DAY));
+    assert_eq!(check.due(0, &Peer::new(START, &timing), &timing), at.after(DAY));
+}
+
+#[test]
+fn the_auditors_of_one_holder_come_at_different_hours() {
+    let (timing, outcome) = (Timing::default(), watch::Outcome::Passed);
+    let check =
+        watch::Check { outcome, at: START, since: START, was_wanted: true, losses: [None; 2] };
+    let hour = |auditor| {
+        let phase = watch::audit_phase(&agency(auditor), &agency(0));
+        check.due(phase, &Peer::new(START, &timing), &timing).since(START).as_secs() / 3_600
+    };
+    assert_eq!((1..500).map(hour).collect::<BTreeSet<_>>(), (0..24).collect());
 }
 
 #[test]

@@ -12,7 +12,7 @@ use core::time::Duration;
 
 use super::copies::State;
 use super::listings::Listing;
-use super::watch::{Check, Outcome, Watch};
+use super::watch::{Check, Outcome, Watch, audit_phase};
 use super::{Deletion, Flaw, Planner};
 use crate::file_replicas::{FileKey, HolderState, Role};
 use crate::id::AgencyId;
@@ -51,7 +51,6 @@ struct Walk {
     listing: Listing,
     watch: Watch,
     visited: Vec<(AgencyId, Option<Check>)>,
-
     /// The start of the current attempt to release this node's copy.
     releasing_since: Option<Timestamp>,
     /// Whether a reachable agency's answer is awaited.
@@ -93,7 +92,6 @@ impl Planner {
         let mut walk = Walk {
             key: *key,
             listing,
-
             releasing_since: watch.release_at.filter(|at| *at <= now),
             watch,
             visited: Vec::new(),
@@ -206,7 +204,7 @@ impl Planner {
 
     /// Returns how an agency stands, and queues a challenge for it if one is due.
     fn visit(&mut self, walk: &mut Walk, agency: AgencyId, is_wanted: bool) -> Standing {
-        let (now, timing) = (self.now, self.timing);
+        let (now, timing, phase) = (self.now, self.timing, audit_phase(&self.own, &agency));
         let peer = self.peer(agency);
         let check = walk.watch.check(&agency);
         let check = check.filter(|check| peer.failed_at.is_none_or(|failed| failed < check.at));
@@ -217,7 +215,7 @@ impl Planner {
         let is_first_request = is_wanted && check.is_none_or(|check| !check.was_wanted);
         let is_stale = |check: &Check| walk.releasing_since.is_some_and(|since| check.at < since);
         let current = check.filter(|check| !is_first_request && !is_stale(check));
-        if !current.is_some_and(|check| walk.is_before(check.due(&agency, peer, &timing), now)) {
+        if !current.is_some_and(|check| walk.is_before(check.due(phase, peer, &timing), now)) {
             peer.enqueue(walk.key, is_wanted);
             walk.is_waiting |= peer.away_since.is_none();
         }

@@ -66,12 +66,12 @@ impl Check {
         earlier.is_some_and(|at| self.at.since(at) < timing.probation())
     }
 
-    /// Returns when the holder is asked again.
-    pub(super) fn due(&self, agency: &AgencyId, peer: &Peer, timing: &Timing) -> Timestamp {
+    /// Returns when the holder is asked again. `phase` is that of [`audit_phase`].
+    pub(super) fn due(&self, phase: u64, peer: &Peer, timing: &Timing) -> Timestamp {
         let waited = self.at.since(self.since);
         let after = |wait: Duration, max: Duration| self.at.after(wait.min(max));
         let due = match self.outcome {
-            Outcome::Passed => audit_round(agency, self.at, timing.audit_every),
+            Outcome::Passed => audit_round(phase, self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
             // Nobody waits for a holder that has broken its promise, or that keeps losing the file.
             Outcome::Fetching | Outcome::Unlisted
@@ -106,11 +106,16 @@ impl Check {
     }
 }
 
-/// Returns the start of an agency's next round of audits. All its files are audited together, over
-/// one connection, and different agencies at different times.
-fn audit_round(agency: &AgencyId, after: Timestamp, every: Duration) -> Timestamp {
+/// Returns the offset of one agency's audits of another within the interval. It depends on both, so
+/// that an auditor does not dial all holders at once, nor all auditors one holder.
+pub(super) fn audit_phase(auditor: &AgencyId, holder: &AgencyId) -> u64 {
+    prefix(auditor.as_bytes()).rotate_left(32) ^ prefix(holder.as_bytes())
+}
+
+/// Returns the start of the next round of audits, in which all files of a holder share a connection.
+fn audit_round(phase: u64, after: Timestamp, every: Duration) -> Timestamp {
     let every = u64::try_from(every.as_millis()).unwrap_or(u64::MAX).max(1);
-    let phase = prefix(agency.as_bytes()) % every;
+    let phase = phase % every;
     let into_round = (after.as_millis() % every + (every - phase)) % every;
     after.after(Duration::from_millis(every - into_round))
 }
