@@ -93,7 +93,12 @@ impl Simulation {
         let holds = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
         let holders: Vec<usize> = self.holders(&key.file).collect();
         // Bytes that are held only for another publisher are no copy of this one's file.
-        let is_watched = |at: &usize| *at == publisher || self.nodes[*at].copies.contains_key(&key);
+        // Small copies leave the repair to a publisher that is up, which a dishonest one may neglect.
+        let is_neglected = !self.nodes[publisher].is_honest() && self.nodes[publisher].is_up;
+        let is_watched = |at: &usize| {
+            let role = self.nodes[*at].copies.get(&key);
+            *at == publisher || role.is_some_and(|role| *role != Role::SmallCopy || !is_neglected)
+        };
         if !holders.iter().any(is_watched) {
             return None;
         }
