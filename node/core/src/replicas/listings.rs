@@ -4,7 +4,7 @@
 //! for other agencies' catalogues to be read.
 //!
 //! Invariant: an agency counts as complete only if its listings were read from a catalogue that
-//! holds exactly the records of its newest known head.
+//! holds exactly the records of its newest known head, and that is not older than its replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -240,8 +240,9 @@ impl Follower {
         let (index, agency) = (&shared.index, catalogue.id());
         let before = self.agencies.get(&agency);
         let is_same = before.is_some_and(|it| Arc::ptr_eq(&it.catalogue, catalogue));
-        let is_whole =
-            before.filter(|_| is_same).map_or_else(|| is_whole(catalogue), |it| it.is_whole);
+        let is_whole = before
+            .filter(|_| is_same)
+            .map_or_else(|| is_whole(catalogue) && !is_stale(shared, catalogue), |it| it.is_whole);
         let is_served = is_served(index, &agency);
         let has_gaps = before.is_some_and(|it| it.has_gaps);
         let has_arrived = is_filled(catalogue) && before.is_none_or(|it| !is_filled(&it.catalogue));
@@ -360,6 +361,12 @@ fn is_filled(catalogue: &Catalogue) -> bool {
     catalogue.head.is_some() && catalogue.is_checked()
 }
 
+/// Returns whether the store has an older state of a catalogue than this node once had.
+fn is_stale(shared: &Shared, catalogue: &Catalogue) -> bool {
+    let head = catalogue.head.as_ref();
+    head.is_some_and(|head| shared.storage.is_ahead_of(&catalogue.id(), head.position()))
+}
+
 /// Returns the offer that an agency has signed, whatever its standing.
 pub(super) fn signed_offer(index: &Index, agency: &AgencyId) -> Result<Option<Offer>, StoreError> {
     Ok(index.reader().newest_of(agency, &Offer::entity(agency))?.and_then(|record| record.offer()))
@@ -433,6 +440,7 @@ fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
         let editions = EntityId::of(agency, &Editions::iri(dataset));
         let is_known = index.hidden().hides(dataset)
             || (is_filled(catalogue)
+                && !is_stale(shared, catalogue)
                 && matches!(index.reader().newest_of(agency, &editions), Ok(Some(_))));
         is_known
             && index.public_files(agency, dataset).is_ok_and(|it| !hashes(&it).contains(&key.file))

@@ -14,6 +14,7 @@ use dela_os::clock::now;
 use dela_os::disk::Disk;
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::file_replicas::{Action, FetchOutcome, FileKey};
+use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::time::Timestamp;
 use futures::future::BoxFuture;
@@ -172,7 +173,9 @@ impl Runner {
                 let needed = running.fold(bytes, u64::saturating_add);
                 let cancel = shared.stop.child_token();
                 self.downloads.insert(key, (bytes, cancel.clone()));
-                let holding = Holding { role, dataset };
+                let catalogue = shared.index.reader().catalogue(&key.agency);
+                let position = catalogue.and_then(|it| it.head.as_ref().map(Head::position));
+                let holding = Holding { role, dataset, position: position.unwrap_or_default() };
                 let task = tokio::spawn(fetch(shared, key, (bytes, needed), holding, cancel));
                 self.tasks
                     .push(task.map(move |it| Finished::Fetch(key, outcome(&key, it))).boxed());

@@ -245,6 +245,8 @@ impl Shared {
             let head = catalogue.head.as_ref();
             catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
         });
+        // A node that blocks the publisher has none of its catalogue, and deletes all its files.
+        let has_removal = has_removal || listings::is_out(&self.index, agency);
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
         let partials = self.storage.partials().ok().filter(|_| has_removal);

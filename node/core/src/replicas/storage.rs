@@ -1,7 +1,7 @@
 //! Replicas on disk: their bytes, their notes and the unfinished downloads.
 //!
 //! Several agencies may publish the same bytes, so a file's note has one line for each agency for
-//! which it is held: the agency, the role and the dataset.
+//! which it is held: the agency, the role, the dataset and the position of the agency's catalogue.
 //!
 //! Invariants:
 //! - The note is written before the bytes, and the bytes are deleted with the note's last line.
@@ -19,6 +19,7 @@ use dela_protocol::file_replicas::{FileKey, Role};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::pieces::Leaves;
+use dela_protocol::record::Position;
 
 use super::lock;
 
@@ -37,6 +38,8 @@ pub(super) struct Holding {
     pub(super) role: Role,
     /// The dataset for which it was fetched.
     pub(super) dataset: EntityId,
+    /// The position of the publisher's catalogue at that time.
+    pub(super) position: Position,
 }
 
 pub(super) type Note = BTreeMap<AgencyId, Holding>;
@@ -47,11 +50,13 @@ pub(super) struct ReplicaStorage {
     files: Files,
     /// Held while a note or the bytes that it describes change.
     changing: Mutex<()>,
+    /// The latest position of each publisher in the notes that were found at startup.
+    positions: Mutex<BTreeMap<AgencyId, Position>>,
 }
 
 impl ReplicaStorage {
     pub(super) fn new(files: Files) -> Self {
-        Self { files, changing: Mutex::default() }
+        Self { files, changing: Mutex::default(), positions: Mutex::default() }
     }
 
     pub(super) const fn files(&self) -> &Files {
@@ -66,6 +71,11 @@ impl ReplicaStorage {
             if note.is_empty() {
                 orphans.insert(file);
             }
+            for (agency, holding) in &note {
+                let mut positions = lock(&self.positions);
+                let latest = positions.entry(*agency).or_default();
+                *latest = holding.position.max(*latest);
+            }
             copies.extend(
                 note.into_iter().map(|(agency, it)| (FileKey { file, agency }, bytes, it.role)),
             );
@@ -74,20 +84,29 @@ impl ReplicaStorage {
         Ok(copies)
     }
 
+    /// Returns whether replicas were fetched at a later position of an agency's catalogue. The
+    /// store was then refilled from a stale peer, and their absence from it is no removal.
+    pub(super) fn is_ahead_of(&self, agency: &AgencyId, position: Position) -> bool {
+        lock(&self.positions).get(agency).is_some_and(|latest| *latest > position)
+    }
+
     /// Returns the agencies for which a file is held.
     pub(super) fn note(&self, file: &FileId) -> io::Result<Note> {
         let parse = |line: &str| {
             let mut words = line.split(' ');
             let agency: AgencyId = words.next()?.parse().ok()?;
             let role = Role::from_word(words.next()?)?;
-            Some((agency, Holding { role, dataset: words.next()?.parse().ok()? }))
+            let dataset = words.next()?.parse().ok()?;
+            let (epoch, seq) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+            Some((agency, Holding { role, dataset, position: Position { epoch, seq } }))
         };
         Ok(self.files.note_of(file)?.lines().filter_map(parse).collect())
     }
 
     fn write_note(&self, file: &FileId, note: &Note) -> io::Result<()> {
-        let lines =
-            note.iter().map(|(agency, it)| format!("{agency} {} {}", it.role.word(), it.dataset));
+        let lines = note.iter().map(|(agency, Holding { role, dataset, position })| {
+            format!("{agency} {} {dataset} {} {}", role.word(), position.epoch, position.seq)
+        });
         self.files.note(file, &lines.collect::<Vec<_>>().join("\n"))
     }
 
@@ -229,8 +248,11 @@ impl ReplicaStorage {
 mod tests {
     use super::*;
 
-    const HOLDING: Holding =
-        Holding { role: Role::Replica, dataset: EntityId::from_bytes([3; 16]) };
+    const HOLDING: Holding = Holding {
+        role: Role::Replica,
+        dataset: EntityId::from_bytes([3; 16]),
+        position: Position { epoch: 1, seq: 5 },
+    };
 
     fn key(agency: u8) -> FileKey {
         let file = FileId::from_bytes(*blake3::hash(b"abc").as_bytes());
@@ -257,6 +279,9 @@ mod tests {
             storage.load().unwrap(),
             [(key(1), 3, Role::Replica), (key(2), 3, Role::Pinned)]
         );
+        assert!(storage.is_ahead_of(&key(1).agency, Position { epoch: 1, seq: 4 }));
+        assert!(!storage.is_ahead_of(&key(1).agency, HOLDING.position));
+        assert!(!storage.is_ahead_of(&key(3).agency, Position::START));
         assert!(!storage.release(&key(1)).unwrap());
         assert!(storage.release(&key(2)).unwrap());
         assert_eq!(fs::read_dir(storage.files.folder()).unwrap().count(), 0);

@@ -251,6 +251,7 @@ impl Planner {
                 self.requested(&key, is_publisher);
             }
             return match copy.state {
+                State::Held if challenge.chunk >= Proof::chunks(copy.bytes) => Some(Reply::Absent),
                 State::Held => {
                     self.copies.mark_checked(&key, now);
                     None
