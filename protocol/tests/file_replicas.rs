@@ -52,7 +52,7 @@ fn a_download_that_skips_verification_is_caught() {
 
 #[test]
 fn a_release_without_audits_is_caught() {
-    // Few seeds lower the room of a last honest holder, and this is the first.
+    // Few seeds lower the room of a last honest holder, so the search skips the first ones.
     is_caught_from(25, Bug::Planner(Flaw::ReleasesUnchecked), Violation::LastCopyReleased);
 }
 

@@ -63,7 +63,7 @@ fn words(description: &Value, schema: &Value) -> Vec<String> {
 
 #[tokio::test]
 async fn what_the_description_promises_is_taken() {
-    let node = node();
+    let (node, _confirms) = super::replicas::start();
     let description: Value = get(&node, "/api/v1/openapi.json").await.json();
     let id = super::id_of(&node, "realtid").await;
     let file = format!("/api/v1/datasets/{id}/files?name=prover.csv");

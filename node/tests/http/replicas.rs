@@ -47,7 +47,7 @@ fn reply(file: &FileId, chunk: u32) -> Reply {
 
 /// Starts a node with a replica service. The other agency confirms removals once the returned
 /// flag is set.
-fn start() -> (Node, watch::Sender<bool>) {
+pub(super) fn start() -> (Node, watch::Sender<bool>) {
     let (mut node, confirms) = (node(), watch::Sender::new(false));
     let ((commands, mut sent), (requests, mut asked)) = (mpsc::channel(8), mpsc::channel(8));
     let (data, index) = (node.dir.path(), node.index.clone());

@@ -291,7 +291,7 @@ mod tests {
     fn a_damaged_source_is_not_linked() {
         let folder = tempfile::tempdir().unwrap();
         let (storage, own) = (open(folder.path()), Files::own(folder.path()).unwrap());
-        fs::write(own.folder().join(key(1).file.to_string()), "abd").unwrap();
+        fs::write(own.folder().join(key(1).file.to_string()), "abx").unwrap();
         assert!(!storage.link(&key(1), 3, HOLDING, &own).unwrap());
         assert!(storage.load().unwrap().is_empty());
     }

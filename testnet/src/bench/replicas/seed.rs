@@ -94,7 +94,7 @@ pub(super) fn copy(
         let role = if is_placed(key) { Role::Replica } else { Role::SmallCopy };
         fs::write(
             target.with_extension("of"),
-            format!("{} {} {dataset}", key.agency, role.word()),
+            format!("{} {} {dataset} 0 0", key.agency, role.word()),
         )?;
         fs::copy(path.with_extension("pieces"), target.with_extension("pieces"))?;
         fs::copy(path, target)?;
