@@ -48,6 +48,8 @@ fn fetch(client: &Client, id: &str, name: &str) -> Result<Vec<u8>, ClientError> 
 fn a_peer_that_may_not_read_records_gets_no_files() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(3)).unwrap();
     for index in 0..3 {
+        // A member with room would fetch both files while it may still read.
+        cluster.members[index].replica_settings = vec!["room_bytes = 0".to_owned()];
         cluster.launch(index).unwrap();
         cluster.wait_for(index, "the node to answer", |_| true).unwrap();
     }
