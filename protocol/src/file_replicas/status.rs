@@ -4,7 +4,7 @@ use super::{FileKey, Role};
 use crate::id::{AgencyId, EntityId};
 use crate::time::Timestamp;
 
-/// What one node has checked about the holders of a file.
+/// The holders of a file, as audited by one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FileStatus {

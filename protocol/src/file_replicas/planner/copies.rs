@@ -28,7 +28,7 @@ const FETCHES_PER_AGENCY: usize = 3;
 /// node that might have the file.
 const RETRY_MIN: Duration = Duration::from_secs(5);
 
-/// The failed downloads after which other nodes are told not to wait for this one.
+/// The number of failed downloads after which the node reports the file as unobtainable.
 const FAILURES_REPORTED: u32 = 3;
 
 /// How long nothing is fetched after the disk was full.

@@ -1,4 +1,4 @@
-//! What a node knows about another agency's node, for all files together: whether it is up, whether
+//! The state of another agency's node, shared by all watched files: whether it is up, whether
 //! it has lied, and which challenges wait to be sent to it.
 
 use core::time::Duration;

@@ -26,7 +26,7 @@ struct Member {
     planner: Planner,
     is_up: bool,
     has_file: bool,
-    /// What its disk has in place of the file.
+    /// Wrong content that it stores in place of the file.
     forgery: Option<Vec<u8>>,
     /// Whether it keeps nothing, and fetches the file again for each audit.
     discards: bool,

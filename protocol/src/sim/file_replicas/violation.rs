@@ -37,7 +37,7 @@ pub struct Failure {
     pub seed: u64,
     /// The invariant.
     pub violation: Violation,
-    /// What happened.
+    /// A description of the violation.
     pub what: String,
 }
 

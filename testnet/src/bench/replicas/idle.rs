@@ -45,7 +45,7 @@ const REPLICAS: &str = "replicas";
 
 const AUDITS: &str = "dela_replica_audits_passed_total";
 
-/// What one node has used in a period. For the holders, it is their mean.
+/// The resource use of one node in a period. For the holders, it is their mean.
 #[derive(Debug, Clone, Copy, Default)]
 struct Usage {
     /// The cost per second.
