@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use tantivy::fieldnorm::FieldNormReader;
-use tantivy::postings::BlockSegmentPostings;
+use tantivy::postings::{BlockSegmentPostings, TermInfo};
 use tantivy::query::{Bm25Weight, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight};
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
@@ -28,9 +28,9 @@ pub(crate) enum Alternative {
     Term(Term, Score),
     /// As the beginning of terms, which all count this.
     Beginning(Term, Score),
-    /// As any of these terms, or of the terms that begin so, with a score of 0. This is several
+    /// As any of these terms, or of the terms that begin so, which all count this. This is several
     /// times faster than scoring them.
-    Present(Vec<(Term, Reach)>),
+    Present(Vec<(Term, Reach)>, Score),
     /// By a query that says what its hits count.
     Scored(Box<dyn Query>),
 }
@@ -51,6 +51,11 @@ impl Alternative {
         Self::Beginning(Term::from_field_text(field, text), score)
     }
 
+    /// The engine's `TermSetQuery` finds the same, but compiles an automaton for every search.
+    pub(crate) fn any_of(terms: impl IntoIterator<Item = Term>, score: Score) -> Self {
+        Self::Present(terms.into_iter().map(|term| (term, Reach::Itself)).collect(), score)
+    }
+
     fn weighed(&self, scoring: EnableScoring<'_>) -> tantivy::Result<AlternativeWeight> {
         Ok(match self {
             Self::Term(term, boost) => {
@@ -66,7 +71,7 @@ impl Alternative {
             Self::Beginning(term, score) => {
                 AlternativeWeight::Constant(vec![(term.clone(), Reach::Prefix)], *score)
             }
-            Self::Present(terms) => AlternativeWeight::Constant(terms.clone(), 0.0),
+            Self::Present(terms, score) => AlternativeWeight::Constant(terms.clone(), *score),
             Self::Scored(query) => AlternativeWeight::Scored(query.weight(scoring)?),
         })
     }
@@ -135,18 +140,23 @@ fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<
     let mut found = None;
     for (term, reach) in wanted {
         let (index, bytes) = (segment.inverted_index(term.field())?, term.serialized_value_bytes());
-        let is_wanted = |other: &[u8]| match reach {
-            Reach::Itself => other == bytes,
-            Reach::Prefix => other.starts_with(bytes),
-        };
-        let mut terms = index.terms().range().ge(bytes).into_stream()?;
-        while let Some((_, info)) = terms.next().filter(|(term, _)| is_wanted(term)) {
+        let mut add = |info: &TermInfo| -> tantivy::Result<()> {
             let found = found.get_or_insert_with(|| Bits::below(segment.max_doc()));
             let mut postings =
                 index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
             while !postings.docs().is_empty() {
                 postings.docs().iter().for_each(|doc| found.insert(*doc));
                 postings.advance();
+            }
+            Ok(())
+        };
+        match reach {
+            Reach::Itself => index.terms().get(bytes)?.iter().try_for_each(add)?,
+            Reach::Prefix => {
+                let mut terms = index.terms().range().ge(bytes).into_stream()?;
+                while let Some((_, info)) = terms.next().filter(|(it, _)| it.starts_with(bytes)) {
+                    add(info)?;
+                }
             }
         }
     }
@@ -346,7 +356,9 @@ impl Scorer for BlockDisMaxScorer {
 
 #[cfg(test)]
 mod tests {
-    use tantivy::query::{BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, TermQuery};
+    use tantivy::query::{
+        BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, TermQuery, TermSetQuery,
+    };
     use tantivy::schema::{Schema, TEXT};
     use tantivy::{Index, doc};
 
@@ -367,9 +379,9 @@ mod tests {
                 beginning_with(term.field(), term.value().as_str().unwrap()),
                 *score,
             )),
-            Alternative::Present(terms) => {
-                let terms = terms.iter().map(|(term, _)| term.clone());
-                crate::query_parser::any_of(terms, 0.0)
+            Alternative::Present(terms, score) => {
+                let terms = TermSetQuery::new(terms.iter().map(|(term, _)| term.clone()));
+                Box::new(ConstScoreQuery::new(Box::new(terms), *score))
             }
             Alternative::Scored(query) => query.box_clone(),
         }
@@ -403,7 +415,10 @@ mod tests {
                     field, &words[2], 2.0,
                 ))),
                 Alternative::term(field, &words[3], 0.3),
-                Alternative::Present(vec![(Term::from_field_text(field, "701"), Reach::Itself)]),
+                Alternative::any_of(
+                    ["701", "6", "17"].map(|it| Term::from_field_text(field, it)),
+                    0.7,
+                ),
             ])
             .plus(2.0);
             let ways = best.ways.iter().map(as_the_engine_has_it).collect();

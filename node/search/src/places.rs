@@ -220,12 +220,10 @@ impl Place {
     pub(crate) fn ways(&self, fields: &Fields) -> Vec<Alternative> {
         let (term, related) =
             (|key: &str| Term::from_field_text(fields.place, key), RELATED.into());
-        let mut ways = vec![any_of([term(&self.key)], OWN)];
+        let mut ways = vec![Alternative::any_of([term(&self.key)], OWN)];
         for spelling in &self.spellings {
             for (field, score) in word_fields(fields).into_iter().zip([OWN, related, MENTIONED]) {
-                let each = spelling.iter().map(|word| any_of(with_genitive(field, word), 0.0));
-                let all = Box::new(BooleanQuery::intersection(each.collect()));
-                ways.push(Box::new(ConstScoreQuery::new(all, score)));
+                ways.push(with_all(spelling, field, score));
             }
         }
         let mut members = Vec::new();
@@ -239,9 +237,9 @@ impl Place {
             }
         }
         if !members.is_empty() {
-            ways.push(any_of(members, related));
+            ways.push(Alternative::any_of(members, related));
         }
-        ways.into_iter().map(Alternative::Scored).collect()
+        ways
     }
 
     /// Returns the ways to find entries that cover it among other places: its county's, and
@@ -256,15 +254,25 @@ impl Place {
             (Occur::Must, any_of(stems, WIDER)),
             (Occur::MustNot, any_of([term(LOCAL)], 0.0)),
         ]));
-        let county = self.county.map(|key| any_of([term(key)], WIDER));
-        county.into_iter().chain([national]).map(Alternative::Scored).collect()
+        let county = self.county.map(|key| Alternative::any_of([term(key)], WIDER));
+        county.into_iter().chain([Alternative::Scored(national)]).collect()
     }
 }
 
 /// Returns the way to find a word of a place's name, and no longer word that begins with it.
 pub(crate) fn as_typed(word: &str, fields: &Fields) -> Alternative {
     let terms = word_fields(fields).into_iter().flat_map(|field| with_genitive(field, word));
-    Alternative::Scored(any_of(terms, 0.0))
+    Alternative::any_of(terms, 0.0)
+}
+
+/// Returns the way to find all words of a name in one field.
+fn with_all(name: &[String], field: Field, score: f32) -> Alternative {
+    if let [only] = name {
+        return Alternative::any_of(with_genitive(field, only), score);
+    }
+    let each = name.iter().map(|word| any_of(with_genitive(field, word), 0.0));
+    let all = Box::new(BooleanQuery::intersection(each.collect()));
+    Alternative::Scored(Box::new(ConstScoreQuery::new(all, score)))
 }
 
 const fn word_fields(fields: &Fields) -> [Field; 3] {

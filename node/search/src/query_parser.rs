@@ -20,7 +20,7 @@ use dela_protocol::id::EntityId;
 use tantivy::Term;
 use tantivy::query::{
     BooleanQuery, BoostQuery, ConstScoreQuery, EmptyQuery, Occur, PhraseQuery, Query, RangeQuery,
-    TermQuery, TermSetQuery,
+    TermQuery,
 };
 use tantivy::schema::{Field, IndexRecordOption};
 
@@ -123,7 +123,7 @@ pub(crate) fn named_by(terms: Vec<Term>, score: f32) -> Clause {
 
 /// Returns the query for entries with any of these terms, which all get one score.
 pub(crate) fn any_of(terms: impl IntoIterator<Item = Term>, score: f32) -> Clause {
-    Box::new(ConstScoreQuery::new(Box::new(TermSetQuery::new(terms)), score))
+    best([Alternative::any_of(terms, score)])
 }
 
 /// Returns the query for words that must all occur in the title.
@@ -260,7 +260,7 @@ impl<'a> Builder<'a> {
                 singular.iter().map(|it| (Term::from_field_text(field, it), Reach::Itself)),
             );
         }
-        Alternative::Present(terms)
+        Alternative::Present(terms, 0.0)
     }
 
     /// Returns the ways to find one word, by where it stands and how.

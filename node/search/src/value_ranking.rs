@@ -87,7 +87,7 @@ impl RankedValues {
                 by_score.entry(score).or_default().push(id_term(dataset, fields));
             }
         }
-        let way = |(score, ids): (u8, Vec<Term>)| Alternative::Scored(any_of(ids, score.into()));
+        let way = |(score, ids): (u8, Vec<Term>)| Alternative::any_of(ids, score.into());
         by_score.into_iter().map(way).collect()
     }
 
