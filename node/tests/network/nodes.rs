@@ -114,10 +114,8 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
     let (first, address) = start(quick(1)).await;
     let mut nodes = vec![first];
     for number in 2..=NODES {
-        let rotate = Duration::from_millis(if number == 2 { 500 } else { 60 * 60 * 1_000 });
-        let pace = Pace { rotate, ..fast() };
         let peers = vec![address.clone()];
-        nodes.push(start(NetworkConfig { peers, pace, ..quick(number) }).await.0);
+        nodes.push(start(NetworkConfig { peers, ..quick(number) }).await.0);
     }
     run_until(&mut nodes, |nodes| {
         let all = usize::from(NODES) - 1;
@@ -139,12 +137,16 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         })
     })
     .await;
-    // The second gives up a connection now and then, but never its seed.
-    let seed = nodes[0].node_id();
+    // A newcomer gives up a connection now and then, but never its seed. It does not listen: if all
+    // the others dialled it first, it would have no connection of its own choice to replace.
+    let pace = Pace { rotate: Duration::from_millis(500), ..fast() };
+    let config = NetworkConfig { listen: Vec::new(), peers: vec![address], ..quick(NODES + 1) };
+    nodes.push(Network::start(NetworkConfig { pace, ..config }).unwrap());
+    let (seed, newcomer) = (nodes[0].node_id(), usize::from(NODES));
     let mut given_up = 0;
     let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
     run(&mut all, |index, event| match event {
-        NetworkEvent::Disconnected { node } if index == 1 => {
+        NetworkEvent::Disconnected { node } if index == newcomer => {
             assert_ne!(node, seed);
             given_up += 1;
             (given_up == 3).then_some(())
@@ -152,7 +154,7 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         _ => None,
     })
     .await;
-    assert!(nodes[1].connections().len() >= 11);
+    assert!(nodes[newcomer].connections().len() >= 11);
 }
 
 #[tokio::test]
