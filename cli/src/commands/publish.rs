@@ -1,7 +1,10 @@
 //! `dela publish`: publishes or updates one dataset.
 
 use clap::Args;
-use dela_protocol::api::{ChangeKind, Extended, NewDataset, NewDatasetDetails, PublishReport};
+use dela_protocol::agency::agency_of_profile;
+use dela_protocol::api::{
+    ChangeKind, Extended, Finding, NewDataset, NewDatasetDetails, PublishReport,
+};
 use dela_protocol::dcat::Text;
 
 use super::spec::joining::JoiningArgs;
@@ -186,6 +189,10 @@ pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Er
         output.line("")?;
         output.heading("To fix")?;
         source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?;
+        if report.warnings.iter().any(is_about_agency_type) {
+            output
+                .suggest("set your agency's type of organisation on the node's page /share/setup");
+        }
         if report.warnings.len() > FINDINGS_SHOWN_MAX {
             output.suggest("`--json` lists all findings");
         }
@@ -194,6 +201,11 @@ pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Er
         output.suggest(&format!("`dela show {}` shows it as others see it", report.id.short()));
     }
     Ok(())
+}
+
+/// Returns whether a finding is that the agency itself has no type, which no flag can fix.
+fn is_about_agency_type(finding: &Finding) -> bool {
+    finding.rule == "publisher-type" && agency_of_profile(&finding.subject).is_some()
 }
 
 /// Reads `TEXT[@LANG]`. A text that itself ends like a language (`me@se`) is
@@ -261,6 +273,20 @@ mod tests {
         for empty in ["", "  ", "@sv", "@"] {
             assert!(parse_text(empty).is_err(), "{empty:?}");
         }
+    }
+
+    #[test]
+    fn only_the_agencys_own_missing_type_leads_to_the_setup_page() {
+        let finding = |rule: &str, subject: &str| -> Finding {
+            let fields = serde_json::json!({
+                "severity": "error", "rule": rule, "subject": subject, "message": "", "remedy": "",
+            });
+            serde_json::from_value(fields).unwrap()
+        };
+        let agency = format!("urn:dela:agency:{}", "ab".repeat(32));
+        assert!(is_about_agency_type(&finding("publisher-type", &agency)));
+        assert!(!is_about_agency_type(&finding("publisher-type", "https://provby.example")));
+        assert!(!is_about_agency_type(&finding("dataset-title", &agency)));
     }
 
     #[test]
