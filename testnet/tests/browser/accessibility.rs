@@ -22,7 +22,10 @@ pub(crate) fn axe() -> String {
 
 /// Returns the violations that axe-core finds on the current page.
 pub(crate) fn violations(browser: &Browser, axe: &str) -> Vec<String> {
-    browser.run(&format!("{axe}; return true"), &[]);
+    if browser.run("return 'axe' in window", &[]) == false {
+        browser.run(&format!("{axe}; return true"), &[]);
+        browser.preload(axe);
+    }
     run_axe(browser, "")
 }
 

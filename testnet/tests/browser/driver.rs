@@ -13,6 +13,9 @@ use serde_json::{Value, json};
 /// How long anything may take in a page: two cores are shared with the nodes.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// How often a condition is checked, so that waiting leaves the cores to the nodes.
+const POLL: Duration = Duration::from_millis(20);
+
 /// The key of an element in the answers of `WebDriver`.
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
@@ -135,6 +138,11 @@ impl Browser {
         self.post("/execute/sync", &json!({ "script": script, "args": arguments }))
     }
 
+    /// Runs a script at the start of every later page. The browser compiles it only once.
+    pub(crate) fn preload(&self, script: &str) {
+        self.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": script }));
+    }
+
     /// Runs a script that ends by calling its last argument.
     pub(crate) fn run_to_end(&self, script: &str) -> Value {
         self.post("/execute/async", &json!({ "script": script, "args": [] }))
@@ -185,6 +193,7 @@ impl Browser {
         let begun = Instant::now();
         while self.root_of_the_page().is_none_or(|now| now == page) {
             assert!(begun.elapsed() < PATIENCE, "it leads nowhere");
+            std::thread::sleep(POLL);
         }
         self.wait_until("document.readyState === 'complete'");
     }
@@ -299,11 +308,16 @@ fn capabilities(reader: Reader) -> Value {
         "--hide-scrollbars".to_owned(),
         "--no-proxy-server".to_owned(),
         "--disable-component-update".to_owned(),
-        // Reusing the renderer saves a third of the CPU time of a page load.
+        // Reusing the renderer saves a third of the CPU time of a page load. The browser's own
+        // toolbar, which nobody sees, would take more than half of the CPU time of a start.
         "--disable-features=BackForwardCache,RenderDocument,ProactivelySwapBrowsingInstance,\
-         SpareRendererForSitePerProcess,PaintHolding"
+         SpareRendererForSitePerProcess,PaintHolding,InitialWebUI,PreloadTopChromeWebUI,\
+         WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,WebUIReloadButton,\
+         AutofillServerCommunication,MediaRouter,OptimizationHints,Translate"
             .to_owned(),
         "--disable-site-isolation-trials".to_owned(),
+        // No script runs long enough to repay an optimising compiler.
+        "--js-flags=--no-maglev --no-turbofan".to_owned(),
     ];
     arguments.push(format!("--blink-settings=preferredColorScheme={}", u8::from(!reader.dark)));
     let script_setting = if reader.scripts { 1 } else { 2 };
