@@ -166,7 +166,7 @@ impl Node {
         let app = app.with_links(links).with_usage_counter(counting.clone());
         let app = app.with_combined_settings(combined).with_site(site);
         let app = complete(app, &config, oidc, &details, &outbound, &stop)?;
-        let (server, handover) = handover::serve(listener, app, before, &stop)?;
+        let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &stop, |stop| {
             let (commands, live) = (inbox, teller);

@@ -125,6 +125,24 @@ async fn two_nodes_ask_and_answer_up_to_large_pages() {
 }
 
 #[tokio::test]
+async fn waiting_for_addresses_finds_those_of_all_listeners_and_keeps_their_events() {
+    let listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned(); 2];
+    let mut network =
+        Network::start(NetworkConfig { transport: TransportKind::Tcp, listen, ..config(1) })
+            .unwrap();
+    network.wait_for_addresses().await;
+    let mut addresses = network.addresses();
+    assert_eq!(addresses.len(), 2);
+    run(&mut [&mut network], |_, event| {
+        if let NetworkEvent::Listening { address } = event {
+            addresses.retain(|known| *known != address);
+        }
+        addresses.is_empty().then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn two_nodes_talk_over_tcp_and_part_in_good_order() {
     let over_tcp = |number| NetworkConfig {
         transport: TransportKind::Tcp,

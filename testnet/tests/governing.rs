@@ -7,13 +7,14 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use dela_cli::{Client, SearchQuery};
 use dela_node::network::{Network, NetworkConfig, NetworkEvent};
 use dela_protocol::agency::{Agency, Signer};
 use dela_protocol::api::{
-    CouncilReport, InvitationText, KeyChange, MotionProgress, StandingView, Status, Voted,
+    CouncilReport, InvitationText, KeyChange, MotionProgress, NewFederation, StandingView, Status,
+    Voted,
 };
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object};
@@ -255,6 +256,27 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
         assert!(!is_found, "node {index}: {told}");
         let found = dela(&cluster, index, &["search", "medlemskapet"]);
         assert!(found.contains("Före medlemskapet") && found.contains(&sixth), "{found}");
+    }
+}
+
+/// Asks without a pause, so that a request is waiting when the node starts again.
+#[test]
+fn every_invitation_has_the_address_of_the_node_even_right_after_a_move() {
+    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+    cluster.launch(0).unwrap();
+    let addresses = cluster.wait_for(0, "the node to answer", |_| true).unwrap().addresses;
+    assert_eq!(addresses.len(), 1);
+    let client = &cluster.members[0].client;
+    let to = client.found(&NewFederation::named("Öppna data i norr")).unwrap().value.to;
+    let begun = Instant::now();
+    loop {
+        assert!(begun.elapsed() < Duration::from_secs(60), "the node has not moved");
+        // The node closes its open connections when it stops.
+        let Ok(invited) = client.invitation() else { continue };
+        assert_eq!(invited.value.peers, addresses);
+        if invited.value.federation == to {
+            break;
+        }
     }
 }
 

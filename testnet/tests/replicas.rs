@@ -54,9 +54,7 @@ impl Scene {
             member.replica_settings = vec![setting.to_owned()];
         }
         cluster.launch(0).unwrap();
-        cluster
-            .wait_for(0, "the founder's address", |status| !status.addresses.is_empty())
-            .unwrap();
+        cluster.wait_for(0, "the founder to answer", |_| true).unwrap();
         let InvitationText { invitation, .. } = read(&cluster, 0, &["federation", "invite"]);
         let mut scene = Self { cluster, invitation };
         for index in 1..nodes {

@@ -188,6 +188,9 @@ impl Driver {
     }
 
     async fn turn(&mut self) -> Result<ExitReason, StoreError> {
+        // The HTTP server starts with this first status, so that no invitation lacks an address.
+        self.network.wait_for_addresses().await;
+        self.tell()?;
         let mut has_woken = false;
         loop {
             self.publish_opening()?;

@@ -31,6 +31,7 @@ pub mod fuzz;
 mod handshakes;
 mod http_proxy;
 mod known_nodes;
+mod listeners;
 mod mute;
 mod on_demand;
 mod outbox;
@@ -315,21 +316,6 @@ impl fmt::Debug for Network {
     }
 }
 
-fn listen_on(swarm: &mut Swarm<Behaviour>, place: Multiaddr) -> Result<ListenerId, NetworkError> {
-    let address = place.to_string();
-    // libp2p shares its port with whoever shares theirs: two nodes could listen
-    // at one address, and each would get some of the other's peers.
-    if let Some(socket) = address::socket(&place) {
-        std::net::TcpListener::bind(socket).map_err(|error| NetworkError::Listen {
-            address: address.clone(),
-            reason: error.to_string(),
-        })?;
-    }
-    swarm
-        .listen_on(place)
-        .map_err(|error| NetworkError::Listen { address, reason: events::transport_reason(&error) })
-}
-
 /// The addresses that settings name.
 #[derive(Debug)]
 pub struct Places {
@@ -399,7 +385,7 @@ impl Network {
         let (mut swarm, caller) = transport::swarm(&config, policy, &key, behaviour, &traffic)?;
         let listeners = listen
             .into_iter()
-            .map(|place| listen_on(&mut swarm, address::split(place).0))
+            .map(|place| listeners::open(&mut swarm, address::split(place).0))
             .collect::<Result<_, _>>()?;
         for place in external {
             swarm.add_external_address(address::split(place).0);

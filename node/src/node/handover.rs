@@ -6,8 +6,10 @@
 use std::io;
 use std::net::SocketAddr;
 
+use dela_core::control::status::DriverStatus;
 use dela_http::{App, SignIns};
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -35,16 +37,26 @@ fn share(listener: &std::net::TcpListener) -> io::Result<TcpListener> {
     TcpListener::from_std(listener)
 }
 
-/// Starts the HTTP server, with the sessions from `before` a move.
+/// Starts the HTTP server, with the sessions from `before` a move. Requests wait for the driver's
+/// first status, since the one before it lacks the node's addresses, alerts and counts.
 pub(super) fn serve(
     listener: TcpListener,
     app: App,
     before: Option<&Handover>,
+    mut live: watch::Receiver<DriverStatus>,
     stop: &CancellationToken,
 ) -> Result<(JoinHandle<io::Result<()>>, Handover), StartError> {
     let app = app.with_sign_ins(before.map(|before| before.sign_ins.clone()));
     let listener = listener.into_std().map_err(system("keeping the HTTP listener"))?;
     let serving = share(&listener).map_err(system("keeping the HTTP listener"))?;
     let handover = Handover { listener, sign_ins: app.sign_ins() };
-    Ok((tokio::spawn(dela_http::serve(serving, dela_http::router(app), stop.clone())), handover))
+    let (router, stop) = (dela_http::router(app), stop.clone());
+    let server = tokio::spawn(async move {
+        if live.changed().await.is_err() {
+            // The driver has ended, and reports why.
+            return Ok(());
+        }
+        dela_http::serve(serving, router, stop).await
+    });
+    Ok((server, handover))
 }

@@ -46,7 +46,6 @@ pub(super) fn found(settings: &Settings, nodes: usize) -> anyhow::Result<Cluster
         })
     };
     has_charter(&mut cluster, 0)?;
-    cluster.wait_for(0, "the node to listen", |status| !status.addresses.is_empty())?;
     let invitation = cluster.member(0)?.client.invitation()?.value.invitation;
     for index in 1..nodes {
         cluster.member(index)?.client.join(&invitation)?;
