@@ -1,12 +1,15 @@
 //! Opens the listeners, and waits until their addresses are known.
 
 use std::collections::HashSet;
+use std::io;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures::{FutureExt as _, StreamExt as _};
 use libp2p::core::transport::ListenerId;
 use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, Swarm};
+use socket2::{Domain, Socket, Type};
 use tokio::time::{Instant, timeout_at};
 
 use crate::behaviour::Behaviour;
@@ -21,10 +24,8 @@ pub(crate) fn open(
     place: Multiaddr,
 ) -> Result<ListenerId, NetworkError> {
     let address = place.to_string();
-    // libp2p shares its port with whoever shares theirs: two nodes could listen
-    // at one address, and each would get some of the other's peers.
     if let Some(socket) = address::socket(&place) {
-        std::net::TcpListener::bind(socket).map_err(|error| NetworkError::Listen {
+        check_unused(socket).map_err(|error| NetworkError::Listen {
             address: address.clone(),
             reason: error.to_string(),
         })?;
@@ -32,6 +33,20 @@ pub(crate) fn open(
     swarm
         .listen_on(place)
         .map_err(|error| NetworkError::Listen { address, reason: events::transport_reason(&error) })
+}
+
+/// Fails if another listener has the address. libp2p sets `SO_REUSEPORT`, so two nodes could
+/// otherwise listen on one address, and each would get some of the other's peers.
+fn check_unused(address: SocketAddr) -> io::Result<()> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    if address.is_ipv6() {
+        // As in libp2p, so that an IPv4 listener can have the same port.
+        socket.set_only_v6(true)?;
+    }
+    // Ignores closed connections. On Windows, it would ignore listeners too.
+    #[cfg(unix)]
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())
 }
 
 impl Network {
@@ -53,5 +68,23 @@ impl Network {
             }
             self.on_swarm(event);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::{Ipv6Addr, TcpListener};
+
+    use super::*;
+
+    #[test]
+    fn an_ipv4_listener_occupies_its_port_for_ipv4_only() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        let is_in_use = |address| {
+            check_unused(address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)
+        };
+        assert!(is_in_use(address));
+        assert!(!is_in_use((Ipv6Addr::UNSPECIFIED, address.port()).into()));
     }
 }
