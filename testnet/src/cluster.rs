@@ -231,9 +231,9 @@ impl Cluster {
         }
     }
 
-    /// Waits until all nodes hold the same, have it all, and can search it, and
-    /// returns their status. A node that recovers may hold what the others do and
-    /// still have something to publish again: that is no agreement yet.
+    /// Waits until all nodes have the same records, can search them and may publish, and returns
+    /// their status. A restarted node has the same records before a peer has confirmed them, and a
+    /// recovering one may still have some to republish. A single node needs no confirmation here.
     pub fn wait_for_agreement(&mut self, datasets: u64) -> anyhow::Result<Vec<Status>> {
         self.agree_within(PATIENCE, datasets)
     }
@@ -259,6 +259,7 @@ impl Cluster {
                     _ => true,
                 })
                 && statuses.iter().all(|status| status.state != NodeState::Recovering)
+                && (statuses.len() == 1 || statuses.iter().all(|status| status.recovery.is_none()))
                 && statuses.iter().all(|status| {
                     status.behind == 0 && status.search_behind == 0 && status.datasets >= datasets
                 });
