@@ -5,6 +5,10 @@ use std::fs;
 use std::path::PathBuf;
 
 use axum::http::StatusCode;
+use dela_core::files::cache::FileCache;
+use dela_files::Files;
+use dela_node::http::router;
+use dela_node::reader::Readers;
 use dela_protocol::api::{
     DatasetFiles, DatasetView, EditionReport, Extended, HealthCheck, HealthChecks, HealthState,
     ImportFiles, ImportReport, Problem, PublishReport, Source, SourceFiles, SourceReport,
@@ -12,6 +16,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
+use tokio::sync::mpsc;
 
 use super::fixture::{Node, empty_node};
 use super::share::{Browser, cycles, hidden_field};
@@ -248,6 +253,29 @@ async fn a_damaged_or_lost_file_is_reported_not_served_and_repaired_by_an_upload
         assert!(report.more.repaired && !report.is_new);
         assert_eq!(download(&node, "").await.text(), SECOND);
     }
+}
+
+#[tokio::test]
+async fn a_file_that_is_repaired_while_a_visitor_waits_for_peers_is_served() {
+    let mut node = with_file().await;
+    let (commands, mut sent) = mpsc::channel(8);
+    let copies = Files::copies(node.dir.path()).unwrap();
+    let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
+    node.router = router(node.app.clone().with_file_cache(cache));
+    fs::remove_file(stored(&node, SECOND)).unwrap();
+
+    let peers = async {
+        let request = sent.recv().await;
+        assert_eq!(put(&node, "bad", "name=prover.csv", SECOND).await.status, StatusCode::OK);
+        drop(request);
+        // No request is answered, so the visitor's download from peers fails.
+        while sent.recv().await.is_some() {}
+    };
+    let answer = tokio::select! {
+        answer = download(&node, "") => answer,
+        () = peers => unreachable!("the cache holds the sender"),
+    };
+    assert_eq!((answer.status, answer.text().as_str()), (StatusCode::OK, SECOND));
 }
 
 #[tokio::test]

@@ -102,8 +102,11 @@ impl EditionFiles {
             Some(cache) => cache.fetch(*named, name, edition).await.map(|()| cache.files()),
             None => Err(CacheError::Nowhere(0)),
         };
+        // Also after a failure: the background recovery may have moved the file out of the cache.
+        if is_own && repair().await? {
+            return Ok(self.publisher.files().clone());
+        }
         match fetched {
-            Ok(_) if is_own && repair().await? => Ok(self.publisher.files().clone()),
             Ok(cached) => Ok(cached.clone()),
             Err(CacheError::Nowhere(_)) if is_own => Err(EditionError::Lost),
             Err(error) => Err(error.into()),
