@@ -45,7 +45,7 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 /// Serves `app` at `listener` until `stop` is cancelled; requests under way are
 /// then finished, for ten seconds at most.
 pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) -> io::Result<()> {
-    let listener = Bounded { listener, open: Arc::default() };
+    let listener = Bounded { listener, open: Arc::default(), stop: stop.clone() };
     let service = app.into_make_service_with_connect_info::<Peer>();
     let stopping = stop.clone();
     let serving = axum::serve(listener, service)
@@ -219,6 +219,7 @@ impl Open {
 struct Bounded {
     listener: TcpListener,
     open: Shared,
+    stop: CancellationToken,
 }
 
 impl Listener for Bounded {
@@ -227,7 +228,13 @@ impl Listener for Bounded {
 
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         loop {
-            let (stream, address) = Listener::accept(&mut self.listener).await;
+            let (stream, address) = tokio::select! {
+                biased;
+                // axum notices the stop later, and would close a new connection without a response.
+                // In the socket's queue, it waits for the node to restart after a move.
+                () = self.stop.cancelled() => core::future::pending().await,
+                accepted = Listener::accept(&mut self.listener) => accepted,
+            };
             let doing = Arc::new(Activity::new(Client::at(address.ip())));
             let Some(number) = locked(&self.open).add(&doing) else {
                 tracing::debug!(%address, "rejected a connection: all open connections are busy");
@@ -394,6 +401,17 @@ mod tests {
         assert_eq!(open.connections.len(), CONNECTIONS_MAX);
         assert!(!busy.end.is_cancelled());
         drop(work);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stopping_server_leaves_new_connections_in_the_queue() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let mut server = Bounded { listener, open: Arc::default(), stop: CancellationToken::new() };
+        server.stop.cancel();
+        assert!(tokio::time::timeout(STOP_WITHIN, server.accept()).await.is_err());
+        let (_, queued) = server.listener.accept().await.unwrap();
+        assert_eq!(queued, client.local_addr().unwrap());
     }
 
     #[test]

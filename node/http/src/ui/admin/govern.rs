@@ -36,6 +36,10 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         Err(refusal) => return refused(refusal, signed.language()),
     };
     let (done, fault) = (signed.asked("done"), signed.asked("fault"));
+    if done == "moved" && app.stop.is_cancelled() {
+        // The browser still had another connection to the node that is stopping.
+        return join::redirect_to_restarted(signed.language());
+    }
     let make = move |index: &Index, sheet: &FormPage<'_>| {
         let hidden = index.hidden().list().hidden;
         Ok(all(sheet, &council, &hidden, &done, &fault))

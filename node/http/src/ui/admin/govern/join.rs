@@ -20,6 +20,7 @@ use crate::ui::admin::FormPage;
 use crate::ui::admin::auth::{SignedIn, Submitted, apart};
 use crate::ui::admin::layout::{go, refuse};
 use crate::ui::i18n::council as say;
+use crate::ui::i18n::language::Language;
 
 pub(in crate::ui::admin) const PATH: &str = "/share/federation/invitation";
 
@@ -141,7 +142,12 @@ pub(in crate::ui::admin) async fn execute(app: App, signed: SignedIn, text: &str
     if tokio::time::timeout(STOPS_WITHIN, stop.cancelled()).await.is_err() {
         return refuse(language, StatusCode::ACCEPTED, say::MOVING, say::MOVING_TEXT);
     }
-    // The listening socket stays open, so the browser's next connection waits for the restart.
+    redirect_to_restarted(language)
+}
+
+/// Redirects to the federation page, and closes the connection. The listening socket stays open,
+/// so the browser's next connection waits for the restart.
+pub(super) fn redirect_to_restarted(language: Language) -> Response {
     let mut response = go(language, super::PATH, [("done", "moved")], "");
     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     response
