@@ -135,9 +135,13 @@ def expand(invocation: Node) -> str:
             f"pub fn from_bytes(bytes: [u8; {size}]) -> Self {{}}"
             f"pub fn as_bytes(&self) -> &[u8; {size}] {{}} pub fn short(&self) -> String {{}} }}"
         )
-    if found := re.match(r"named!\(\s*(\w+)", source):
-        name, variants = found[1], ",".join(re.findall(r"(\w+) =>", source))
-        return f"pub enum {name} {{ {variants} }} impl {name} {{ pub const ALL: &[Self] = 0; }}"
+    if found := re.match(r"named!\(\s*(#\[.*\])?\s*(\w+)", source):
+        attribute, name = found[1] or "", found[2]
+        variants = ",".join(re.findall(r"(\w+) =>", source))
+        return (
+            f"{attribute} pub enum {name} {{ {variants} }}"
+            f"impl {name} {{ pub const ALL: &[Self] = 0; }}"
+        )
     return ""
 
 
@@ -342,7 +346,10 @@ class Scope:
 
     def value(self, path: str, node: Node, *outer: Node) -> str:
         if node.type.startswith("function"):
-            return self.call(path, node, *outer)
+            try:
+                return self.call(path, node, *outer)
+            except UnnameableError:
+                return f"// {path} has a bound that a test cannot name."
         written = self.rewrite(node.child_by_field_name("type"), infer=True)
         return f"fn _NAME{self.generics(*outer)}() {{ let _: {written} = {path}; }}"
 

@@ -3,6 +3,7 @@
 //! The snapshots under `fixtures/` are frozen. When one of these tests fails, restore the
 //! interface, with an alias if it was renamed; do not edit the snapshot.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -14,17 +15,31 @@ mod settings;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/7a183b7").join(name)
+/// The commits of releases 0.1.0 and 0.2.0, which name their folders of snapshots.
+const RELEASES: [&str; 2] = ["7a183b7", "a148f8ce"];
+
+fn fixture(release: &str, name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(release).join(name)
 }
 
-fn snapshot(name: &str) -> String {
-    let text = fs::read_to_string(fixture(name)).expect("the snapshot can be read");
-    assert!(!text.is_empty(), "{name} is empty");
+fn snapshot(release: &str, name: &str) -> String {
+    let text = fs::read_to_string(fixture(release, name)).expect("the snapshot can be read");
+    assert!(!text.is_empty(), "{release}/{name} is empty");
     text
+}
+
+/// Returns the distinct lines of a snapshot in all releases, without comments.
+fn released_lines(name: &str) -> BTreeSet<String> {
+    let texts = RELEASES.map(|release| snapshot(release, name));
+    let lines = texts.iter().flat_map(|text| text.lines());
+    lines.filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
 }
 
 #[track_caller]
 fn assert_unbroken(broken: &[String]) {
-    assert!(broken.is_empty(), "this breaks programs written for 7a183b7:\n{}", broken.join("\n"));
+    assert!(
+        broken.is_empty(),
+        "this breaks programs written for a release:\n{}",
+        broken.join("\n")
+    );
 }

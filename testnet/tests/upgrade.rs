@@ -3,14 +3,15 @@
 //! The folders belong to a fictional agency with two live datasets and one withdrawn dataset. In
 //! the folder called `files`, the agency also shares a file, harvests a source and fetches its
 //! links. The keys are test keys with no value. Both folders have store format 1, which c4f586b
-//! also wrote. `fixtures/7a183b7/README.md` describes the folder with store format 2.
+//! also wrote. The README in each folder of `fixtures/` describes the data of a later release.
 
 use std::fs;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use dela_cli::{PublishOptions, SearchQuery};
-use dela_protocol::api::NewDataset;
+use dela_protocol::api::{NewDataset, Status};
 use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
@@ -158,4 +159,57 @@ fn the_data_folder_of_7a183b7_opens_whole() {
     member.client.publish(&dataset, PublishOptions::default()).unwrap();
     assert!(!has_set_aside(&member.data));
     assert!(!fs::read_to_string(member.log()).unwrap().contains("migrating"));
+}
+
+#[test]
+fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
+    const VISITS: &str = "dc395ca967349d37e91fcab16975ac9c";
+    const NEIGHBOURS: &str = "891a5c64c78c9e70290fe7724d5eab24";
+    const SPECIFICATION: &str = "51d1bb4591803b02334db36c4a87223b";
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/a148f8ce");
+    let input = |name: &str| fs::read_to_string(fixture.join("input").join(name)).unwrap();
+    for is_backup in [false, true] {
+        let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+        let data = cluster.members[0].data.clone();
+        if is_backup {
+            let mut restore = Command::new(PROGRAM);
+            restore.args(["node", "--", "--data"]).arg(&data).arg("restore");
+            assert!(restore.arg(fixture.join("backup.tar")).status().unwrap().success());
+        } else {
+            unpack(&fixture.join("data.tar.gz"), &data);
+        }
+        cluster.start_all().unwrap();
+        // A backup has no other agency's records.
+        let (datasets, rows) = if is_backup { (1, 2) } else { (2, 3) };
+        let is_ready = |status: &Status| status.datasets == datasets && status.search_behind == 0;
+        cluster.wait_for(0, "the datasets", is_ready).unwrap();
+        let member = &cluster.members[0];
+        let get = |path: &str| {
+            let response = ureq::get(format!("{}{path}", member.http)).call();
+            response
+                .unwrap_or_else(|it| panic!("{path}: {it}"))
+                .body_mut()
+                .read_to_string()
+                .unwrap()
+        };
+        let json = |path: &str| serde_json::from_str::<serde_json::Value>(&get(path)).unwrap();
+
+        assert_eq!(get(&format!("/dataset/{VISITS}/file/besok.csv")), input("besok.csv"));
+        assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/schema"))["dela:status"], "confirmed");
+        assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/rows"))["rows"][1]["besok"], 45);
+        let combined = json(&format!("/api/v1/specifications/{SPECIFICATION}/rows"));
+        assert_eq!((&combined["total"], &combined["partial"]), (&rows.into(), &false.into()));
+        let mut trashed = String::new();
+        member.client.trashed_file("lekplatser.csv").unwrap().read_to_string(&mut trashed).unwrap();
+        assert_eq!(trashed, input("lekplatser.csv"));
+        let replicas = crate::governing::dela(&cluster, 0, &["replicas"]);
+        assert!(replicas.contains("pin   agency  19509f34"), "{replicas}");
+        if !is_backup {
+            let held = get(&format!("/dataset/{NEIGHBOURS}/file/grannens.csv"));
+            assert_eq!(held, input("grannens.csv"));
+            let mut stored = fs::read_dir(data.join("replicas")).unwrap().flatten();
+            assert!(stored.any(|file| fs::read(file.path()).is_ok_and(|it| it == held.as_bytes())));
+        }
+        assert!(!has_set_aside(&data));
+    }
 }

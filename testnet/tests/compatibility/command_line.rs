@@ -5,7 +5,7 @@
 
 use std::process::Command;
 
-use super::{PROGRAM, assert_unbroken, snapshot};
+use super::{PROGRAM, assert_unbroken, released_lines};
 
 /// Returns the parser's error, if it rejects a line of the snapshot.
 fn rejection(line: &str) -> Option<String> {
@@ -22,9 +22,8 @@ fn rejection(line: &str) -> Option<String> {
 
 #[test]
 fn every_released_verb_flag_and_value_is_accepted() {
-    assert_unbroken(
-        &snapshot("command-line.txt").lines().filter_map(rejection).collect::<Vec<_>>(),
-    );
+    let lines = released_lines("command-line.txt");
+    assert_unbroken(&lines.iter().filter_map(|line| rejection(line)).collect::<Vec<_>>());
 }
 
 #[test]

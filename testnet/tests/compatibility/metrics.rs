@@ -8,7 +8,7 @@ use dela_protocol::api::NewSource;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 
-use super::{PROGRAM, assert_unbroken, fixture, snapshot};
+use super::{PROGRAM, RELEASES, assert_unbroken, fixture, snapshot};
 
 /// Reduces `name{a="1",b="2"} 3` to `name{a,b}`, and keeps comments as they are.
 fn without_values(line: &str) -> String {
@@ -22,7 +22,7 @@ fn without_values(line: &str) -> String {
 #[test]
 fn every_released_metric_is_exported() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
-    crate::upgrade::unpack(&fixture("data.tar.gz"), &cluster.members[0].data);
+    crate::upgrade::unpack(&fixture(RELEASES[0], "data.tar.gz"), &cluster.members[0].data);
     cluster.members[0].wrapper = vec!["env".into(), r#"DELA_SOURCE_NETWORKS=["127.0.0.1"]"#.into()];
     cluster.start_all().unwrap();
     cluster.wait_for_agreement(3).unwrap();
@@ -37,7 +37,8 @@ fn every_released_metric_is_exported() {
     let mut response = ureq::get(format!("{}/metrics", member.http)).call().unwrap();
     let exported = response.body_mut().read_to_string().unwrap();
     let exported: BTreeSet<String> = exported.lines().map(without_values).collect();
-    let released = snapshot("metrics.txt");
-    let missing = released.lines().filter(|line| !exported.contains(*line));
+    let released = RELEASES.map(|release| snapshot(release, "metrics.txt"));
+    let released = released.iter().flat_map(|text| text.lines());
+    let missing = released.filter(|line| !exported.contains(*line));
     assert_unbroken(&missing.map(|line| format!("missing: {line}")).collect::<Vec<_>>());
 }

@@ -7,7 +7,7 @@ use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 use serde_json::{Value, json};
 
-use super::{PROGRAM, assert_unbroken, snapshot};
+use super::{PROGRAM, RELEASES, assert_unbroken, snapshot};
 
 /// Keywords that hold prose, limits or permissions, all of which may change.
 const FREE_TO_CHANGE: [&str; 12] = [
@@ -135,8 +135,9 @@ const RENAMED_OPERATIONS: [(&str, &str, &str); 5] = [
 ];
 
 /// Returns a released document, with its duplicate operation ids replaced.
-fn released(name: &str) -> Value {
-    let mut document: Value = serde_json::from_str(&snapshot(name)).expect("the snapshot is JSON");
+fn released(release: &str, name: &str) -> Value {
+    let document = serde_json::from_str(&snapshot(release, name));
+    let mut document: Value = document.expect("the snapshot is JSON");
     for (path, method, id) in RENAMED_OPERATIONS {
         if let Some(item) = document["paths"].get_mut(path) {
             item[method]["operationId"] = json!(id);
@@ -153,13 +154,15 @@ fn the_api_has_no_breaking_change() {
     for (version, name) in [("v1", "openapi.json"), ("3", "ckan-openapi.json")] {
         let url = format!("{}/api/{version}/openapi.json", cluster.members[0].http);
         let current: Value = ureq::get(url).call().unwrap().body_mut().read_json().unwrap();
-        assert_unbroken(&breaking_changes(&released(name), &current));
+        for release in RELEASES {
+            assert_unbroken(&breaking_changes(&released(release, name), &current));
+        }
     }
 }
 
 #[test]
 fn breaking_changes_are_noticed_and_additions_are_not() {
-    let released = released("openapi.json");
+    let released = released(RELEASES[0], "openapi.json");
     let first_change = |pointer: &str, edit: &dyn Fn(&mut Value)| {
         let mut current = released.clone();
         edit(current.pointer_mut(pointer).unwrap());

@@ -3,13 +3,17 @@
 
 #![expect(deprecated, reason = "the old paths are what is tested")]
 
-// Clippy would spend its time on thousands of generated lines.
-#[cfg(not(clippy))]
-#[allow(warnings, reason = "generated code that only has to compile")]
+// CI compiles with clippy, so this module must not be hidden from it.
+#[allow(warnings, clippy::all, reason = "generated code that only has to compile")]
 mod released {
     /// Stands for an argument whose type cannot be named here.
     fn any<T>() -> T {
         unreachable!()
+    }
+
+    mod commit_a148f8ce {
+        use super::any;
+        include!("../fixtures/a148f8ce/rust-api.txt");
     }
 
     mod commit_7a183b7 {
@@ -32,7 +36,7 @@ fn the_restored_functions_work_as_they_did() {
     assert!(is_organisation_number("212000-0142"));
     assert!(!is_organisation_number("212000-0143"));
 
-    let file = std::fs::read(super::fixture("input/catalogue.ttl")).unwrap();
+    let file = std::fs::read(super::fixture("7a183b7", "input/catalogue.ttl")).unwrap();
     let agency = dela_protocol::id::AgencyId::from_bytes([1; 32]);
     let (reading, rules) = (ImportOptions::default(), dela_node::check::CheckOptions::default());
     let report = publish::check(&file, &reading, &agency, rules).unwrap();

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::{PROGRAM, assert_unbroken, snapshot};
+use super::{PROGRAM, assert_unbroken, released_lines};
 
 /// Returns what `delad config` prints with this settings file and environment variable.
 fn effective(home: &Path, file: &str, variable: Option<(String, String)>) -> String {
@@ -28,21 +28,36 @@ fn every_released_setting_takes_effect() {
     fs::write(data.join("logo.svg"), r#"<svg xmlns="http://www.w3.org/2000/svg"/>"#).unwrap();
 
     let mut broken = Vec::new();
-    for line in snapshot("settings.toml").lines().filter(|line| !line.starts_with('#')) {
-        let (key, value) = line.split_once(" = ").unwrap();
-        let (name, text) = match key.split_once('.') {
-            Some((table, key)) => (table, format!("{{{key}={value}}}")),
-            None => (key, value.trim_matches('"').to_owned()),
+    for line in &released_lines("settings.toml") {
+        let settings: Vec<_> =
+            line.split(" & ").map(|one| one.split_once(" = ").unwrap()).collect();
+        let (first, value) = settings[0];
+        let (name, text) = match first.split_once('.') {
+            Some((table, _)) => {
+                let prefix = format!("{table}.");
+                let pair = |(key, value): &(&str, &str)| {
+                    format!("{}={value}", key.trim_start_matches(&prefix))
+                };
+                (table, format!("{{{}}}", settings.iter().map(pair).collect::<Vec<_>>().join(",")))
+            }
+            None => (first, value.trim_matches('"').to_owned()),
         };
         let variable = (format!("DELA_{}", name.to_uppercase()), text);
         for (origin, printed) in [
-            ("a file", effective(home.path(), line, None)),
+            ("a file", effective(home.path(), &line.replace(" & ", "\n"), None)),
             ("the environment", effective(home.path(), "", Some(variable))),
         ] {
-            // The value is looked for under any key, because the old key may be an alias.
-            let count = |printed: &str| printed.matches(&format!(" = {value}\n")).count();
-            if count(&printed) <= count(&defaults) {
-                broken.push(format!("{key} has no effect in {origin}"));
+            for (key, value) in &settings {
+                // A list of tables is printed one field to a line.
+                let value = value
+                    .strip_prefix("[{url=")
+                    .and_then(|it| it.split(',').next())
+                    .unwrap_or(value);
+                // The value is looked for under any key, because the old key may be an alias.
+                let count = |printed: &str| printed.matches(&format!(" = {value}\n")).count();
+                if count(&printed) <= count(&defaults) {
+                    broken.push(format!("{key} has no effect in {origin}"));
+                }
             }
         }
     }
