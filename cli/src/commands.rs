@@ -11,6 +11,7 @@ mod doctor;
 mod export;
 mod federation;
 mod get;
+mod held;
 mod hide;
 mod import;
 mod leave;
@@ -57,6 +58,7 @@ pub(crate) enum Command {
     Import(import::ImportArgs),
     Publish(Box<publish::PublishArgs>),
     Put(put::PutArgs),
+    Held(held::HeldArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
     Replicas(replicas::ReplicasArgs),
@@ -97,6 +99,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Import(args) => args.run(global, output),
         Command::Publish(args) => args.run(global, output),
         Command::Put(args) => args.run(global, output),
+        Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
         Command::Trash(args) => args.run(global, output),
         Command::Replicas(args) => args.run(global, output),

@@ -34,6 +34,7 @@ mod governing;
 mod grouped_page;
 mod harvest;
 mod health;
+mod held;
 mod hiding;
 mod identity_numbers;
 mod insight;

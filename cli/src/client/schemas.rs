@@ -21,11 +21,21 @@ pub(crate) struct SentFile<'a> {
     /// The IRIs or ids of specifications that an existing dataset joins.
     pub(crate) conforms_to: &'a [String],
     pub(crate) options: PutOptions,
+    /// The flag that says how a sharp change is treated: `guard` or `ask`.
+    pub(crate) on_change: Option<&'static str>,
 }
 
 impl<'a> SentFile<'a> {
     pub(super) const fn new(name: &'a str, upload: &'a str, options: PutOptions) -> Self {
-        Self { name, upload, schema: None, replaces: None, conforms_to: &[], options }
+        Self {
+            name,
+            upload,
+            schema: None,
+            replaces: None,
+            conforms_to: &[],
+            options,
+            on_change: None,
+        }
     }
 
     fn query(self) -> Vec<(&'a str, &'a str)> {
@@ -34,6 +44,7 @@ impl<'a> SentFile<'a> {
         query.extend(self.replaces.map(|former| ("replaces", former)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
         query.extend(self.options.parameters());
+        query.extend(self.on_change.map(|flag| (flag, "true")));
         query
     }
 }
@@ -97,13 +108,14 @@ impl Client {
         file: SentFile<'_>,
     ) -> Result<Answer<PublishReport>, ClientError> {
         // A new dataset names its specifications in the body.
-        let query = SentFile { conforms_to: &[], ..file }.query();
+        let query = SentFile { conforms_to: &[], on_change: None, ..file }.query();
         self.publish_as(dataset, PublishOptions::default(), query)
     }
 
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
     pub(crate) fn preview(&self, file: SentFile<'_>) -> Result<Answer<FilePreview>, ClientError> {
-        let file = SentFile { options: PutOptions { dry_run: false, ..file.options }, ..file };
+        let options = PutOptions { dry_run: false, ..file.options };
+        let file = SentFile { options, on_change: None, ..file };
         self.post_nothing(&["previews"], file.query())
     }
 

@@ -56,8 +56,13 @@ impl Client {
 
     /// `GET /api/v1/trash/{id}`: downloads the newest edition of a file in the trash.
     pub fn trashed_file(&self, id: &str) -> Result<Box<dyn Read>, ClientError> {
+        self.private_file(&["api", "v1", "trash", id])
+    }
+
+    /// Downloads a file that needs a token.
+    pub(super) fn private_file(&self, path: &[&str]) -> Result<Box<dyn Read>, ClientError> {
         let token = self.token.find(self)?;
-        let request = Request::get(self.node.url(&["api", "v1", "trash", id], &[]));
+        let request = Request::get(self.node.url(path, &[]));
         let mut response = self.send(request, (), Some(&token))?;
         if response.status() != StatusCode::OK {
             return Err(self.refusal(&mut response, Some(&token)));

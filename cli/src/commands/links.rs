@@ -38,7 +38,7 @@ struct OnArgs {
     token: TokenArgs,
 }
 
-/// Turn off link checking, and remove the files that it shared
+/// Turn off link checking, and move the files that it shared to the trash
 #[derive(Debug, Args)]
 struct OffArgs {
     #[command(flatten)]
@@ -84,7 +84,7 @@ impl LinksArgs {
             }
             Some(LinksSubcommand::Off(_)) => {
                 output.done("Link checking is off")?;
-                output.suggest("the files that it shared will be removed within a minute");
+                output.suggest("the files that it shared will move to the trash within a minute");
             }
         }
         Ok(())
@@ -156,6 +156,9 @@ fn warn(links: &[Link], output: &mut Output) {
         } else {
             output.warning(&format!("{}: {}", clean(&link.address), clean(reason)));
         }
+    }
+    if links.iter().any(|link| link.state == LinkState::Sensitive) {
+        output.suggest("`dela held` lists the files that are held back");
     }
     if links.iter().any(|link| link.state == LinkState::NoRoom) {
         output.suggest("increase `link_bytes` in delad.toml to share more files");

@@ -14,13 +14,14 @@ use dela_protocol::dcat::Text;
 use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_tables::{Hint, about, read};
+use tempfile::NamedTempFile;
 
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
 use super::spec::joining::{JoiningArgs, show_conformance};
 use super::{schema, tables};
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, ClientError, PutOptions, SentFile, TableNotices};
+use crate::client::{Answer, Client, ClientError, PutOptions, SentFile, TableNotices};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, bytes, clean, number};
@@ -58,20 +59,27 @@ const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of
 /// part, is refused unless you pass --force. Files cannot be added to a restricted or non-public
 /// dataset.
 ///
+/// An empty file, a web page or an error message does not replace a table unless you pass --force.
+/// A sharp change, such as the loss of confirmed columns or of half the rows, needs confirmation at
+/// a terminal. In a script, it is published with a warning, or with --guard held for review.
+///
 /// A file can be up to 1 GiB. An interrupted upload resumes automatically, or when you repeat the
 /// command.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("described").args(["description", "dry_run"]).multiple(true))]
+#[command(group = ArgGroup::new("shared").args(["remove", "revert"]))]
 #[command(after_help = "\
 Examples:
   dela put badvatten.csv --dataset 5d2f9a1c --dry-run
   dela put badvatten.csv --new --dry-run --save-schema schema.json
   dela put badplatser.csv --dataset 5d2f9a1c --conforms-to https://spec.example/badplatser/1.0
   dela put prover_12.xlsx --dataset 5d2f9a1c --replaces prover_11.xlsx
+  psql --csv -c 'table prover' | dela put - --name prover.csv --dataset 5d2f9a1c --guard
   dela put badvatten_2024.csv --new --description 'Prover från sommarens badplatser@sv'")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct PutArgs {
-    /// The file to upload
-    #[arg(value_name = "FILE", required_unless_present = "remove")]
+    /// The file to upload, or `-` for stdin (requires --name)
+    #[arg(value_name = "FILE", required_unless_present_any = ["remove", "revert"])]
     file: Option<String>,
     /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
@@ -104,9 +112,18 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "remove")]
     save_schema: Option<String>,
     /// Share the file even if the privacy check finds personal identity numbers or hidden content,
-    /// or can check only part of it
+    /// or can check only part of it, or if it looks like a failed export
     #[arg(long, alias = "anyway")]
     force: bool,
+    /// Hold the file for review, and exit with 1, if it has lost confirmed columns or half its rows
+    #[arg(long, conflicts_with_all = ["new", "remove"])]
+    guard: bool,
+    /// Make the earlier edition --edition of the shared file with this name current again
+    #[arg(long, value_name = "NAME", requires = "edition", conflicts_with_all = [
+        "file", "new", "name", "replaces", "schema", "save_schema", "force", "guard", "dry_run",
+        "conforms_to",
+    ])]
+    revert: Option<String>,
     /// Upload the file and show its proposed schema and warnings, without sharing it
     #[arg(long)]
     dry_run: bool,
@@ -118,8 +135,8 @@ pub(crate) struct PutArgs {
         conflicts_with_all = ["file", "name", "force", "dry_run", "conforms_to"]
     )]
     remove: Option<String>,
-    /// With --remove, delete only the edition with this BLAKE3 hash
-    #[arg(long, value_name = "HASH", requires = "remove")]
+    /// The BLAKE3 hash of the one edition to --remove, or of the edition to --revert to
+    #[arg(long, value_name = "HASH", requires = "shared")]
     edition: Option<FileId>,
     #[command(flatten)]
     confirm: ConfirmArgs,
@@ -129,15 +146,25 @@ pub(crate) struct PutArgs {
 
 impl PutArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        if let Some(path) = &self.file {
-            refuse_oversized(path, path)?;
-        }
+        let piped = (self.file.as_deref() == Some("-")).then(|| self.read_stdin()).transpose()?;
+        let piped_path = piped.as_ref().map(|file| file.path().to_string_lossy());
+        let shown =
+            if piped.is_some() { "stdin" } else { self.file.as_deref().unwrap_or_default() };
+        let path = piped_path.as_deref().unwrap_or(shown);
+        refuse_oversized(path, shown)?;
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
             return self.remove_file(&client, dataset, name, output);
         }
-        let path = self.file.as_deref().unwrap_or_default();
+        if let (Some(dataset), Some(name), Some(hash)) = (&dataset, &self.revert, &self.edition) {
+            let answer = client.make_current(dataset, name, hash)?;
+            if output.is_json() {
+                return Ok(output.json(&answer.json)?);
+            }
+            output.done(&format!("The earlier edition of {} is current again", clean(name)))?;
+            return Ok(tables::outlines(&answer.value.edition, None, output)?);
+        }
         let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
         let name = self.name.clone().or(own_name).unwrap_or_default();
         let new = (self.new && !self.dry_run).then(|| self.new_dataset(path, &name)).transpose()?;
@@ -160,12 +187,66 @@ impl PutArgs {
             replaces: self.replaces.as_deref(),
             conforms_to: &self.joining.conforms_to,
             options: PutOptions { anyway, dry_run, language: output.asked_language() },
+            on_change: match (self.guard, !dry_run && self.confirm.can_ask()) {
+                (true, _) => Some("guard"),
+                (false, is_at_terminal) => is_at_terminal.then_some("ask"),
+            },
         };
         match (dataset, new) {
             (Some(dataset), _) => self.share(&client, &dataset, file, output),
             (None, Some(new)) => self.publish(&client, &new, file, output),
             (None, None) => self.preview(&client, file, output),
         }
+    }
+
+    /// Saves stdin in a temporary file, because an upload is hashed first and may be resumed.
+    fn read_stdin(&self) -> Result<NamedTempFile, Error> {
+        if self.name.is_none() {
+            return Err(Error::usage("a file from stdin needs a name")
+                .hint("add one that stays the same across editions, such as --name prover.csv"));
+        }
+        let save = || {
+            let mut file = NamedTempFile::new()?;
+            std::io::copy(&mut std::io::stdin().take(SHARED_FILE_BYTES_MAX + 1), &mut file)?;
+            Ok(file)
+        };
+        save().map_err(|error: std::io::Error| {
+            Error::refused(format!("stdin cannot be saved in a temporary file: {error}"))
+                .hint("set TMPDIR to a folder with enough free space")
+        })
+    }
+
+    /// Shares a file. At a terminal, asks about its findings first.
+    fn share_or_ask(
+        &self,
+        client: &Client,
+        dataset: &str,
+        mut file: SentFile<'_>,
+        output: &mut Output,
+    ) -> Result<Answer<EditionReport>, Error> {
+        let first = self.while_reading(output, || match client.share_sent(dataset, file) {
+            Err(ClientError::Refused { problem, .. })
+                if file.on_change == Some("ask")
+                    && (problem.status == 400 || !problem.findings.is_empty()) =>
+            {
+                Ok(Err(problem))
+            }
+            other => other.map(Ok),
+        })?;
+        match first {
+            Ok(answer) => return Ok(answer),
+            // A node of an earlier release does not know the flag.
+            Err(problem) if problem.findings.is_empty() => file.on_change = None,
+            Err(problem) => {
+                let found: Vec<_> = problem.findings.iter().map(|it| clean(&it.message)).collect();
+                let found: Vec<&str> = found.iter().map(AsRef::as_ref).collect();
+                if !self.confirm.offer(&found, "share the file anyway?", output)? {
+                    return Err(Error::refused("cancelled; nothing was shared"));
+                }
+                file.options.anyway = true;
+            }
+        }
+        self.while_reading(output, || client.share_sent(dataset, file))
     }
 
     /// Sends a request that has the node read the uploaded file, with a spinner meanwhile.
@@ -195,7 +276,7 @@ impl PutArgs {
         file: SentFile<'_>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let answer = self.while_reading(output, || client.share_sent(dataset, file))?;
+        let answer = self.share_or_ask(client, dataset, file, output)?;
         let notices = self.notices(answer.extension(), output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
@@ -449,6 +530,9 @@ fn show(
     // Earlier editions are dealt with by `offer_removal`.
     let warnings = report.more.warnings.iter();
     tables::warn(warnings.filter(|one| one.rule != "earlier-edition-has-findings"), output);
+    if !dry_run && report.more.warnings.iter().any(|one| one.rule == "sharp-change") {
+        output.suggest("--guard holds such a change for review instead of publishing it");
+    }
     output.suggest(if dry_run {
         NOT_SHARED
     } else {

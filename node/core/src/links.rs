@@ -7,12 +7,13 @@
 //!
 //! Invariants:
 //! - No link is fetched until the publisher enables link checking. A fetched file is shared while
-//!   checking is enabled and its link is in the description, and is then removed.
+//!   checking is enabled and its link is in the description, or until the link that took its place
+//!   has delivered. It then moves to the trash.
 //! - A file uploaded manually under the same name is kept, and a file removed manually is not
 //!   shared again automatically.
 //! - A link is reported as broken or working only if it has been checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,12 +29,15 @@ use crate::fetch::backoff;
 
 pub mod closed;
 pub(crate) mod entry;
+pub(crate) mod paging;
 mod servers;
+pub(crate) mod succession;
 #[cfg(test)]
 mod tests;
 
 use entry::{DeclaredLink, Entry};
 use servers::CachedServer;
+use succession::FormerFile;
 
 /// The most links that are read: five times those of Sweden's largest catalogue. Each has a
 /// file of half a kilobyte, and is asked once a day.
@@ -195,9 +199,13 @@ impl Links {
         self.inner.bytes_max.saturating_sub(self.state().bytes())
     }
 
-    /// Takes over which links there are, and returns those that are no more. A new one is written
-    /// down once something is known of it.
-    pub(crate) fn follow(&self, wanted: Vec<DeclaredLink>, now: Timestamp) -> Vec<Entry> {
+    /// Makes `wanted` the current links, and returns those that are gone. A new link is saved once
+    /// it has a result, or the file of an earlier link.
+    pub(crate) fn follow(
+        &self,
+        wanted: Vec<DeclaredLink>,
+        now: Timestamp,
+    ) -> io::Result<Vec<Entry>> {
         if wanted.len() > LINKS_MAX {
             tracing::warn!(
                 links = wanted.len(),
@@ -209,28 +217,69 @@ impl Links {
         let mut state = self.state();
         let mut gone = Vec::new();
         for entry in state.entries.values_mut() {
-            match wanted.remove(&entry.id) {
-                Some(wanted) if wanted.file_name == entry.wanted.file_name => {
-                    entry.wanted = wanted;
+            match wanted.get(&entry.id) {
+                Some(same) if same.file_name == entry.wanted.file_name => {
+                    entry.wanted = same.clone();
+                    wanted.remove(&entry.id);
                 }
-                // A file that is called otherwise now is another.
-                _ => gone.push(entry.clone()),
+                // It starts again under its new file name, so the old state needs another id.
+                Some(_) => {
+                    let mut old = entry.clone();
+                    old.id.push_str("-renamed");
+                    gone.push(old);
+                }
+                None => gone.push(entry.clone()),
             }
         }
-        for (id, wanted) in wanted {
-            state.entries.insert(id.clone(), Entry::new(id, wanted, now));
+        let mut new: Vec<Entry> =
+            wanted.into_iter().map(|(id, wanted)| Entry::new(id, wanted, now)).collect();
+        succession::hand_over(&gone, &mut new);
+        state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
+        for entry in new {
+            if entry.former.is_some() {
+                state_file::write(&self.inner.folder.join(&entry.id), FORM, &entry)?;
+            }
+            state.entries.insert(entry.id.clone(), entry);
         }
-        gone
+        Ok(gone)
     }
 
-    /// Forgets links.
-    pub(crate) fn forget(&self, gone: &[Entry]) -> io::Result<()> {
+    /// Returns the files that no link needs any more, with their datasets: those of `gone` links
+    /// that were not handed over, and those whose successors have delivered.
+    pub(crate) fn obsolete_files(&self, gone: &[Entry]) -> Vec<(EntityId, FormerFile)> {
+        let gone_ids: BTreeSet<&str> = gone.iter().map(|entry| entry.id.as_str()).collect();
+        let state = self.state();
+        let current = || state.entries.values().filter(|entry| !gone_ids.contains(&*entry.id));
+        let needed = current().filter_map(|it| Some((it.wanted.dataset, it.file()?.name)));
+        let needed: BTreeSet<(EntityId, String)> = needed.collect();
+        let own = gone.iter().filter_map(|it| Some((it.wanted.dataset, it.file()?)));
+        let former = gone.iter().chain(current());
+        let former = former.filter_map(|it| Some((it.wanted.dataset, it.former.clone()?)));
+        let is_obsolete = |(dataset, file): &(EntityId, FormerFile)| {
+            !needed.contains(&(*dataset, file.name.clone()))
+        };
+        own.chain(former).filter(is_obsolete).collect()
+    }
+
+    /// Returns the datasets and the file names of all links.
+    pub(crate) fn file_names(&self) -> BTreeSet<(EntityId, String)> {
+        let name = |entry: &Entry| (entry.wanted.dataset, entry.wanted.file_name.clone());
+        self.state().entries.values().map(name).collect()
+    }
+
+    /// Forgets links, and the former files of the links that have delivered.
+    pub(crate) fn forget(&self, gone: &[Entry], retired: &[FormerFile]) -> io::Result<()> {
         let mut state = self.state();
         for entry in gone {
             match std::fs::remove_file(self.inner.folder.join(&entry.id)) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 // One that comes back after a crash is forgotten again.
                 _ => drop(state.entries.remove(&entry.id)),
+            }
+        }
+        for entry in state.entries.values_mut().filter(|entry| entry.shared_at.is_some()) {
+            if entry.former.take_if(|former| retired.contains(former)).is_some() {
+                state_file::write(&self.inner.folder.join(&entry.id), FORM, entry)?;
             }
         }
         Ok(())
@@ -270,6 +319,18 @@ impl Links {
         let Some(entry) = state.entries.get_mut(id) else { return Ok(()) };
         update(entry);
         state_file::write(&self.inner.folder.join(id), FORM, entry)
+    }
+
+    /// Like [`Self::update`], for the link that delivers the file `name` of a dataset.
+    pub(crate) fn update_file(
+        &self,
+        dataset: &EntityId,
+        name: &str,
+        update: impl FnOnce(&mut Entry),
+    ) -> io::Result<()> {
+        let delivers = |it: &&Entry| it.wanted.dataset == *dataset && it.wanted.file_name == name;
+        let id = self.state().entries.values().find(delivers).map(|entry| entry.id.clone());
+        id.map_or(Ok(()), |id| self.update(&id, update))
     }
 }
 

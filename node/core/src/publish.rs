@@ -20,6 +20,7 @@ use dela_catalogue::inventory::has_rows;
 use dela_catalogue::language::Language;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_files::Files;
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
     ChangeKind, CheckReport, DatasetFiles, DatasetKind, Extended, Finding, ImportFiles,
@@ -39,12 +40,17 @@ use crate::publish::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
 
+mod commit;
+mod concerns;
+pub(crate) mod content_kind;
 pub mod edition_files;
 mod editions;
 mod file_recovery;
 mod file_repair;
 mod file_upkeep;
 mod file_warnings;
+mod guards;
+mod held;
 pub mod identity_numbers;
 pub mod inbox;
 mod inventory;
@@ -57,7 +63,9 @@ pub mod own_files;
 pub mod own_records;
 mod plan;
 pub mod postponed;
+mod prepare;
 mod reading;
+mod released;
 mod schemas;
 mod shares;
 pub mod specifications;
@@ -66,13 +74,19 @@ mod transaction;
 mod trash;
 mod usage;
 
-pub use editions::{NewEdition, UploadReport, earlier_with_findings, in_language};
+pub use commit::{CommitError, Verdict};
+pub use concerns::{Concern, ConcernKind};
+pub use editions::{UploadReport, earlier_with_findings, in_language};
 pub use file_warnings::table_warning;
-pub(crate) use linked::LinkedFile;
+pub use guards::GuardSettings;
+pub use held::{HeldEdition, PendingEdition, UnreviewedChange};
+pub(crate) use linked::{LinkedFile, Supplier};
 pub use notes::NoteOutcome;
 pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
+pub use prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use reading::{FileOptions, ReadFile};
+pub use released::NewEdition;
 pub use shares::Shares;
 pub use strict::refuse_errors;
 pub(crate) use transaction::PublishGuard;
@@ -233,6 +247,8 @@ pub struct Publisher {
     commands: Erased<mpsc::Sender<Command>>,
     turn: Arc<Mutex<()>>,
     shares: Shares,
+    held: held::HeldFolder,
+    guards: guards::Guards,
 }
 
 impl Publisher {
@@ -249,7 +265,22 @@ impl Publisher {
         let own_files = OwnFiles::new(index.clone(), files.clone());
         let tables = TableReader::new(readers.clone());
         let commands = Erased::new(commands);
-        Self { index, readers, tables, files, own_files, uploads, commands, turn, shares }
+        let data = atomic_file::folder_of(files.folder());
+        let held = held::HeldFolder(data.join(data_folder::HELD));
+        let guards = guards::Guards(data.join(data_folder::GUARDS));
+        Self {
+            index,
+            readers,
+            tables,
+            files,
+            own_files,
+            uploads,
+            commands,
+            turn,
+            shares,
+            held,
+            guards,
+        }
     }
 
     /// Returns who reads files and addresses.
@@ -375,28 +406,16 @@ impl Publisher {
         turn.carry_out(planned).await
     }
 
-    /// Publishes one dataset from a form, with a `file` of it, and says what should be
-    /// mended; with `strict`, only where nothing of that is an error.
-    pub async fn publish(
-        &self,
-        dataset: NewDataset,
-        options: CheckOptions,
-        strict: bool,
-        file: Option<ReadFile>,
-    ) -> Result<PublishReport, PublishError> {
-        self.publish_with(dataset, NewDatasetDetails::default(), options, strict, file).await
-    }
-
-    /// Like [`Self::publish`], with a publisher and specifications. `details.conforms_to` must
-    /// hold IRIs, as [`Self::plan_joining`] returns them.
-    pub async fn publish_with(
+    /// Composes the description of a dataset from a form. With `strict`, a validation error refuses
+    /// it. `details.conforms_to` must hold IRIs, as [`Self::plan_joining`] returns them.
+    #[doc(hidden)]
+    pub async fn compose(
         &self,
         dataset: NewDataset,
         details: NewDatasetDetails,
         options: CheckOptions,
         strict: bool,
-        file: Option<ReadFile>,
-    ) -> Result<PublishReport, PublishError> {
+    ) -> Result<Description, PublishError> {
         let index = self.index.clone();
         let description = blocking(move || {
             let description = other_publisher::compose(dataset, &details, &index)?;
@@ -407,7 +426,7 @@ impl Publisher {
             let findings = check::description(RecordKind::Dataset, &description, options);
             refuse_errors(&findings, options.profile)?;
         }
-        self.publish_description(RecordKind::Dataset, description, options, file).await
+        Ok(description)
     }
 
     /// Publishes the one entry of a file; with `strict`, only a file without
@@ -439,14 +458,15 @@ impl Publisher {
         self.publish_description(only.kind, description, options, None).await
     }
 
-    /// Publishes one entry that was composed already, together with a `file` of it.
-    pub async fn publish_description(
+    /// Publishes one entry, together with a planned edition of a file.
+    #[doc(hidden)]
+    pub async fn publish_entry(
         &self,
         kind: RecordKind,
         description: Description,
         options: CheckOptions,
-        file: Option<ReadFile>,
-    ) -> Result<PublishReport, PublishError> {
+        plan: Option<EditionPlan>,
+    ) -> Result<PublishReport, CommitError> {
         let turn = self.turn().await?;
         let statement = Statement::describe(kind, &description);
         let id = statement.entity(&self.index.own());
@@ -455,12 +475,20 @@ impl Publisher {
         let change = blocking(move || Ok(plan::change(&compared, &index)?)).await?;
         let entry = change.is_some().then_some(statement);
         let mut about_files =
-            file.as_ref().map_or_else(Vec::new, |it| it.warnings(options.language));
-        about_files.extend(file.as_ref().and_then(|it| it.no_table_warning(options.language)));
+            Vec::from_iter(plan.as_ref().and_then(|it| it.file.no_table_warning(options.language)));
         if entry.as_ref().is_some_and(transaction::ends_files) {
             about_files.extend(self.trash_warning(id, &description, options.language).await?);
         }
-        let position = turn.share(entry, id, file).await?.0.unwrap_or_default();
+        let position = match (plan, entry) {
+            (Some(plan), entry) => {
+                let (report, position) = Box::pin(turn.commit(entry, id, plan)).await?;
+                about_files.splice(..0, report.more.warnings);
+                position
+            }
+            (None, Some(entry)) => Some(turn.send(vec![entry]).await?.position),
+            (None, None) => turn.position().await?,
+        };
+        let position = position.unwrap_or_default();
         let mut warnings =
             Vec::from_iter(identity_numbers::warning(&description, options.language));
         warnings.extend(check::description(kind, &description, options));

@@ -12,6 +12,7 @@ pub(crate) mod events;
 pub(crate) mod federation;
 pub(crate) mod files;
 pub(crate) mod health;
+pub(crate) mod held;
 pub(crate) mod hidden;
 pub(crate) mod imports;
 pub(crate) mod inventory;

@@ -17,7 +17,7 @@ use dela_catalogue::language::Language;
 use dela_core::control::command::PublishRefused;
 use dela_core::files::cache::CacheError;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::{HINT_CLOCK, HINT_DISK, PublishError, in_language};
+use dela_core::publish::{CommitError, HINT_CLOCK, HINT_DISK, PublishError, in_language};
 use dela_core::query::IndexError;
 use dela_core::sandbox::NOT_STARTED_HINT;
 use dela_protocol::api::{Finding, Problem, Severity};
@@ -56,6 +56,7 @@ pub(crate) enum Kind {
     Exists,
     Busy,
     Partial,
+    Held,
     Gone,
     TooLarge,
     UnsupportedMediaType,
@@ -84,6 +85,7 @@ impl Kind {
             | Self::Exists
             | Self::Busy
             | Self::Partial
+            | Self::Held
             | Self::NoSay => StatusCode::CONFLICT,
             Self::Gone => StatusCode::GONE,
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
@@ -110,6 +112,7 @@ impl Kind {
             Self::Exists => ("/problems/exists", "Already exists"),
             Self::Busy => ("/problems/busy", "Already in progress"),
             Self::Partial => ("/problems/partial", "The table is partial"),
+            Self::Held => ("/problems/held", "The edition is held for review"),
             Self::Gone => ("/problems/gone", "No longer available"),
             Self::TooLarge => ("/problems/too-large", "Request too large"),
             Self::UnsupportedMediaType => {
@@ -422,6 +425,36 @@ impl From<PublishError> for ApiError {
                 Self::new(Kind::Unavailable, detail, "retry when the node has started")
             }
         }
+    }
+}
+
+impl From<CommitError> for ApiError {
+    fn from(error: CommitError) -> Self {
+        let detail = error.to_string();
+        let (kind, hint, findings) = match error {
+            CommitError::Publish(error) => return error.into(),
+            CommitError::Refused { findings, .. } => {
+                let hint = "nothing was changed; review `findings`, and repeat with --force \
+                            (?anyway=true) if the file is right";
+                (Kind::BadContent, hint.to_owned(), findings)
+            }
+            CommitError::Held { held, findings } => {
+                let id = held.id();
+                let hint = format!(
+                    "see the difference with `dela held show {id}` (GET /api/v1/held/{id}), then \
+                     accept or discard it"
+                );
+                (Kind::Held, hint, findings)
+            }
+            CommitError::NotPending(_) => {
+                let hint = "a later edition may have replaced it; `dela held` (GET /api/v1/held) \
+                            lists the current ones";
+                (Kind::NotFound, hint.to_owned(), Vec::new())
+            }
+        };
+        let mut refusal = Self::new(kind, detail, hint);
+        refusal.problem.findings = findings;
+        refusal
     }
 }
 

@@ -14,7 +14,8 @@ pub(crate) fn is_behind_sign_in(path: &str) -> bool {
 
 /// Returns whether the form of a path changes more than what lies on somebody's desk.
 pub(crate) fn changes_something(path: &str) -> bool {
-    const ON_THE_DESK: [&str; 10] = [
+    const ON_THE_DESK: [&str; 11] = [
+        "/share/held/review",
         "/share/sign-in",
         "/share/federation/invitation",
         "/share/dataset",
@@ -43,7 +44,8 @@ pub(crate) fn required_role(method: &Method, path: &str) -> Role {
         "/share/replicas/copies",
         "/share/specifications",
     ];
-    const PUBLISHING: [&str; 12] = [
+    const PUBLISHING: [&str; 13] = [
+        "/share/held",
         "/share/trash",
         "/share/dataset",
         "/share/withdraw",

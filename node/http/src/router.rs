@@ -48,6 +48,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))
         .merge(trash::routes())
+        .merge(crate::api::held::routes())
         .merge(crate::api::specifications::routes())
         .merge(resumable_uploads())
         .layer(TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, RUN_TIMEOUT));

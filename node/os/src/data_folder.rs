@@ -25,6 +25,10 @@ pub const FILES: &str = "files";
 pub const MANIFESTS: &str = "manifests";
 /// Uploaded files that no record names any more.
 pub const TRASH: &str = "trash";
+/// Editions that wait for a person's decision.
+pub const HELD: &str = "held";
+/// Each dataset's settings for sharp changes, and the last good editions of its files.
+pub const GUARDS: &str = "guards";
 /// The agency's records from a backup, until they are back in the store.
 pub const RESTORED_RECORDS: &str = "restored-records";
 /// The address at which the running node serves HTTP.

@@ -1,7 +1,9 @@
 //! Link checking and fetching, from a distribution's URL to a table that every node serves. The
 //! tests cover how a web server's responses change from day to day, and how the node reports that.
 
+mod failures;
 mod statistics;
+mod succession;
 
 use core::time::Duration;
 
@@ -106,6 +108,7 @@ async fn what_a_distribution_points_to_is_shared_once_it_is_turned_on() {
     read(&reader, again.after(DAY).after(DAY)).await;
     assert!(dataset(&node).await.files.is_empty(), "its link is no more");
     assert_eq!((reader.links().list().links.len(), node.files_in("files")), (0, 0));
+    assert_eq!(node.publisher.trash().unwrap().files[0].editions.len(), 3);
 }
 
 #[tokio::test]

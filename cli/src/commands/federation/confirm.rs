@@ -126,6 +126,11 @@ impl ConfirmArgs {
         Ok(is_yes(&terminal.ask(told, &format!("{question} [y/N]"))?))
     }
 
+    /// Returns whether someone can be asked.
+    pub(in crate::commands) fn can_ask(&self) -> bool {
+        self.terminal().is_some()
+    }
+
     /// Returns the terminal at which to ask, unless nothing is to be asked.
     fn terminal(&self) -> Option<Terminal> {
         if self.yes { None } else { Terminal::open() }

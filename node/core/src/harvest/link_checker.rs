@@ -1,9 +1,6 @@
 //! The link checker: one task that fetches one link at a time, with a rate limit per host.
 //!
-//! Invariants:
-//! - A fetched file is recorded before it is signed, so after a crash it is still known to have
-//!   come from a link.
-//! - A local failure on the node never counts against a link.
+//! Invariant: a local failure on the node never counts against a link.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,23 +8,24 @@ use std::time::{Duration, Instant};
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::{LeadsTo, links};
 use dela_catalogue::vocabulary::{is_restricted, web_address};
-use dela_files::Received;
 use dela_os::clock::now;
 use dela_protocol::api::LinkState;
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
-use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, SHARED_FILE_BYTES_MAX};
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::record::{Position, RecordKind};
 use dela_protocol::time::Timestamp;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use super::link_fetch::{LinkContent, LinkRequest};
+use super::link_share::{FetchedFile, linked_file, not_shared, share};
 use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
 use crate::links::Links;
-use crate::links::entry::{CheckOutcome, DeclaredLink, Entry, SharedLinkFile};
-use crate::publish::{LinkedFile, PublishError, Publisher, blocking};
+use crate::links::entry::{CheckOutcome, DeclaredLink, Entry};
+use crate::links::paging::is_paged;
+use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
 use crate::query::{Index, IndexError};
 
 /// How often is looked which links there are: after an import the first are read within
@@ -163,8 +161,7 @@ impl LinkChecker {
         }
     }
 
-    /// Finds out which links there are, where that may have changed, and takes back the files
-    /// of those that are no more.
+    /// Lists the links again if they may have changed, and retires the files that none needs.
     async fn follow(&self, now: Timestamp) -> Result<(), PublishError> {
         let mut followed = self.followed.lock().await;
         let index = self.index.clone();
@@ -180,20 +177,21 @@ impl LinkChecker {
         let (index, links) = (self.index.clone(), self.links.clone());
         let gone = blocking(move || {
             let wanted = if is_on { wanted(&index)? } else { Vec::new() };
-            Ok(links.follow(wanted, now))
+            links.follow(wanted, now).map_err(PublishError::Disk)
         });
         let gone = gone.await?;
-        let linked = gone.iter().filter(|entry| !entry.ours.is_empty()).map(|entry| LinkedFile {
-            dataset: entry.wanted.dataset,
-            name: entry.wanted.file_name.clone(),
-            is: entry.ours.clone(),
-        });
-        self.publisher.take_back_linked(linked.collect()).await?;
-        let links = self.links.clone();
-        let has_gone = !gone.is_empty();
-        blocking(move || links.forget(&gone).map_err(PublishError::Disk)).await?;
-        // One that is called otherwise now comes back under its new name at once.
-        *followed = Some(LastLookup { at: now, position, turns }).filter(|_| !(has_gone && is_on));
+        let obsolete = self.links.obsolete_files(&gone);
+        let linked = obsolete.iter().map(|(dataset, file)| linked_file(*dataset, file));
+        self.publisher.retire_linked(linked.collect()).await?;
+        let (links, retired) =
+            (self.links.clone(), Vec::from_iter(obsolete.into_iter().map(|it| it.1)));
+        blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
+        let names = self.links.file_names();
+        let has_no_link = move |held: &HeldEdition| {
+            held.is_linked && !names.contains(&(held.dataset, held.name.clone()))
+        };
+        self.publisher.drop_held(has_no_link).await?;
+        *followed = Some(LastLookup { at: now, position, turns });
         Ok(())
     }
 
@@ -242,12 +240,15 @@ impl LinkChecker {
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
             }
+            Ok(Ok(LinkContent::ErrorDocument)) => CheckOutcome::ErrorDocument,
             Ok(Ok(LinkContent::NoTable(reason))) => CheckOutcome::NoTable(reason),
             Ok(Ok(LinkContent::File(received, ..))) if received.bytes > room => {
                 CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
             }
             Ok(Ok(LinkContent::File(received, media_type, validators))) => {
-                self.share(entry, received, media_type, validators, now).await
+                let file = FetchedFile { received, media_type, validators: validators.clone() };
+                let shared = Box::pin(share(&self.publisher, &self.links, entry, file, now)).await;
+                shared.unwrap_or_else(|error| not_shared(error, validators))
             }
             Ok(Err(FetchError::TooLong { .. })) => {
                 let is_full = room < SHARED_FILE_BYTES_MAX;
@@ -288,7 +289,9 @@ impl LinkChecker {
         files.demand_room(0)?;
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
         let known_for = if is_table { TABLE_KNOWN_FOR } else { FILE_KNOWN_FOR };
-        let known = entry.known(now, known_for).cloned();
+        // A page may be unchanged although its table has grown.
+        let known =
+            entry.known(now, known_for).filter(|_| !is_paged(&entry.wanted.address)).cloned();
         let address = entry.wanted.address.clone();
         let LinkAccess { networks, limits, pause, contact } = &*self.reach;
         let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
@@ -304,63 +307,6 @@ impl LinkChecker {
         let sandbox = self.publisher.readers().clone();
         let evaluate = Box::new(move |file: &[u8], path: &str| sandbox.robots_allow(file, path));
         Robots { cache: self.robots.clone(), evaluate, now, pause: self.reach.pause }
-    }
-
-    /// Shares a file, unless there is a reason not to.
-    async fn share(
-        &self,
-        entry: &Entry,
-        received: Received,
-        media_type: Option<String>,
-        validators: Validators,
-        now: Timestamp,
-    ) -> CheckOutcome {
-        let file = received.file;
-        if entry.shared_at.is_some() && entry.ours.first() == Some(&file) {
-            return CheckOutcome::Unchanged(Some(validators));
-        }
-        if !entry.may_share(now) {
-            return CheckOutcome::Early;
-        }
-        let (links, id) = (self.links.clone(), entry.id.clone());
-        let noted = blocking(move || {
-            links.update(&id, |entry| entry.will_share(file)).map_err(PublishError::Disk)
-        });
-        if noted.await.is_err() {
-            return CheckOutcome::NotNow(Duration::ZERO);
-        }
-        let mut sharing = entry.clone();
-        sharing.will_share(file);
-        let DeclaredLink { dataset, file_name, .. } = entry.wanted.clone();
-        // Half of the room is for what files were before.
-        let has_room = self.links.room() > self.links.inner.bytes_max / 2;
-        let kept = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
-        let judge = move |is: Option<FileId>| sharing.is_ours(is).then_some(kept);
-        let (named, media_type) = ((dataset, file_name.as_str()), media_type.as_deref());
-        let is_new = match self.publisher.put_linked(received, named, media_type, judge).await {
-            Ok(is_new) => is_new,
-            Err(error) => return refused(error, validators),
-        };
-        let bytes = self.publisher.bytes_of(dataset, &file_name).await.unwrap_or_default();
-        CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators })
-    }
-}
-
-/// Says why a file that was read is not shared.
-fn refused(error: PublishError, validators: Validators) -> CheckOutcome {
-    match error {
-        PublishError::Sensitive { findings, .. } => {
-            let said: Vec<&str> = findings.iter().map(|one| &*one.message.english).collect();
-            CheckOutcome::Other(LinkState::Sensitive, Some(said.join("; ")), validators)
-        }
-        PublishError::OtherFile => CheckOutcome::Other(LinkState::ByHand, None, validators),
-        PublishError::TooManyFiles => {
-            CheckOutcome::Other(LinkState::Refused, Some(error.to_string()), validators)
-        }
-        error => {
-            tracing::warn!(%error, "could not share the file fetched from a link; will retry");
-            CheckOutcome::NotNow(Duration::ZERO)
-        }
     }
 }
 

@@ -20,9 +20,10 @@ use self::pxweb::PxWebClient;
 use crate::fetch::Web;
 use crate::links::Links;
 use crate::links::entry::Entry;
+use crate::publish::content_kind::ContentKind;
 use crate::sandbox::{Sandbox, on_thread};
 
-/// How much of a file tells that it is a web page.
+/// How much of a file shows whether it describes a PxWeb table.
 const BEGINNING_BYTES: u64 = 1024;
 
 /// One visit to one link.
@@ -53,6 +54,8 @@ pub(crate) enum LinkContent {
     File(Received, Option<String>, Validators),
     /// Something else, to be recognised by this.
     NoFile(Validators),
+    /// An error document with a successful status.
+    ErrorDocument,
     /// A PxWeb server did not return a table, for this reason.
     NoTable(&'static str),
 }
@@ -80,14 +83,18 @@ impl LinkRequest {
             successor::record_if_closed(&mut client, &content).await?;
             return Ok(content);
         }
+        let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
         let (draft, document) = match apart(move || visit.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
         };
         let beginning = beginning(&draft)?;
-        if is_page(&beginning) {
-            return Ok(Ok(LinkContent::NoFile(document.validators)));
+        // In place of a shared file, such content is held for review.
+        match ContentKind::of_file(draft.path())? {
+            kind if has_file || !kind.is_failure() => {}
+            ContentKind::ErrorDocument => return Ok(Ok(LinkContent::ErrorDocument)),
+            _ => return Ok(Ok(LinkContent::NoFile(document.validators))),
         }
         if client.is_description(&draft, &beginning).await? {
             return client.unrecognised_table().await;
@@ -119,11 +126,4 @@ fn beginning(draft: &Draft) -> io::Result<String> {
     File::open(draft.path())?.take(BEGINNING_BYTES).read_to_end(&mut beginning)?;
     let text = String::from_utf8_lossy(&beginning).to_lowercase();
     Ok(text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_owned())
-}
-
-/// Returns whether a file with this beginning is a web page or empty. Media types are unreliable.
-fn is_page(text: &str) -> bool {
-    let is_html =
-        text.starts_with('<') && ["<!doctype html", "<html"].iter().any(|tag| text.contains(tag));
-    text.is_empty() || is_html
 }

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::EVERY;
 use super::closed::SuccessorSearch;
+use super::succession::FormerFile;
 use crate::fetch::backoff::RunResult;
 use crate::fetch::{backoff, has_unknown_rules};
 
@@ -83,6 +84,9 @@ pub(crate) struct Entry {
     /// Present while a PxWeb version 1 link does not work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) search: Option<SuccessorSearch>,
+    /// The file of the link that this one replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) former: Option<FormerFile>,
 }
 
 /// What came of asking a link.
@@ -98,6 +102,8 @@ pub(crate) enum CheckOutcome {
     Early,
     /// No answer.
     Failed(FetchError),
+    /// The server returned an error document with a successful status.
+    ErrorDocument,
     /// A PxWeb server did not return a table, for this reason.
     NoTable(&'static str),
     /// The node itself could not, or its server asks for patience.
@@ -164,6 +170,7 @@ impl Entry {
             shared_at: None,
             bytes: 0,
             search: None,
+            former: None,
         }
     }
 
@@ -210,9 +217,33 @@ impl Entry {
         self.ours.truncate(OURS_MAX);
     }
 
-    /// Returns whether what is shared under its name now is from here.
-    pub(crate) fn is_ours(&self, newest: Option<FileId>) -> bool {
-        newest.map_or(self.shared_at.is_none(), |newest| self.ours.contains(&newest))
+    /// Returns the file that is shared for it: its own, or else that of the link that it replaced.
+    pub(crate) fn file(&self) -> Option<FormerFile> {
+        if self.ours.is_empty() || self.shared_at.is_none() && self.former.is_some() {
+            return self.former.clone();
+        }
+        let (name, editions) = (self.wanted.file_name.clone(), self.ours.clone());
+        Some(FormerFile { name, editions, continues: true })
+    }
+
+    /// Records that a person has published its held edition.
+    pub(crate) fn accept(&mut self, file: FileId, bytes: u64, now: Timestamp) {
+        let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();
+        let shared = SharedLinkFile { file, is_new: true, bytes, validators };
+        self.see(CheckOutcome::Shared(shared), now, 0);
+    }
+
+    /// Records that its held edition is gone. The next check downloads the file again.
+    pub(crate) fn end_hold(&mut self) {
+        if self.is_held() {
+            self.state = if self.shared_at.is_some() { LinkState::Shared } else { LinkState::New };
+            (self.reason, self.known) = (None, None);
+        }
+    }
+
+    /// Returns whether the last file that it delivered was held.
+    pub(crate) fn is_held(&self) -> bool {
+        self.state == LinkState::Sensitive
     }
 
     /// Takes in what was found.
@@ -226,6 +257,11 @@ impl Entry {
             CheckOutcome::Failed(error) => {
                 Some((error.to_string(), error.may_pass(), error.retry_after()))
             }
+            CheckOutcome::ErrorDocument => Some((
+                "the server returned an error message instead of data".to_owned(),
+                true,
+                None,
+            )),
             // A closed API often returns a notice where its tables were.
             CheckOutcome::NoTable(reason) if self.shared_at.is_some() => {
                 Some(((*reason).to_owned(), false, None))
@@ -261,8 +297,14 @@ impl Entry {
                 (self.ours, self.bytes) = (vec![file], bytes);
             }
             CheckOutcome::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),
-            CheckOutcome::Unchanged(Some(validators)) => self.known = Some((validators, now)),
-            CheckOutcome::Unchanged(None) | CheckOutcome::Failed(_) | CheckOutcome::NotNow(_) => {}
+            CheckOutcome::Unchanged(Some(validators)) => {
+                self.end_hold();
+                self.known = Some((validators, now));
+            }
+            CheckOutcome::Unchanged(None)
+            | CheckOutcome::Failed(_)
+            | CheckOutcome::ErrorDocument
+            | CheckOutcome::NotNow(_) => {}
         }
     }
 

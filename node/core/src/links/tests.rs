@@ -26,7 +26,7 @@ fn wanted(address: &str) -> DeclaredLink {
 fn open(folder: &Path, addresses: &[&str]) -> Links {
     let links = Links::open(folder, 1_000).unwrap();
     links.turn(true, NOW).unwrap();
-    links.follow(addresses.iter().map(|address| wanted(address)).collect(), NOW);
+    links.follow(addresses.iter().map(|address| wanted(address)).collect(), NOW).unwrap();
     links
 }
 
@@ -111,13 +111,12 @@ fn see_entry(links: &Links, entry: &Entry, now: Timestamp) {
 #[test]
 fn a_file_belongs_to_its_link_also_where_the_node_ended_while_it_was_signed() {
     let mut entry = Entry::new(String::new(), wanted("https://a.example/a.csv"), NOW);
-    let [one, other, by_hand] = [1, 2, 3].map(|byte| FileId::from_bytes([byte; 32]));
+    let [one, other, signed] = [1, 2, 7].map(|byte| FileId::from_bytes([byte; 32]));
     entry.will_share(one);
-    assert!(entry.is_ours(None) && entry.is_ours(Some(one)) && !entry.is_ours(Some(by_hand)));
+    assert_eq!(entry.file().unwrap().editions, [one]);
     entry.see(shared(true), NOW, 0);
     entry.will_share(other);
-    assert!(entry.is_ours(Some(other)) && entry.is_ours(Some(FileId::from_bytes([7; 32]))));
-    assert!(!entry.is_ours(None), "somebody took it back");
+    assert_eq!(entry.file().unwrap().editions, [other, signed]);
     assert!(!entry.may_share(NOW.after(HOUR)) && entry.may_share(NOW.after(HOUR * 24)));
 }
 

@@ -1,42 +1,22 @@
-//! Publishing files as editions, and removing them.
+//! The signed editions of the agency's files: reading, adding and removing them.
 //!
-//! Invariants: nothing is signed before its bytes are durable; a file with privacy findings waits
-//! for a person's confirmation; and a dataset with restricted access gets no files.
-
-use std::collections::BTreeSet;
+//! Invariant: a dataset with restricted access gets no files.
 
 use dela_catalogue::language::Language;
-use dela_files::{Condition, Draft, Files, Received};
+use dela_files::{Draft, Files};
 use dela_protocol::api::{EditionReport, Extended, UploadNotices};
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
-use dela_protocol::record::{Position, RecordKind, Statement};
+use dela_protocol::record::{RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, FileIntent, hashes, restricts};
-use super::{
-    FileOptions, PublishError, PublishGuard, Publisher, ReadFile, blocking, file_warnings,
-};
-use crate::files::uploads::{UploadId, Uploads};
+use super::{PublishError, PublishGuard, Publisher, ReadFile, blocking};
+use crate::files::uploads::Uploads;
 use crate::query::DatasetName;
 
 /// The full report of an upload.
 pub type UploadReport = Extended<EditionReport, UploadNotices>;
-
-/// What a file is to be.
-#[derive(Debug, Clone)]
-pub struct NewEdition {
-    /// The dataset it belongs to.
-    pub dataset: DatasetName,
-    /// Its name; a file of that name gets a new edition.
-    pub name: String,
-    /// What it is, as whoever sent it says.
-    pub media_type: Option<String>,
-    /// Whether what is found in it is meant to be shared.
-    pub anyway: bool,
-    /// In which language to say what is found.
-    pub language: Language,
-}
 
 impl Publisher {
     /// Returns the files that the agency shares.
@@ -47,96 +27,6 @@ impl Publisher {
     /// Returns the files that are on their way, or wait for somebody's word.
     pub fn uploads(&self) -> &Uploads {
         &self.uploads
-    }
-
-    /// Signs an edition of a file that waits here.
-    pub async fn put_waiting(
-        &self,
-        upload: UploadId,
-        new: NewEdition,
-    ) -> Result<EditionReport, PublishError> {
-        let uploads = self.uploads.clone();
-        self.put(blocking(move || Ok(uploads.whole(&upload)?)).await?, new).await
-    }
-
-    /// Signs an edition of a file that has come.
-    pub async fn put(
-        &self,
-        received: Received,
-        new: NewEdition,
-    ) -> Result<EditionReport, PublishError> {
-        Ok(self.put_or_foresee(received, new, false).await?.base)
-    }
-
-    /// Tells what would become of a file that has come, and shares nothing.
-    pub async fn foresee(
-        &self,
-        received: Received,
-        new: NewEdition,
-    ) -> Result<EditionReport, PublishError> {
-        Ok(self.put_or_foresee(received, new, true).await?.base)
-    }
-
-    /// Shares a file, or with `dry_run` only reports what would happen.
-    pub async fn put_or_foresee(
-        &self,
-        received: Received,
-        new: NewEdition,
-        dry_run: bool,
-    ) -> Result<UploadReport, PublishError> {
-        let language = new.language;
-        let (dataset, file) = self.read_edition(received, new, &FileOptions::default()).await?;
-        self.put_read(dataset, file, language, dry_run).await
-    }
-
-    /// Reads a file for a dataset, and stops it if it has privacy findings that are not meant.
-    pub async fn read_edition(
-        &self,
-        received: Received,
-        new: NewEdition,
-        options: &FileOptions,
-    ) -> Result<(EntityId, ReadFile), PublishError> {
-        let NewEdition { dataset, name, media_type, anyway, language } = new;
-        let dataset = self.own_dataset(dataset).await?;
-        self.refuse_restricted(dataset).await?;
-        let kind = (name.as_str(), media_type.as_deref());
-        let file = self.read_for(received, kind, Some(dataset), options).await?;
-        Ok((dataset, file.meant(anyway, language)?))
-    }
-
-    /// Shares a file that was read, with its schema, or with `dry_run` only reports what would
-    /// happen.
-    pub async fn put_read(
-        &self,
-        dataset: EntityId,
-        file: ReadFile,
-        language: Language,
-        dry_run: bool,
-    ) -> Result<UploadReport, PublishError> {
-        let name = file.name.clone();
-        let no_table = file.contents.refusal.as_ref();
-        let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
-        let (edition, mut warnings) = (file.edition.clone(), file.warnings(language));
-        let turn = self.turn().await?;
-        let mut editions = turn.editions(dataset).await?;
-        let is_new = file.enter(&mut editions)?;
-        let (files, hash) = (self.files.clone(), edition.file);
-        let signed = editions.files.into_iter().find(|file| file.name == name);
-        let (was_intact, editions_with_findings) = blocking(move || {
-            let flagged = signed.map(|file| earlier_with_findings(&files, &file));
-            Ok((files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
-        })
-        .await?;
-        let remains = |one| file_warnings::earlier_findings(dataset, &name, one, language);
-        warnings.extend(editions_with_findings.iter().map(remains));
-        if !dry_run {
-            turn.share(None, dataset, Some(file)).await?;
-        }
-        let mut more = UploadNotices::default();
-        more.repaired = !(is_new || was_intact || dry_run);
-        more.editions_with_findings = editions_with_findings;
-        more.warnings = warnings;
-        Ok(Extended { base: EditionReport { dataset, name, is_new, edition, no_table }, more })
     }
 
     /// Withdraws a file with all its editions, and deletes them.
@@ -180,7 +70,7 @@ impl Publisher {
             .await
     }
 
-    async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
+    pub(super) async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
         if self.is_restricted(dataset).await? { Err(restricted()) } else { Ok(()) }
     }
 
@@ -199,48 +89,6 @@ impl Publisher {
 }
 
 impl PublishGuard {
-    /// Publishes the description of a dataset, a file of it, or both. Returns the position of
-    /// the agency's catalogue, and whether the file was a new edition.
-    pub(super) async fn share(
-        &self,
-        entry: Option<Statement>,
-        dataset: EntityId,
-        file: Option<ReadFile>,
-    ) -> Result<(Option<Position>, bool), PublishError> {
-        let Some(file) = file else {
-            let Some(entry) = entry else { return Ok((self.position().await?, false)) };
-            return Ok((Some(self.send(vec![entry]).await?.position), false));
-        };
-        self.refuse_restricted(entry.as_ref(), dataset).await?;
-        let mut editions = self.editions(dataset).await?;
-        let (before, signed) = (hashes(&editions.files), editions.clone());
-        let is_new = file.enter(&mut editions)?;
-        if let Some(one) = editions.files.iter_mut().find(|one| one.name == file.name) {
-            one.editions.truncate(file.editions_max);
-        }
-        let expired: BTreeSet<FileId> = &before - &hashes(&editions.files);
-        let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
-        let intent = FileIntent { released: expired, uploaded };
-        let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
-        // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
-        let upload = self.store(file).await?;
-        let editions = (editions != signed).then(|| editions.statement());
-        // The schemas come first, so that no node reads the new edition without them.
-        let statements: Vec<_> = entry.into_iter().chain(schemas).chain(editions).collect();
-        let own_files = self.publisher.own_files.clone();
-        let position = if statements.is_empty() {
-            let own_files = own_files.clone();
-            blocking(move || own_files.delete_unused(&own_files.update(&dataset, &intent)?))
-                .await?;
-            self.position().await?
-        } else {
-            Some(self.send_with(statements, intent).await?.position)
-        };
-        upload.forget();
-        blocking(move || own_files.drop_recovered(&dataset)).await?;
-        Ok((position, is_new))
-    }
-
     /// Refuses a file if the dataset is restricted, or `entry` is about to make it so.
     pub(super) async fn refuse_restricted(
         &self,

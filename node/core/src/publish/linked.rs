@@ -1,50 +1,70 @@
-//! Sharing, listing and removing the files that were fetched from links.
+//! Sharing and retiring the files that were fetched from links.
 //!
-//! Invariant: a manually uploaded file is never removed automatically.
+//! Invariants: a manually uploaded file is never replaced or removed automatically. A fetched file
+//! whose link is gone moves to the trash, because it may be the only copy.
 
 use std::collections::BTreeMap;
 
-use dela_catalogue::language::Language;
-use dela_files::Received;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::Statement;
 
 use super::editions::without_files;
-use super::{FileOptions, PublishError, Publisher, blocking};
-use crate::query::DatasetName;
+use super::{CommitError, EditionPlan, PublishError, Publisher, blocking};
 
-/// A file that was read from a link.
+/// A file that was fetched from a link.
 #[derive(Debug, Clone)]
 pub(crate) struct LinkedFile {
-    /// The dataset that it belongs to.
     pub(crate) dataset: EntityId,
-    /// Its name.
     pub(crate) name: String,
-    /// What its newest edition is, unless somebody shares another by hand.
-    pub(crate) is: Vec<FileId>,
+    /// The link's latest editions.
+    pub(crate) editions: Vec<FileId>,
+}
+
+/// Who supplied the newest edition of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Supplier {
+    /// The dataset has no such file.
+    Nobody,
+    Link,
+    Upload,
 }
 
 impl Publisher {
-    /// Shares a file that was read from a link, if `judge` finds that it may follow what is shared
-    /// under its name now, and says how many editions to keep. Returns whether it was new.
-    pub(crate) async fn put_linked(
+    /// Returns who supplied the newest edition under a link's file name.
+    pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
+        let own_files = self.own_files.clone();
+        blocking(move || {
+            let file =
+                own_files.signed(&linked.dataset)?.into_iter().find(|it| it.name == linked.name);
+            let Some(newest) = file.as_ref().and_then(DataFile::newest) else {
+                return Ok(Supplier::Nobody);
+            };
+            // Staff may have made an edition current that the link no longer remembers.
+            let is_linked = linked.editions.contains(&newest.file)
+                || own_files.is_linked(&linked.dataset, &newest.file)?;
+            Ok(if is_linked { Supplier::Link } else { Supplier::Upload })
+        })
+        .await
+    }
+
+    /// Commits a file from a link, unless someone has replaced it, or has removed it after it
+    /// `was_shared`. Returns whether it is a new edition.
+    pub(crate) async fn commit_linked(
         &self,
-        received: Received,
-        (dataset, name): (EntityId, &str),
-        media_type: Option<&str>,
-        judge: impl FnOnce(Option<FileId>) -> Option<usize> + Send,
-    ) -> Result<bool, PublishError> {
-        let dataset = self.own_dataset(DatasetName::Id(dataset)).await?;
-        let options = FileOptions::default();
-        let file = self.read_for(received, (name, media_type), Some(dataset), &options).await?;
-        let mut file = file.meant(false, Language::English)?;
-        file.is_uploaded = false;
-        let turn = self.turn().await?;
-        let editions = turn.editions(dataset).await?;
-        let is = editions.files.iter().find(|one| one.name == name).and_then(DataFile::newest);
-        file.editions_max = judge(is.map(|is| is.file)).ok_or(PublishError::OtherFile)?;
-        Ok(turn.share(None, dataset, Some(file)).await?.1)
+        mut plan: EditionPlan,
+        linked: LinkedFile,
+        was_shared: bool,
+        editions_max: usize,
+    ) -> Result<bool, CommitError> {
+        let (turn, dataset) = (self.turn().await?, linked.dataset);
+        match self.supplier(linked).await? {
+            Supplier::Upload => return Err(PublishError::OtherFile.into()),
+            Supplier::Nobody if was_shared => return Err(PublishError::OtherFile.into()),
+            Supplier::Nobody | Supplier::Link => {}
+        }
+        plan.file.editions_max = editions_max;
+        Ok(Box::pin(turn.commit(None, dataset, plan)).await?.0.is_new)
     }
 
     /// Returns how many bytes a file takes on the disk, with all its editions.
@@ -63,31 +83,26 @@ impl Publisher {
         .await
     }
 
-    /// Withdraws files that were read from links, as far as they still are what was read.
-    pub(crate) async fn take_back_linked(
-        &self,
-        linked: Vec<LinkedFile>,
-    ) -> Result<(), PublishError> {
+    /// Withdraws files that still come from their links, and moves them to the trash.
+    pub(crate) async fn retire_linked(&self, linked: Vec<LinkedFile>) -> Result<(), PublishError> {
         if linked.is_empty() {
             return Ok(());
         }
-        let mut by_dataset: BTreeMap<EntityId, Vec<LinkedFile>> = BTreeMap::new();
-        for file in linked {
-            by_dataset.entry(file.dataset).or_default().push(file);
-        }
         let turn = self.turn().await?;
-        let mut statements: Vec<Statement> = Vec::new();
-        for (dataset, linked) in by_dataset {
-            let mut editions = turn.editions(dataset).await?;
-            let before = editions.files.len();
-            editions.files.retain(|file| {
-                let newest = file.newest().map(|newest| newest.file);
-                let is_read = |one: &LinkedFile| newest.is_some_and(|is| one.is.contains(&is));
-                !linked.iter().any(|one| one.name == file.name && is_read(one))
-            });
-            if editions.files.len() < before {
-                statements.push(without_files(&editions));
+        let mut by_dataset: BTreeMap<EntityId, Vec<String>> = BTreeMap::new();
+        for file in linked {
+            if self.supplier(file.clone()).await? == Supplier::Link {
+                by_dataset.entry(file.dataset).or_default().push(file.name);
             }
+        }
+        let mut statements: Vec<Statement> = Vec::new();
+        for (dataset, names) in by_dataset {
+            let mut editions = turn.editions(dataset).await?;
+            let retired: Vec<DataFile> =
+                editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
+            let own_files = self.own_files.clone();
+            blocking(move || own_files.trash_unlinked(&dataset, retired)).await?;
+            statements.push(without_files(&editions));
         }
         if statements.is_empty() {
             return Ok(());

@@ -32,6 +32,7 @@ mod trash;
 pub use check::{BadFile, Depth, FileCheck};
 pub(crate) use damage::{DamageWatch, RecoveryFailure, RecoveryState};
 use manifest::{Manifest, Manifests};
+pub(super) use trash::create_private;
 pub(crate) use trash::{Trash, TrashEntry, TrashOrigin, TrashReason};
 
 /// What a publication means to do to files, beyond what its statements show.
@@ -131,6 +132,30 @@ impl OwnFiles {
         }
         let before = self.manifests.read(dataset).map_err(PublishError::Disk)?;
         Ok(self.manifest_of(dataset, signed, &before).uploaded())
+    }
+
+    /// Returns whether an edition of one of a dataset's files was fetched from a link.
+    pub(crate) fn is_linked(
+        &self,
+        dataset: &EntityId,
+        file: &FileId,
+    ) -> Result<bool, PublishError> {
+        Ok(self.manifests.read(dataset).map_err(PublishError::Disk)?.linked.contains(file))
+    }
+
+    /// Puts files whose links are gone into the trash, before their records are withdrawn.
+    pub(crate) fn trash_unlinked(
+        &self,
+        dataset: &EntityId,
+        files: Vec<DataFile>,
+    ) -> Result<(), PublishError> {
+        let DatasetVisibility::Public(record) = self.standing(dataset)? else { return Ok(()) };
+        let description = Some(data_encoding::BASE64.encode(record.body()));
+        let before =
+            Manifest { description, files: without_outlines(files), ..Manifest::default() };
+        let (after, released) = (Manifest::default(), BTreeSet::new());
+        self.trash_lost(dataset, &before, &after, &released, TrashReason::Unlinked)
+            .map_err(PublishError::Disk)
     }
 
     /// Makes the manifest of these files, carrying over the origin of each known edition.

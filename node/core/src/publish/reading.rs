@@ -12,12 +12,13 @@ use dela_files::{Changes, Draft, EditionSchema, Instructions, Received, StoredTa
 use dela_os::clock::now;
 use dela_protocol::api::Finding;
 use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
 use dela_tables::schema::{Status, TableSchema};
-use dela_tables::{Table, TableFile};
+use dela_tables::{Sentence, Table, TableFile, Warning};
 
+use super::concerns::PARTIAL_TABLE;
 use super::editions::add;
 use super::{PublishError, Publisher, blocking, file_warnings};
 use crate::files::cache::DatasetRef;
@@ -98,7 +99,7 @@ impl ReadFile {
         File::open(self.tables.path())
     }
 
-    fn schemas(&self) -> &[TableSchema] {
+    pub(super) fn schemas(&self) -> &[TableSchema] {
         self.contents.schema.as_ref().map_or(&[], |schema| &schema.tables)
     }
 
@@ -109,6 +110,16 @@ impl ReadFile {
         }
         let tables = (0..).map_while(|index| self.table_file(index).ok().flatten());
         tables.map(|table| table.schema().clone()).collect()
+    }
+
+    /// Adds a warning that its main table is only a part, unless it has one.
+    pub(super) fn mark_partial(&mut self, message: Sentence) {
+        let main = self.contents.schema.as_mut().and_then(|schema| schema.tables.first_mut());
+        if let Some(main) = main.filter(|it| it.warnings.iter().all(|it| it.code != PARTIAL_TABLE))
+        {
+            main.warnings.insert(0, Warning::new(PARTIAL_TABLE, message));
+            self.has_new_schema = true;
+        }
     }
 
     /// Returns the warnings that do not stop the file.
@@ -256,16 +267,7 @@ impl Publisher {
         let newest = self.newest(Some(dataset), name).await?;
         let Previous { edition, how, .. } =
             newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
-        let (files, hash) = (self.files.clone(), edition.file);
-        let stored = blocking(move || {
-            let path = files.find(&hash);
-            path.map(|path| files.receive_from(&path)).transpose().map_err(PublishError::Disk)
-        });
-        let received = stored.await?.filter(|received| received.file == hash);
-        let received = received.ok_or_else(|| PublishError::Dataset {
-            message: format!("\"{name}\" is missing or damaged on this node"),
-            hint: "upload the file again".to_owned(),
-        })?;
+        let received = self.stored_bytes(name, edition.file).await?;
         let how = schemas.map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
         // A placeholder for a signed table that is none cannot be part of a schema.
@@ -276,6 +278,25 @@ impl Publisher {
         file.edition.issued_at = edition.issued_at;
         (file.is_uploaded, file.is_shared) = (false, true);
         Ok(file)
+    }
+
+    /// Returns the verified bytes of an edition of the file `name`, as if they had been uploaded.
+    pub(super) async fn stored_bytes(
+        &self,
+        name: &str,
+        hash: FileId,
+    ) -> Result<Received, PublishError> {
+        let files = self.files.clone();
+        let stored = blocking(move || {
+            let path = files.find(&hash);
+            path.map(|path| files.receive_from(&path)).transpose().map_err(PublishError::Disk)
+        });
+        stored.await?.filter(|received| received.file == hash).ok_or_else(|| {
+            PublishError::Dataset {
+                message: format!("\"{name}\" is missing or damaged on this node"),
+                hint: "upload the file again".to_owned(),
+            }
+        })
     }
 
     /// Checks the name of a file, and reads the file.

@@ -92,6 +92,26 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "removed|remove an edition of {file} from {dataset}",
     ),
     (
+        &["POST /share/files/current", "POST /api/v1/datasets/{id}/files/current"],
+        "gick|gå tillbaka till en tidigare utgåva av {file} i {dataset}",
+        "went|go back to an earlier edition of {file} in {dataset}",
+    ),
+    (
+        &["POST /share/files/guard", "PATCH /api/v1/datasets/{id}/guard"],
+        "ändrade|ändra kontrollen av nya utgåvor i {dataset}",
+        "changed|change how new editions of {dataset} are checked",
+    ),
+    (
+        &["POST /share/held/accept", "POST /api/v1/held/{id}/accept"],
+        "godkände|godkänna en utgåva av {file} som väntade på granskning",
+        "accepted|accept an edition of {file} that was waiting for review",
+    ),
+    (
+        &["POST /share/held/discard", "DELETE /api/v1/held/{id}"],
+        "förkastade|förkasta en utgåva av {file} som väntade på granskning",
+        "discarded|discard an edition of {file} that was waiting for review",
+    ),
+    (
         &["PUT /api/v1/datasets/{id}/schema"],
         "bekräftade|bekräfta kolumnerna i {dataset}",
         "confirmed|confirm the columns of {dataset}",

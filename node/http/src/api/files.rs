@@ -18,8 +18,8 @@ use dela_core::files::availability::ensure_served;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::file_schemas;
 use dela_core::files::uploads::{UploadError, UploadId};
-use dela_core::publish::NewEdition;
 pub(crate) use dela_core::publish::edition_files::SharedEdition as Shared;
+use dela_core::publish::{EditionOptions, Submitter};
 use dela_core::query::{Index, IndexError};
 use dela_core::usage::UsageKind;
 use dela_files::{Files, Received};
@@ -35,7 +35,6 @@ use tokio::io::AsyncWriteExt as _;
 
 use super::check::language_of;
 use super::schemas::{FileReport, Supplied};
-use super::specifications::conformance;
 use super::{datasets, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems, Situation};
@@ -61,6 +60,11 @@ mod content;
 /// the file, or else by inference. The response has the schemas, the warnings about the tables, and
 /// the difference from the previous edition.
 ///
+/// A file that follows a table is rejected as a failed export if it is empty, a web page or an error
+/// document, or has no rows and none of the previous columns, unless `anyway` is set. A sharp
+/// change, such as the loss of confirmed columns or of half the rows, is published with a warning.
+/// With `guard`, or if the dataset's guard is on, it is held for review instead.
+///
 /// A file can have at most 1 GiB. A larger `Content-Length` gets status 413 at once.
 ///
 /// Instead of sending a body, you can name a completed resumable upload with `upload`.
@@ -74,7 +78,13 @@ mod content;
         ("id" = String, Path,
             description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
         ("name" = String, Query, description = "The name of the file"),
-        ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+        ("anyway" = Option<bool>, Query, 
+            description = "Share the file despite privacy findings or a failed export"),
+        ("guard" = Option<bool>, Query,
+            description = "Hold the file for review if it has a sharp change"),
+        ("ask" = Option<bool>, Query,
+            description = "Reject the file for any finding, so that the client can ask its user \
+            and repeat the request with `anyway`"),
         ("upload" = Option<String>, Query,
             description = "The id of a completed upload at `/api/v1/uploads`, instead of a request \
             body"),
@@ -94,8 +104,10 @@ mod content;
         description = "The file"),
     responses(
         (status = 200, body = EditionReport, description = "The file's edition"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "The file is held for review, for the reasons in `findings`"),
         (status = 422, body = Problem, content_type = "application/problem+json",
-            description = "The file has privacy `findings` that need review"),
+            description = "The file was rejected for the reasons in `findings`"),
         Problems
     )
 )]
@@ -106,33 +118,25 @@ pub(crate) async fn put(
     mut parameters: Parameters,
     stream: Body,
 ) -> Result<Json<FileReport>, ApiError> {
-    let name = named(&mut parameters)?;
-    let new = NewEdition {
-        dataset: datasets::name(&id)?,
-        name,
-        media_type: media_type(&headers).map(str::to_owned),
-        anyway: parameters.flag("anyway")?,
-        language: language_of(&mut parameters, &headers)?,
+    let (name, dataset) = (named(&mut parameters)?, datasets::name(&id)?);
+    let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
+        (false, true) => Submitter::Person,
+        (is_guarded, _) => Submitter::Program { is_guarded },
     };
-    let (upload, dry_run) = (uploads::named(&mut parameters)?, parameters.flag("dry_run")?);
-    let (schema, replaces) = (Supplied::named(&mut parameters)?, parameters.one("replaces")?);
-    let conforms_to = parameters.many("conforms_to");
+    let language = language_of(&mut parameters, &headers)?;
+    let mut options = EditionOptions::new(None, &name, submitter, language);
+    options.media_type = media_type(&headers).map(str::to_owned);
+    (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
+    options.file.replaces = parameters.one("replaces")?;
+    options.conforms_to = parameters.many("conforms_to");
+    let (upload, schema) = (uploads::named(&mut parameters)?, Supplied::named(&mut parameters)?);
     parameters.finish()?;
-    let language = new.language;
     let supplied = Supplied::uploaded(&app, schema, language).await?;
     let received = receive(&app, upload, &headers, stream).await?;
     let report = to_the_end(Box::pin(async move {
-        let (publisher, options) = (&app.publisher, supplied.options(replaces));
-        let (dataset, file) = publisher.read_edition(received, new, &options).await?;
-        supplied.demand_fit(&file)?;
-        let mut joining = publisher.plan_joining(Some(dataset), conforms_to, language).await?;
-        let (file, more) = conformance::describe(&app, file, &mut joining, language).await?;
-        let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
-        if !dry_run {
-            publisher.join(dataset, joining.iris).await?;
-        }
-        base.more.warnings.extend(supplied.ignored.into_iter().chain(joining.warnings));
-        Ok::<_, ApiError>(Extended { base, more })
+        options.dataset = Some(app.publisher.own_dataset(dataset).await?);
+        let (plan, more) = supplied.prepare(&app, received, options).await?;
+        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
     }));
     report.await.map(Json)
 }

@@ -101,7 +101,7 @@ pub(crate) async fn links(
 /// Turn link checking on or off
 ///
 /// While it is on, the node fetches the URLs of this agency's distributions once a day, and shares
-/// the files and tables that it finds as editions. Turning it off removes those editions.
+/// the files and tables that it finds as editions. Turning it off moves them to the trash.
 #[utoipa::path(
     put,
     path = "/api/v1/links",

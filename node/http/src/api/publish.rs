@@ -5,16 +5,16 @@ use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::HeaderMap;
 use dela_catalogue::reading::Place;
-use dela_core::publish::ImportOutcome;
+use dela_core::publish::{EditionOptions, ImportOutcome};
 use dela_protocol::api::{
     Extended, ImportReport, NewDataset, NewDatasetDetails, Problem, PublishReport,
 };
+use dela_protocol::record::RecordKind;
 use serde_json::{Map, Value};
 
 use super::check::{check_options, language_of};
 use super::imports::format_and_base;
-use super::schemas::{Supplied, TableNotices};
-use super::specifications::conformance;
+use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{datasets, files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
@@ -84,28 +84,31 @@ pub(crate) async fn publish(
         parameters.finish()?;
         let (dataset, mut details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
         to_the_end(Box::pin(async move {
-            let names = core::mem::take(&mut details.conforms_to);
-            let mut joining = publisher.plan_joining(None, names, options.language).await?;
-            let supplied = Supplied::uploaded(&app, schema, options.language).await?;
-            let (file, more) = match (upload, name) {
-                (Some(upload), Some(name)) => {
-                    let (received, how) =
-                        (uploads::whole(&app, upload).await?, supplied.options(None));
-                    let file = publisher.read_for(received, (&name, None), None, &how).await?;
-                    let file = file.meant(anyway, options.language)?;
-                    supplied.demand_fit(&file)?;
-                    let (file, more) =
-                        conformance::describe(&app, file, &mut joining, options.language).await?;
-                    (Some(file), more)
-                }
-                _ => (None, TableNotices::default()),
+            let (names, language) = (core::mem::take(&mut details.conforms_to), options.language);
+            let (plan, joining, more) = if let Some((upload, name)) = upload.zip(name) {
+                let supplied = Supplied::uploaded(&app, schema, language).await?;
+                let mut edition = EditionOptions::new(None, &name, PROGRAM, language);
+                (edition.anyway, edition.conforms_to) = (anyway, names);
+                let received = uploads::whole(&app, upload).await?;
+                let (mut plan, more) = supplied.prepare(&app, received, edition).await?;
+                let joining = core::mem::take(&mut plan.joining);
+                (Some(plan), joining, more)
+            } else {
+                (
+                    None,
+                    publisher.plan_joining(None, names, language).await?,
+                    TableNotices::default(),
+                )
             };
             details.conforms_to.clone_from(&joining.iris);
-            let mut base = publisher.publish_with(dataset, details, options, strict, file).await?;
+            let description = publisher.compose(dataset, details, options, strict).await?;
+            let published =
+                publisher.publish_entry(RecordKind::Dataset, description, options, plan);
+            let mut base = published.await?;
             if !joining.iris.is_empty() {
                 publisher.wait_for_participants().await?;
             }
-            base.warnings.splice(..0, joining.warnings.into_iter().chain(supplied.ignored));
+            base.warnings.splice(..0, joining.warnings);
             Ok::<_, ApiError>(Extended { base, more })
         }))
         .await

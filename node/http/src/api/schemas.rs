@@ -6,7 +6,10 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::{UploadError, UploadId};
-use dela_core::publish::{FileOptions, ReadFile, UploadReport, in_language};
+use dela_core::publish::{
+    EditionOptions, EditionPlan, EditionSource, Submitter, UploadReport, in_language,
+};
+use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended, FileConformance, Finding, Severity};
 use dela_protocol::edition::Edition;
 use dela_tables::diff::Difference;
@@ -31,6 +34,9 @@ use crate::response::conditional::Preconditions;
 /// How many tables of a file have their schema in a report.
 const REPORTED_MAX: usize = 8;
 
+/// The submitter of a request that has no guard.
+pub(crate) const PROGRAM: Submitter = Submitter::Program { is_guarded: false };
+
 /// How the tables of a file are read.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct TableNotices {
@@ -51,14 +57,15 @@ pub(crate) struct TableNotices {
 /// The report of an upload or of a corrected schema.
 pub(crate) type FileReport = Extended<UploadReport, TableNotices>;
 
-/// Describes the tables of a file that was read, and gives the file back.
-pub(crate) async fn describe(file: ReadFile) -> Result<(ReadFile, TableNotices), ApiError> {
+/// Describes the tables of a planned edition, and gives the plan back.
+pub(crate) async fn describe(plan: EditionPlan) -> Result<(EditionPlan, TableNotices), ApiError> {
     blocking_large(move || {
+        let file = &plan.file;
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
         let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let difference = file.difference.clone();
         let notices = TableNotices { schemas, difference, conformance: Vec::new() };
-        Ok::<_, ApiError>((file, notices))
+        Ok::<_, ApiError>((plan, notices))
     })
     .await
 }
@@ -68,7 +75,7 @@ pub(crate) async fn describe(file: ReadFile) -> Result<(ReadFile, TableNotices),
 pub(crate) struct Supplied {
     tables: Option<Vec<TableSchema>>,
     /// A warning for each part that is not honoured.
-    pub(crate) ignored: Vec<Finding>,
+    ignored: Vec<Finding>,
 }
 
 impl Supplied {
@@ -116,14 +123,21 @@ impl Supplied {
         .await
     }
 
-    /// Returns the options for reading a file by these schemas.
-    pub(crate) fn options(&self, replaces: Option<String>) -> FileOptions {
-        FileOptions { schemas: self.tables.clone(), replaces }
-    }
-
-    /// Refuses a file that does not fit these schemas.
-    pub(crate) fn demand_fit(&self, file: &ReadFile) -> Result<(), ApiError> {
-        Ok(self.tables.as_ref().map_or(Ok(()), |tables| file.demand_fit(tables.len()))?)
+    /// Prepares an upload that must fit these schemas, and describes its tables unless its findings
+    /// refuse it.
+    pub(crate) async fn prepare(
+        self,
+        app: &App,
+        received: Received,
+        mut options: EditionOptions,
+    ) -> Result<(EditionPlan, TableNotices), ApiError> {
+        let language = options.language;
+        (options.must_fit, options.file.schemas) =
+            (self.tables.as_ref().map(Vec::len), self.tables);
+        let mut plan = app.publisher.prepare(EditionSource::New(received), options).await?;
+        plan.verdict()?;
+        plan.joining.warnings.splice(..0, self.ignored);
+        conformance::describe(app, plan, language).await
     }
 }
 
@@ -204,13 +218,14 @@ pub(crate) async fn set(
         let publisher = &app.publisher;
         let current = publisher.read_shared(dataset, &shared.name, None).await?;
         let current = blocking_large(move || Ok::<_, ApiError>(current.schemas_in_use())).await?;
-        let schemas = merge(current, supplied.tables.clone().unwrap_or_default(), place)?;
-        let file = publisher.read_shared(dataset, &shared.name, Some(schemas)).await?;
-        supplied.demand_fit(&file)?;
-        let (file, more) = describe(file).await?;
-        let mut base = publisher.put_read(dataset, file, language, dry_run).await?;
-        base.more.warnings.extend(supplied.ignored);
-        Ok::<_, ApiError>(Extended { base, more })
+        let tables = supplied.tables.unwrap_or_default();
+        let mut options = EditionOptions::new(Some(dataset), &shared.name, PROGRAM, language);
+        (options.must_fit, options.dry_run) = (Some(tables.len()), dry_run);
+        options.file.schemas = Some(merge(current, tables, place)?);
+        let mut plan = publisher.prepare(EditionSource::Current, options).await?;
+        plan.joining.warnings.extend(supplied.ignored);
+        let (plan, more) = describe(plan).await?;
+        Ok::<_, ApiError>(Extended { base: publisher.commit(plan).await?, more })
     };
     to_the_end(Box::pin(work)).await.map(Json)
 }
@@ -253,6 +268,14 @@ pub(crate) struct FilePreview {
     tables: TableNotices,
 }
 
+impl FilePreview {
+    pub(crate) fn new(plan: EditionPlan, tables: TableNotices, language: Language) -> Self {
+        let (warnings, name) = (plan.warnings(), plan.file.name().to_owned());
+        let no_table = plan.file.contents.refusal.map(|it| in_language(&it.message, language));
+        Self { name, edition: plan.file.edition, no_table, warnings, tables }
+    }
+}
+
 /// Preview a file that has no dataset yet
 ///
 /// Reads an uploaded file, and returns its proposed schemas and all warnings. Nothing is shared.
@@ -287,27 +310,14 @@ pub(crate) async fn preview(
     let (name, upload) = (files::named(&mut parameters)?, uploads::named(&mut parameters)?);
     let (schema, anyway) = (Supplied::named(&mut parameters)?, parameters.flag("anyway")?);
     let language = language_of(&mut parameters, &headers)?;
-    let conforms_to = parameters.many("conforms_to");
+    let mut options = EditionOptions::new(None, &name, PROGRAM, language);
+    (options.anyway, options.conforms_to) = (anyway, parameters.many("conforms_to"));
     parameters.finish()?;
     let work = async {
-        let mut joining = app.publisher.plan_joining(None, conforms_to, language).await?;
         let supplied = Supplied::uploaded(&app, schema, language).await?;
         let received = files::receive(&app, upload, &headers, stream).await?;
-        let options = supplied.options(None);
-        let file = app.publisher.read_for(received, (&name, None), None, &options).await?;
-        let file = file.meant(anyway, language)?;
-        supplied.demand_fit(&file)?;
-        let (file, tables) = conformance::describe(&app, file, &mut joining, language).await?;
-        let warnings = file.warnings(language).into_iter().chain(supplied.ignored);
-        let warnings = warnings.chain(joining.warnings).collect();
-        let no_table = file.contents.refusal.map(|refusal| in_language(&refusal.message, language));
-        Ok::<_, ApiError>(FilePreview {
-            name: name.clone(),
-            edition: file.edition,
-            no_table,
-            warnings,
-            tables,
-        })
+        let (plan, tables) = supplied.prepare(&app, received, options).await?;
+        Ok::<_, ApiError>(FilePreview::new(plan, tables, language))
     };
     Box::pin(work).await.map(Json)
 }

@@ -99,10 +99,19 @@ async fn download_trashed_file(
 /// Responds with the newest edition of a file in the trash.
 pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, ApiError> {
     let (file, path) = app.publisher.trashed_file(id).await?;
+    send_private(&path, file.name.as_ref().unwrap_or(&file.id), request).await
+}
+
+/// Responds with a file that is not public, as an attachment.
+pub(crate) async fn send_private(
+    path: &std::path::Path,
+    name: &str,
+    request: Request,
+) -> Result<Response, ApiError> {
     let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
     let served = served.try_call(request).await;
     let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
-    if let Ok(name) = HeaderValue::from_str(&saved_as(file.name.as_ref().unwrap_or(&file.id))) {
+    if let Ok(name) = HeaderValue::from_str(&saved_as(name)) {
         response.headers_mut().insert(CONTENT_DISPOSITION, name);
     }
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -83,6 +83,10 @@ impl About {
                 self.file(field("name"));
                 if field("edition").is_empty() { "" } else { "edition" }
             }
+            "/share/files/current" | "/api/v1/datasets/{id}/files/current" => {
+                self.file(field("name"));
+                ""
+            }
             "/share/files/share" if field("do") == "give-up" => "give-up",
             "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),
             "/share/links" => yes_or_no("is_on"),

@@ -28,11 +28,13 @@ mod dataset;
 mod dataset_form;
 mod datasets;
 mod draft;
+mod editions;
 mod field;
 mod files;
 mod findings;
 mod govern;
 mod health;
+mod held;
 mod import;
 mod joining;
 mod layout;
@@ -182,6 +184,8 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/import/address", post(import::read_address))
         .route(setup::PATH, get(setup::page).post(setup::save))
         .route("/share/trash/restore", post(trash::restore))
+        .route(editions::CURRENT_PATH, post(editions::make_current))
+        .merge(held::routes())
         .route("/share/dataset/publish", post(dataset::publish))
         .route(review::PATH, get(review::page).post(review::change))
         .route(joining::page::PATH, get(joining::page::show).post(joining::page::change))

@@ -16,7 +16,8 @@ use dela_files::{Draft, Files, Received};
 use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX, ServerLimits};
 use serde::de::DeserializeOwned;
 
-use super::{LinkContent, LinkRequest, apart, beginning, is_page};
+use super::{LinkContent, LinkRequest, apart, beginning};
+use crate::publish::content_kind::ContentKind;
 use crate::sandbox::{Sandbox, StatisticsTask, TableSelection};
 
 /// The most cells that are requested, whatever a server allows. They take about 10 MB.
@@ -120,9 +121,11 @@ impl<'a> PxWebClient<'a> {
         let task = StatisticsTask::CountingQueries;
         let Some(mut queries) = self.parse::<Vec<String>>(task, &[description.path()]).await?
         else {
+            let kind = ContentKind::of_file(description.path())?;
+            let is_page = matches!(kind, ContentKind::Empty | ContentKind::WebPage);
             return Ok(Ok(LinkContent::NoTable(match beginning(&description)? {
                 text if text.starts_with('[') => IS_FOLDER,
-                text if is_page(&text) => IS_PAGE,
+                _ if is_page => IS_PAGE,
                 _ => IS_OTHER,
             })));
         };

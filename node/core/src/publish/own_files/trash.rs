@@ -35,6 +35,8 @@ pub(crate) enum TrashReason {
     Withdrawn,
     /// Its dataset is not public.
     Restricted,
+    /// It was fetched from a link that is gone.
+    Unlinked,
     /// The catalogue has no record of it, as after a lost store.
     #[default]
     Unlisted,
@@ -45,6 +47,7 @@ impl TrashReason {
         match self {
             Self::Withdrawn => "withdrawn",
             Self::Restricted => "restricted",
+            Self::Unlinked => "unlinked",
             Self::Unlisted => "unlisted",
         }
     }
@@ -210,7 +213,7 @@ fn id_of(editions: &[FileId], origin: Option<&TrashOrigin>) -> String {
 }
 
 /// Creates a folder that only its owner can read: the trash may hold private data.
-fn create_private(folder: &Path) -> io::Result<()> {
+pub(in crate::publish) fn create_private(folder: &Path) -> io::Result<()> {
     let mut builder = fs::DirBuilder::new();
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);

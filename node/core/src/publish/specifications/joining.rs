@@ -17,7 +17,7 @@ use dela_tables::specification::iri_key;
 
 use super::{absolute_iri, refused};
 use crate::publish::messages::finding;
-use crate::publish::{PublishError, Publisher, blocking, refused_form};
+use crate::publish::{PublishError, PublishGuard, Publisher, blocking, refused_form};
 use crate::query::specifications::{Specification, SpecificationError, conforms_to};
 use crate::query::{DatasetName, Index};
 
@@ -88,11 +88,7 @@ impl Publisher {
             return Ok(());
         }
         let turn = self.turn().await?;
-        let name = DatasetName::Id(self.own_dataset(DatasetName::Id(dataset)).await?);
-        self.refuse_harvested(&dataset)?;
-        let index = self.index.clone();
-        let joined = blocking(move || with_conforms_to(index.described(&name)?.description, &iris));
-        turn.send(vec![Statement::describe(RecordKind::Dataset, &joined.await?)]).await?;
+        turn.send(Vec::from_iter(turn.joined(dataset, iris).await?)).await?;
         drop(turn);
         self.wait_for_participants().await
     }
@@ -110,6 +106,25 @@ impl Publisher {
             "nothing was changed; add dcterms:conformsTo to the dataset in the source catalogue, \
              and upload the file without --conforms-to (`conforms_to`)",
         ))
+    }
+}
+
+impl PublishGuard {
+    /// Returns the statement that adds `dcterms:conformsTo` with these IRIs to a dataset, if there
+    /// are any. Fails unless the dataset is the agency's own and is published.
+    pub(in crate::publish) async fn joined(
+        &self,
+        dataset: EntityId,
+        iris: Vec<String>,
+    ) -> Result<Option<Statement>, PublishError> {
+        let name = DatasetName::Id(self.publisher.own_dataset(DatasetName::Id(dataset)).await?);
+        if iris.is_empty() {
+            return Ok(None);
+        }
+        self.publisher.refuse_harvested(&dataset)?;
+        let index = self.publisher.index.clone();
+        let joined = blocking(move || with_conforms_to(index.described(&name)?.description, &iris));
+        Ok(Some(Statement::describe(RecordKind::Dataset, &joined.await?)))
     }
 }
 

@@ -7,8 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use dela_catalogue::language::Language;
-use dela_core::publish::specifications::Joining;
-use dela_core::publish::{ReadFile, in_language};
+use dela_core::publish::{EditionPlan, in_language};
 use dela_core::query::specifications::Specification;
 use dela_protocol::api::{ColumnDeviation, FileConformance};
 use dela_tables::specification::{Deviation, Report};
@@ -23,14 +22,14 @@ use crate::error::ApiError;
 const SPECIFICATIONS_MAX: usize = 3;
 
 /// Like [`schemas::describe`], and also reports how the file conforms. Warnings about that are
-/// added to `joining`.
+/// added to the plan.
 pub(crate) async fn describe(
     app: &App,
-    file: ReadFile,
-    joining: &mut Joining,
+    plan: EditionPlan,
     language: Language,
-) -> Result<(ReadFile, TableNotices), ApiError> {
-    let (file, mut notices) = schemas::describe(file).await?;
+) -> Result<(EditionPlan, TableNotices), ApiError> {
+    let (mut plan, mut notices) = schemas::describe(plan).await?;
+    let (file, joining) = (&plan.file, &mut plan.joining);
     let mut warnings: Vec<Warning> = Vec::new();
     for (index, specification) in joining.specifications.iter().enumerate() {
         if index == SPECIFICATIONS_MAX {
@@ -38,7 +37,7 @@ pub(crate) async fn describe(
             warnings.push(unchecked(specification, &detail));
             break;
         }
-        match Box::pin(app.conformance(&specification.definition, &file)).await {
+        match Box::pin(app.conformance(&specification.definition, file)).await {
             Ok(mut reports) => {
                 let is_usable = |it: &Report| it.mapping.is_usable(&specification.definition);
                 let usable = reports.iter().any(is_usable);
@@ -58,7 +57,7 @@ pub(crate) async fn describe(
         warnings.retain(|it| it.column.is_some() || listed.iter().all(|own| own.rule != it.code));
     }
     joining.warnings.extend(warnings.iter().map(|one| finding(one, "schema", language)));
-    Ok((file, notices))
+    Ok((plan, notices))
 }
 
 /// Adds up the reports on the tables of one file.

@@ -10,7 +10,7 @@ use dela_catalogue::compose::draft::{
 };
 use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::{PublishError, ReadFile, title_of};
+use dela_core::publish::{EditionPlan, PublishError, title_of};
 use dela_core::query::Index;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::id::EntityId;
@@ -275,7 +275,7 @@ pub(super) async fn publish(State(app): State<App>, submitted: Submitted) -> Res
     // Publishing continues even if the client disconnects.
     let (publisher, options) = (app.publisher.clone(), findings::options(language));
     let done = tokio::spawn(async move {
-        publisher.publish_description(RecordKind::Dataset, description, options, file).await
+        publisher.publish_entry(RecordKind::Dataset, description, options, file).await
     });
     let report = match done.await {
         Ok(Ok(report)) => report,
@@ -296,7 +296,7 @@ async fn accept(
     signed: &SignedIn,
     fields: &Fields,
     file: WaitingFile,
-) -> Result<ReadFile, Response> {
+) -> Result<EditionPlan, Response> {
     let (language, draft) = (signed.language(), fields.one("draft"));
     let back = |fault, place| {
         go(language, "/share/dataset/preview", [("draft", draft), ("fault", fault)], place)
@@ -307,10 +307,9 @@ async fn accept(
     if !review::is_current(&file, fields.one("shown")) {
         return Err(back("look-again", ""));
     }
-    match file.accept(&app.publisher).await {
-        Ok(Acceptance::Ready(read)) => read
-            .meant(fields.one("anyway") == "yes", language)
-            .map_err(|_| back("unsaid", "anyway")),
+    match file.accept(&app.publisher, fields.one("anyway") == "yes", language).await {
+        Ok(Acceptance::Ready(plan)) if plan.verdict().is_ok() => Ok(*plan),
+        Ok(Acceptance::Ready(_)) => Err(back("unsaid", "anyway")),
         Ok(Acceptance::Changed(file)) => {
             review::store(app, signed, Chosen::Draft(draft), *file);
             Err(back("look-again", ""))

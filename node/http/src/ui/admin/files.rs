@@ -22,7 +22,7 @@ use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, go, refuse};
 use super::waiting::{Acceptance, Placement, WaitingFile};
-use super::{FormPage, placement, review};
+use super::{FormPage, held, placement, review};
 use crate::api::{datasets, files as sent};
 use crate::error::ApiError;
 use crate::session::Secret;
@@ -115,14 +115,15 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
             let is_kept = publisher.shares().keeper(&view.summary.id).is_some();
             let membership = Membership::load(index, &view, is_kept)?;
             let waiting = waiting.as_ref().map(|file| (file, &following));
-            Ok(shown(sheet, (&view, &membership), &done, waiting, &publisher))
+            let editions = held::of_dataset(sheet, &publisher, &view)?;
+            Ok(shown(sheet, (&view, &membership, &editions), &done, waiting, &publisher))
         })
         .await
 }
 
 fn shown(
     sheet: &FormPage<'_>,
-    (view, membership): (&DatasetView, &Membership),
+    (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
     done: &str,
     waiting: Option<(&WaitingFile, &Following)>,
     publisher: &Publisher,
@@ -139,6 +140,8 @@ fn shown(
         "taken-back" => Some(say::IS_TAKEN_BACK),
         "edition-deleted" => Some(say::EDITION_DELETED),
         "given-up" => Some(say::IS_GIVEN_UP),
+        "current" => Some(held::IS_CURRENT),
+        "guard" => Some(held::GUARD_SAVED),
         "joined" => Some(joining::IS_JOINED),
         "left" => Some(joining::HAS_LEFT),
         _ => None,
@@ -164,6 +167,7 @@ fn shown(
             }
         }
         @if let Some(file) = waiting { (decide(sheet, (&id, &view.files), file, done)) }
+        @else { (editions.pending) }
         @if view.files.is_empty() { p { (sheet.text(say::NO_FILES)) } } @else {
             ul.own { @for file in &view.files { li {
                 div {
@@ -173,6 +177,7 @@ fn shown(
                     }
                 }
                 (review_form(sheet, &id, file))
+                (super::editions::earlier(sheet, view, file))
                 details {
                     summary { (sheet.text(say::TAKE_BACK)) span.hidden { " " (file.name) } }
                     p { (sheet.text(say::TAKE_BACK_TEXT)) }
@@ -184,7 +189,7 @@ fn shown(
             h2 { (sheet.text(say::SHARE_FILE)) }
             (chooser(sheet.frame, sheet.csrf_token, Chosen::Dataset(&id), done == "none"))
         }
-        @if waiting.is_none() { (membership.section(sheet)) }
+        @if waiting.is_none() { (membership.section(sheet)) (editions.guard) }
     };
     sheet.around(sheet.text(say::FILES), "/share/datasets", &main)
 }
@@ -419,10 +424,9 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         app.publisher.uploads().forget(upload);
         return finish("given-up");
     }
-    let id = match own_dataset(&app, dataset, language).await {
-        Ok(id) => id,
-        Err(refusal) => return refusal,
-    };
+    if let Err(refusal) = own_dataset(&app, dataset, language).await {
+        return refusal;
+    }
     if file.placement == Placement::Undecided {
         return back("unanswered", "waiting");
     } else if file.is_misfit() {
@@ -430,8 +434,9 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
     } else if !review::is_current(&file, fields.one("shown")) {
         return back("look-again", "waiting");
     }
-    let read = match Box::pin(file.accept(&app.publisher)).await {
-        Ok(Acceptance::Ready(read)) => read,
+    let anyway = fields.one("anyway") == "yes";
+    let plan = match Box::pin(file.accept(&app.publisher, anyway, language)).await {
+        Ok(Acceptance::Ready(plan)) => plan,
         Ok(Acceptance::Changed(changed)) => {
             review::store(&app, &signed, target, *changed);
             return back("look-again", "waiting");
@@ -439,15 +444,12 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         Err(PublishError::Upload(UploadError::NotFound)) => return gone(language),
         Err(error) => return refused(error, language),
     };
-    // The findings of a file that is already shared were confirmed when it was uploaded.
-    let is_meant = file.upload().is_none() || fields.one("anyway") == "yes";
-    let Ok(read) = read.meant(is_meant, language) else { return back("unsaid", "anyway") };
-    let (publisher, joins) = (app.publisher.clone(), Vec::from_iter(file.joins.clone()));
+    if plan.verdict().is_err() {
+        return back("unsaid", "anyway");
+    }
+    let publisher = app.publisher.clone();
     // Publishing continues even if the client disconnects.
-    let publish = async move {
-        let report = publisher.put_read(id, read, language, false).await?;
-        publisher.join(id, joins).await.map(|()| report)
-    };
+    let publish = async move { publisher.commit(*plan).await };
     match tokio::spawn(publish).await {
         Ok(Ok(report)) if report.is_new || report.more.repaired => finish("shared"),
         Ok(Ok(_)) if file.schemas.is_empty() => finish("same"),

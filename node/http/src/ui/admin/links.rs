@@ -10,10 +10,10 @@ use dela_os::clock::now;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
 use maud::{Markup, html};
 
-use super::FormPage;
 use super::auth::{SignedIn, Submitted, apart};
 use super::findings::technical;
 use super::layout::go;
+use super::{FormPage, held};
 use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::language::Localised as _;
@@ -133,6 +133,9 @@ fn table(sheet: &FormPage<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup
                                 @if let Some(reason) = &link.reason {
                                     @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }
                                     (technical::english(sheet.language(), [reason.as_str()]))
+                                }
+                                @if link.state == LinkState::Sensitive && sheet.opens(held::PATH) {
+                                    p { a href=(sheet.path(held::PATH)) { (text(held::NAME)) } }
                                 }
                                 @if let Some(closed) = closed { (successor(sheet, closed)) }
                             }

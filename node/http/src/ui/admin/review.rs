@@ -88,7 +88,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
     }
 }
 
-/// Lists the personal identity numbers and the hidden content that were found in an upload.
+/// Lists the personal identity numbers, the hidden content and the sharp changes of an upload.
 pub(super) fn privacy_findings(frame: &Frame, file: &WaitingFile) -> Markup {
     html! {
         @if file.has_findings() {
@@ -97,7 +97,9 @@ pub(super) fn privacy_findings(frame: &Frame, file: &WaitingFile) -> Markup {
                 ul { @for found in file.read.contents.findings.iter().take(LISTED) { li {
                     (in_language(&found.message, frame.language)) " "
                     (in_language(&found.remedy, frame.language))
-                } } }
+                } } @for concern in &file.concerns {
+                    li { (in_language(&concern.message, frame.language)) }
+                } }
             }
         }
     }

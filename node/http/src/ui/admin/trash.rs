@@ -83,6 +83,10 @@ fn reason(file: &TrashedFile) -> Words {
             "Datamängden blev begränsad eller icke-offentlig.",
             "Its dataset became restricted or non-public.",
         ),
+        "unlinked" => words(
+            "Den hämtades från en länk som har tagits bort eller inte längre läses.",
+            "It was fetched from a link that has been removed or is no longer checked.",
+        ),
         _ if file.dataset.is_none() => words(
             "Noden vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
             "The node has no record of which dataset this file belonged to. Download it and share \

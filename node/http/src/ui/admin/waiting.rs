@@ -7,7 +7,10 @@ use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::UploadId;
-use dela_core::publish::{FileOptions, PublishError, Publisher, ReadFile, blocking};
+use dela_core::publish::{
+    Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
+    ReadFile, Submitter, blocking,
+};
 use dela_core::sandbox::MISFIT;
 use dela_files::Received;
 use dela_protocol::edition::DataFile;
@@ -45,6 +48,8 @@ pub(super) struct WaitingFile {
     /// The schemas that it was last read by, once the publisher has corrected something.
     corrections: Option<Vec<TableSchema>>,
     pub(super) read: Arc<ReadFile>,
+    /// The reasons to doubt it, beside its privacy findings.
+    pub(super) concerns: Vec<Concern>,
     /// How each of its tables was read. The first is the main table.
     pub(super) schemas: Vec<TableSchema>,
     /// The chart of the main table.
@@ -59,7 +64,7 @@ pub(super) struct WaitingFile {
 /// The result of accepting a file.
 pub(super) enum Acceptance {
     /// The file, read by its confirmed schema.
-    Ready(Box<ReadFile>),
+    Ready(Box<EditionPlan>),
     /// The result differs from what was shown, and needs another look.
     Changed(Box<WaitingFile>),
 }
@@ -73,12 +78,14 @@ impl WaitingFile {
         dataset: Option<EntityId>,
         placement: Placement,
     ) -> Result<Self, PublishError> {
-        let (kind, options) = ((name, media_type.as_deref()), FileOptions::default());
-        let read = publisher.read_for(received, kind, dataset, &options).await?;
+        let mut options = EditionOptions::new(dataset, name, Submitter::Person, Language::English);
+        options.media_type.clone_from(&media_type);
+        options.file.replaces = placement.replaced();
+        let plan = publisher.prepare(EditionSource::New(received), options).await?;
         let uploads = publisher.uploads().clone();
         blocking(move || {
-            let upload = uploads.hold(&read.received)?;
-            Ok(Self::new(Origin::Upload { upload, media_type, dataset }, placement, None, read))
+            let upload = uploads.hold(&plan.file.received)?;
+            Ok(Self::new(Origin::Upload { upload, media_type, dataset }, placement, None, plan))
         })
         .await
     }
@@ -89,8 +96,10 @@ impl WaitingFile {
         dataset: EntityId,
         name: &str,
     ) -> Result<Self, PublishError> {
-        let read = publisher.read_shared(dataset, name, None).await?;
-        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds, None, read))).await
+        let options =
+            EditionOptions::new(Some(dataset), name, Submitter::Person, Language::English);
+        let plan = publisher.prepare(EditionSource::Current, options).await?;
+        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds, None, plan))).await
     }
 
     /// Reads the disk if the edition was shared without a schema.
@@ -98,8 +107,9 @@ impl WaitingFile {
         origin: Origin,
         placement: Placement,
         corrections: Option<Vec<TableSchema>>,
-        read: ReadFile,
+        plan: EditionPlan,
     ) -> Self {
+        let (concerns, read) = (plan.concerns(), plan.file);
         let chart = match &read.contents.schema {
             Some(signed) => signed.chart.clone(),
             None => read.table(0).ok().flatten().and_then(|table| table.default_chart()),
@@ -110,6 +120,7 @@ impl WaitingFile {
             placement,
             corrections,
             read: Arc::new(read),
+            concerns,
             schemas,
             chart,
             is_corrected: false,
@@ -130,9 +141,10 @@ impl WaitingFile {
         }
     }
 
-    /// Returns whether the publisher must confirm its privacy findings.
+    /// Returns whether the publisher must confirm its privacy findings or concerns.
     pub(super) fn has_findings(&self) -> bool {
-        self.upload().is_some() && !self.read.contents.findings.is_empty()
+        let is_private = !self.read.contents.findings.is_empty();
+        self.upload().is_some() && (is_private || !self.concerns.is_empty())
     }
 
     /// Returns the file as its dataset will list it.
@@ -152,7 +164,7 @@ impl WaitingFile {
 
     /// Identifies the file and the way it is read, so that a form from an earlier view is noticed.
     pub(super) fn fingerprint(&self) -> String {
-        let replaced = self.options(None).replaces;
+        let replaced = self.placement.replaced();
         let state = (self.read.edition.file, self.name(), replaced, &self.schemas, &self.joins);
         blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
     }
@@ -219,15 +231,16 @@ impl WaitingFile {
         publisher: &Publisher,
         language: Language,
     ) -> Result<(), PublishError> {
-        if let (Origin::Shared(dataset), Some(schemas)) = (&self.origin, &self.corrections) {
-            let read = self.read_by(publisher, Some(schemas.clone())).await?;
-            if read.edition.file != self.read.edition.file {
+        if let (Origin::Shared(_), Some(schemas)) = (&self.origin, &self.corrections) {
+            let options = self.options(Some(schemas.clone()), language);
+            let plan = self.prepare(publisher, options).await?;
+            if plan.file.edition.file != self.read.edition.file {
                 return Err(PublishError::Dataset {
                     message: format!("\"{}\" was replaced meanwhile", self.name()),
                     hint: "nothing was changed; map its columns again".to_owned(),
                 });
             }
-            publisher.put_read(*dataset, read, language, false).await?;
+            publisher.commit(plan).await?;
         }
         Ok(())
     }
@@ -244,7 +257,13 @@ impl WaitingFile {
     }
 
     /// Reads the file by the schema that confirms the table and the chart that were shown.
-    pub(super) async fn accept(&self, publisher: &Publisher) -> Result<Acceptance, PublishError> {
+    /// `anyway` is the publisher's answer to its findings.
+    pub(super) async fn accept(
+        &self,
+        publisher: &Publisher,
+        anyway: bool,
+        language: Language,
+    ) -> Result<Acceptance, PublishError> {
         let schemas = self.schemas.first().map(|read| {
             let mut main = read.clone();
             main.status = Status::Confirmed;
@@ -254,11 +273,17 @@ impl WaitingFile {
             }
             self.with_main(main)
         });
-        let read = self.read_by(publisher, schemas.clone()).await?;
-        if self.looks_like(&read) {
-            return Ok(Acceptance::Ready(Box::new(read)));
+        let mut options = self.options(schemas.clone(), language);
+        options.anyway = anyway;
+        // A draft names its specifications in its description.
+        options.conforms_to.extend(self.joins.clone().filter(|_| options.dataset.is_some()));
+        let plan = self.prepare(publisher, options).await?;
+        if self.looks_like(&plan.file)
+            && plan.concerns().iter().all(|it| self.concerns.contains(it))
+        {
+            return Ok(Acceptance::Ready(Box::new(plan)));
         }
-        Ok(Acceptance::Changed(Box::new(self.reviewing(read, schemas).await?)))
+        Ok(Acceptance::Changed(Box::new(self.reviewing(plan, schemas).await?)))
     }
 
     fn looks_like(&self, read: &ReadFile) -> bool {
@@ -276,7 +301,7 @@ impl WaitingFile {
 
     async fn reviewing(
         &self,
-        read: ReadFile,
+        read: EditionPlan,
         corrections: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
         let (origin, placement) = (self.origin.clone(), self.placement.clone());
@@ -284,27 +309,47 @@ impl WaitingFile {
         Ok(Self { is_corrected: self.is_corrected, joins: self.joins.clone(), ..file })
     }
 
-    fn options(&self, schemas: Option<Vec<TableSchema>>) -> FileOptions {
-        let replaces = match &self.placement {
-            Placement::Replaces(name) => Some(name.clone()),
-            Placement::Adds | Placement::Undecided => None,
+    fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
+        let (dataset, media_type) = match &self.origin {
+            Origin::Shared(dataset) => (Some(*dataset), None),
+            Origin::Upload { media_type, dataset, .. } => (*dataset, media_type.clone()),
         };
-        FileOptions { schemas, replaces }
+        let file = FileOptions { schemas, replaces: self.placement.replaced() };
+        let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
+        EditionOptions { media_type, file, ..options }
     }
 
+    /// Reads the file for another look. Concerns have both languages.
     async fn read_by(
         &self,
         publisher: &Publisher,
         schemas: Option<Vec<TableSchema>>,
-    ) -> Result<ReadFile, PublishError> {
-        match &self.origin {
-            Origin::Shared(dataset) => publisher.read_shared(*dataset, self.name(), schemas).await,
-            Origin::Upload { upload, media_type, dataset } => {
-                let (uploads, upload) = (publisher.uploads().clone(), upload.clone());
-                let received = blocking(move || Ok(uploads.whole(&upload)?)).await?;
-                let (kind, options) = ((self.name(), media_type.as_deref()), self.options(schemas));
-                publisher.read_for(received, kind, *dataset, &options).await
+    ) -> Result<EditionPlan, PublishError> {
+        self.prepare(publisher, self.options(schemas, Language::English)).await
+    }
+
+    async fn prepare(
+        &self,
+        publisher: &Publisher,
+        options: EditionOptions,
+    ) -> Result<EditionPlan, PublishError> {
+        let source = match self.upload().cloned() {
+            None => EditionSource::Current,
+            Some(upload) => {
+                let uploads = publisher.uploads().clone();
+                EditionSource::New(blocking(move || Ok(uploads.whole(&upload)?)).await?)
             }
+        };
+        Box::pin(publisher.prepare(source, options)).await
+    }
+}
+
+impl Placement {
+    /// Returns the name of the file that the upload replaces.
+    fn replaced(&self) -> Option<String> {
+        match self {
+            Self::Replaces(name) => Some(name.clone()),
+            Self::Adds | Self::Undecided => None,
         }
     }
 }

@@ -37,6 +37,7 @@ pub(crate) const fn of_kind(kind: Kind) -> ErrorText {
         Kind::Exists => EXISTS,
         Kind::Busy => BUSY,
         Kind::Partial => PARTIAL,
+        Kind::Held => HELD,
         Kind::Gone => GONE,
         Kind::TooLarge => TOO_LARGE,
         Kind::UnsupportedMediaType => UNSUPPORTED,
@@ -185,6 +186,16 @@ texts! {
             "A harvest or a withdrawal has to finish first.",
         ),
         WAIT;
+    HELD:
+        words("Utgåvan väntar på granskning", "The edition is waiting for review"),
+        words(
+            "Den skiljer sig mycket från den förra, som fortfarande visas.",
+            "It differs greatly from the previous one, which is still shown.",
+        ),
+        words(
+            "Godkänn eller radera den under Utgåvor att granska.",
+            "Accept or delete it under Editions to review.",
+        );
     PARTIAL:
         words("Tabellen är inte komplett", "The table is incomplete"),
         words(
@@ -464,7 +475,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [Kind; 23] = [
+    const KINDS: [Kind; 24] = [
         Kind::BadRequest,
         Kind::Unauthorized,
         Kind::Forbidden,
@@ -477,6 +488,7 @@ mod tests {
         Kind::Exists,
         Kind::Busy,
         Kind::Partial,
+        Kind::Held,
         Kind::Gone,
         Kind::TooLarge,
         Kind::UnsupportedMediaType,

@@ -23,8 +23,8 @@ pub(crate) const TURN_ON: Words = words("Läs länkarna", "Turn on link checking
 pub(crate) const AGAIN: Words = words("Läs om dem nu", "Check the links again now");
 pub(crate) const TURN_OFF: Words = words("Sluta läsa länkarna", "Turn off link checking");
 pub(crate) const OFF_TEXT: Words = words(
-    "Filerna som noden har läst tas då bort. Filer som ni själva har delat ligger kvar.",
-    "This removes the files that the node has fetched. Files you uploaded yourselves are kept.",
+    "Filerna som noden har läst flyttas då till papperskorgen. Filer som ni själva har delat ligger kvar.",
+    "This moves the files that the node has fetched to the trash. Files you uploaded yourselves are kept.",
 );
 pub(crate) const ROOM: Words = words("Plats på disken", "Disk space");
 pub(crate) const OF: Words = words("av", "of");

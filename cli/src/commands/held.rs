@@ -1,0 +1,189 @@
+//! `dela held`: lists, compares, accepts and discards the editions that wait for review.
+
+use std::path::PathBuf;
+
+use clap::builder::BoolishValueParser;
+use clap::{Args, Subcommand};
+
+use super::tables;
+use crate::args::{Global, TokenArgs};
+use crate::client::{Answer, Client, GuardChange, TableNotices, WaitingEdition};
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Output, bytes, clean, moment, write_file};
+
+/// Review the editions that the node has held back
+///
+/// A file from a link is held if it has a privacy finding, looks like a failed export, is only one
+/// page of an API, or has changed sharply. An upload with `dela put --guard` is held for a sharp
+/// change. The previous edition stays public, and a later good edition replaces the held one.
+/// Without a subcommand, lists them, and the sharp changes that a script has published.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct HeldArgs {
+    #[command(subcommand)]
+    subcommand: Option<HeldSubcommand>,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+#[derive(Debug, Subcommand)]
+enum HeldSubcommand {
+    /// List the editions that wait for review
+    List {
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+    /// Compare a held edition with the public one
+    Show(EditionArgs),
+    /// Save a held edition on this machine, without sharing it
+    Save {
+        #[command(flatten)]
+        edition: EditionArgs,
+        /// The path to save the file to; it must not exist yet
+        #[arg(value_name = "PATH")]
+        path: PathBuf,
+    },
+    /// Publish a held edition, or keep a sharp change that is already published
+    Accept {
+        #[command(flatten)]
+        edition: EditionArgs,
+        /// Publish it even if it has a privacy finding or looks like a failed export
+        #[arg(long)]
+        force: bool,
+    },
+    /// Delete a held edition, or undo a sharp change that is already published
+    Discard(EditionArgs),
+    /// Show or change how a dataset's sharp changes are treated
+    Guard(GuardArgs),
+}
+
+#[derive(Debug, Args)]
+struct EditionArgs {
+    /// The id of the edition, as `dela held` lists it
+    #[arg(value_name = "ID")]
+    id: String,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+#[derive(Debug, Args)]
+struct GuardArgs {
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// Hold every script's upload for a sharp change, as `dela put --guard` does: yes or no
+    #[arg(long, value_name = "YES|NO", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    hold_uploads: Option<bool>,
+    /// Let its tables lose half or more of their rows without a finding: yes or no
+    #[arg(long, value_name = "YES|NO", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    allow_shrink: Option<bool>,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl HeldArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let token = match &self.subcommand {
+            None => &self.token,
+            Some(
+                HeldSubcommand::List { token } | HeldSubcommand::Guard(GuardArgs { token, .. }),
+            ) => token,
+            Some(
+                HeldSubcommand::Show(edition)
+                | HeldSubcommand::Discard(edition)
+                | HeldSubcommand::Save { edition, .. }
+                | HeldSubcommand::Accept { edition, .. },
+            ) => &edition.token,
+        };
+        let client = global.writing_client(token, output);
+        match &self.subcommand {
+            None | Some(HeldSubcommand::List { .. }) => list(&client, output),
+            Some(HeldSubcommand::Show(edition)) => show(&client, &edition.id, output),
+            Some(HeldSubcommand::Save { edition, path }) => {
+                let shown = path.display();
+                if path.exists() {
+                    let error = Error::refused(format!("{shown} already exists"));
+                    return Err(error.hint("give a new file name"));
+                }
+                let written = write_file(path, client.held_file(&edition.id)?)?;
+                output.say(&format!("saved {} as {shown}", bytes(written)));
+                Ok(())
+            }
+            Some(HeldSubcommand::Accept { edition, force }) => {
+                let answer = client.accept_held(&edition.id, *force)?;
+                decided(&answer, ["Published the held edition", "Kept the new edition"], output)
+            }
+            Some(HeldSubcommand::Discard(edition)) => {
+                let done = ["Deleted the held edition", "Went back to the earlier edition"];
+                decided(&client.discard_held(&edition.id)?, done, output)
+            }
+            Some(HeldSubcommand::Guard(args)) => args.run(&client, output),
+        }
+    }
+}
+
+fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
+    let answer = client.held(output.language())?;
+    if output.is_json() {
+        return Ok(output.json(&answer.json)?);
+    }
+    if answer.value.editions.is_empty() {
+        output.say("no edition is waiting for review");
+        return Ok(());
+    }
+    for edition in &answer.value.editions {
+        output.heading(&clean(&format!("{}  {}", edition.id, edition.name)))?;
+        output
+            .field("dataset", &clean(&format!("{} {}", edition.dataset.short(), edition.title)))?;
+        let state = if edition.is_published { "published" } else { "held" };
+        output.field(state, &format!("since {}", moment(edition.since)))?;
+        edition.findings.iter().try_for_each(|one| output.field("reason", &clean(&one.message)))?;
+    }
+    output.suggest("`dela held show ID` compares an edition; then `accept ID` or `discard ID`");
+    Ok(())
+}
+
+fn show(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
+    let answer = client.compare_held(id, output.language())?;
+    if output.is_json() {
+        return Ok(output.json(&answer.json)?);
+    }
+    let (notices, held): (TableNotices, _) = (answer.extension(), answer.value);
+    output.line(&format!("Held edition of {}:", clean(&held.name)))?;
+    tables::outlines(&held.edition, held.no_table.as_deref(), output)?;
+    if let Some(difference) = &notices.difference {
+        tables::difference(difference, output)?;
+    }
+    tables::warn(&held.warnings, output);
+    Ok(())
+}
+
+/// Reports a decision, in the words for a held edition or in those for a published one.
+fn decided(
+    answer: &Answer<WaitingEdition>,
+    [held, published]: [&str; 2],
+    output: &mut Output,
+) -> Result<(), Error> {
+    if output.is_json() {
+        return Ok(output.json(&answer.json)?);
+    }
+    let done = if answer.value.is_published { published } else { held };
+    Ok(output.done(&format!("{done} of {}", clean(&answer.value.name)))?)
+}
+
+impl GuardArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let change =
+            GuardChange { hold_uploads: self.hold_uploads, allow_shrink: self.allow_shrink };
+        let answer = client.guard(&self.dataset.resolve(client)?, &change)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let word = |setting| if setting == Some(true) { "yes" } else { "no" };
+        output.field("hold uploads", word(answer.value.hold_uploads))?;
+        Ok(output.field("allow shrink", word(answer.value.allow_shrink))?)
+    }
+}

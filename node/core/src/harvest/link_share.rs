@@ -1,0 +1,111 @@
+//! Submits the file that a link has delivered as an edition, and turns the result into the link's.
+//!
+//! Invariant: a fetched file is recorded before it is signed, so after a crash it is still known to
+//! have come from a link.
+
+use std::time::Duration;
+
+use dela_catalogue::fetch::Validators;
+use dela_catalogue::language::Language;
+use dela_files::Received;
+use dela_protocol::api::LinkState;
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_protocol::time::Timestamp;
+
+use crate::links::Links;
+use crate::links::entry::{CheckOutcome, DeclaredLink, Entry, SharedLinkFile};
+use crate::links::paging::is_paged;
+use crate::links::succession::FormerFile;
+use crate::publish::{
+    CommitError, EditionOptions, EditionSource, HeldEdition, LinkedFile, PublishError, Publisher,
+    Submitter, Supplier, Verdict, blocking,
+};
+
+/// A file that a link has delivered.
+pub(super) struct FetchedFile {
+    pub(super) received: Received,
+    pub(super) media_type: Option<String>,
+    pub(super) validators: Validators,
+}
+
+pub(super) fn linked_file(dataset: EntityId, file: &FormerFile) -> LinkedFile {
+    LinkedFile { dataset, name: file.name.clone(), editions: file.editions.clone() }
+}
+
+/// Shares a fetched file, unless it is unchanged, early or held.
+pub(super) async fn share(
+    publisher: &Publisher,
+    links: &Links,
+    entry: &Entry,
+    fetched: FetchedFile,
+    now: Timestamp,
+) -> Result<CheckOutcome, CommitError> {
+    let FetchedFile { received, media_type, validators } = fetched;
+    let (DeclaredLink { dataset, file_name: name, address, .. }, file) =
+        (entry.wanted.clone(), received.file);
+    let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Link, Language::English);
+    (options.media_type, options.is_paged) = (media_type, is_paged(&address));
+    let mut own = LinkedFile { dataset, name: name.clone(), editions: entry.ours.clone() };
+    let was_shared = entry.shared_at.is_some();
+    if was_shared && entry.ours.first() == Some(&file) {
+        if entry.is_held() {
+            let is_superseded = move |it: &HeldEdition| it.dataset == dataset && it.name == name;
+            publisher.drop_held(is_superseded).await?;
+        }
+        // Earlier releases shared a page without marking it.
+        if options.is_paged && publisher.supplier(own).await? == Supplier::Link {
+            publisher.commit(publisher.prepare(EditionSource::Current, options).await?).await?;
+        }
+        return Ok(CheckOutcome::Unchanged(Some(validators)));
+    }
+    if !entry.may_share(now) {
+        return Ok(CheckOutcome::Early);
+    }
+    if let Some(former) = entry.former.as_ref().filter(|_| !was_shared) {
+        if former.name == name {
+            own.editions.extend(&former.editions);
+        } else if former.continues
+            && publisher.supplier(linked_file(dataset, former)).await? == Supplier::Link
+            && publisher.supplier(own.clone()).await? == Supplier::Nobody
+        {
+            options.file.replaces = Some(former.name.clone());
+        }
+    }
+    let plan = publisher.prepare(EditionSource::New(received), options).await?;
+    if plan.verdict()? == Verdict::Publish {
+        let (links, id) = (links.clone(), entry.id.clone());
+        let note = move || links.update(&id, |entry| entry.will_share(file));
+        blocking(move || note().map_err(PublishError::Disk)).await?;
+        own.editions.push(file);
+    }
+    // Half of the room is for earlier editions.
+    let has_room = links.room() > links.inner.bytes_max / 2;
+    let editions_max = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
+    let is_new = publisher.commit_linked(plan, own, was_shared, editions_max).await?;
+    if entry.former.is_some() {
+        links.refresh();
+    }
+    let bytes = publisher.bytes_of(dataset, &name).await.unwrap_or_default();
+    Ok(CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }))
+}
+
+/// Returns the outcome for a fetched file that was not shared.
+pub(super) fn not_shared(error: CommitError, validators: Validators) -> CheckOutcome {
+    match error {
+        CommitError::Held { findings, .. } => {
+            let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+            CheckOutcome::Other(LinkState::Sensitive, Some(reasons.join(" ")), validators)
+        }
+        CommitError::Publish(PublishError::OtherFile) => {
+            CheckOutcome::Other(LinkState::ByHand, None, validators)
+        }
+        CommitError::Publish(error @ PublishError::TooManyFiles) => {
+            CheckOutcome::Other(LinkState::Refused, Some(error.to_string()), validators)
+        }
+        error => {
+            tracing::warn!(%error, "could not share the file fetched from a link; will retry");
+            CheckOutcome::NotNow(Duration::ZERO)
+        }
+    }
+}

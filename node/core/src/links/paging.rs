@@ -1,0 +1,59 @@
+//! Recognises the URL of an API that returns its rows in pages.
+
+/// The parameters that select a page, in lower case and without a leading `_` or `$`.
+const PAGE_PARAMETERS: [&str; 13] = [
+    "limit",
+    "offset",
+    "page",
+    "pagesize",
+    "page_size",
+    "per_page",
+    "top",
+    "skip",
+    "startindex",
+    "maxfeatures",
+    "resultoffset",
+    "resultrecordcount",
+    "rows",
+];
+
+/// Returns whether a response from this URL may be only the first page of a table.
+pub(crate) fn is_paged(address: &str) -> bool {
+    let address = address.split('#').next().unwrap_or_default().to_lowercase();
+    let (place, query) = address.split_once('?').unwrap_or((&address, ""));
+    let path: Vec<&str> = place.split('/').skip(3).filter(|part| !part.is_empty()).collect();
+    let last = path.last().and_then(|last| last.split('.').next()).unwrap_or_default();
+    let is_paged_route = last == "items" && path.contains(&"collections")
+        || last != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"])
+        || last.starts_with("datastore_search");
+    let selects_page =
+        query.split('&').filter_map(|pair| pair.split_once('=')).any(|(name, value)| {
+            let name = name.trim_start_matches("%24").trim_start_matches(['_', '$']);
+            // Opendatasoft exports all rows with `limit=-1`.
+            PAGE_PARAMETERS.contains(&name) && value.parse::<u64>().is_ok()
+        });
+    is_paged_route || selects_page
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_paged;
+
+    #[test]
+    fn paged_apis_are_told_from_exports() {
+        for (path, expected) in [
+            ("/ogc/collections/bad/items?f=csv", true),
+            ("/collections/bad/items.csv", true),
+            ("/rowstore/dataset/b1", true),
+            ("/api/3/action/datastore_search?resource_id=b1", true),
+            ("/resource/abcd.csv?%24limit=1000", true),
+            ("/rowstore/dataset/b1/export", false),
+            ("/datastore/dump/b1", false),
+            ("/exports/csv?limit=-1", false),
+            ("/index.php?page=badplatser", false),
+            ("/items.csv", false),
+        ] {
+            assert_eq!(is_paged(&format!("https://a.example{path}")), expected, "{path}");
+        }
+    }
+}

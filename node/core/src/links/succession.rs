@@ -1,0 +1,59 @@
+//! Passes the shared file of a link that left a description on to the link that took its place.
+//!
+//! Invariant: a file continues its history under a new link only if the pair is unambiguous.
+
+use std::collections::BTreeMap;
+
+use dela_protocol::id::{EntityId, FileId};
+use serde::{Deserialize, Serialize};
+
+use super::entry::{DeclaredLink, Entry};
+
+/// The file of an earlier link, which stays shared until its successor has delivered.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FormerFile {
+    pub(crate) name: String,
+    /// Its latest editions.
+    pub(crate) editions: Vec<FileId>,
+    /// Whether the new link's file is its next edition. Otherwise it moves to the trash.
+    pub(crate) continues: bool,
+}
+
+/// The properties by which links are paired, from the strongest to none at all.
+const KEYS: [fn(&DeclaredLink) -> &str; 5] = [
+    |link| &link.address,
+    |link| &link.file_name,
+    |link| link.address.splitn(4, '/').nth(3).unwrap_or_default(),
+    |link| link.address.rsplit('/').next().unwrap_or_default(),
+    |_| "",
+];
+
+/// Gives the files of `gone` links to the `new` links of the same datasets.
+pub(super) fn hand_over(gone: &[Entry], new: &mut [Entry]) {
+    let mut left: Vec<&Entry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
+    let rounds = KEYS.map(|key| (key, true)).into_iter().chain([(KEYS[4], false)]);
+    for (key, must_be_unique) in rounds {
+        let mut groups: BTreeMap<(EntityId, String), (Vec<&Entry>, Vec<&mut Entry>)> =
+            BTreeMap::new();
+        let group = |entry: &Entry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
+        for entry in left.drain(..) {
+            groups.entry(group(entry)).or_default().0.push(entry);
+        }
+        for entry in new.iter_mut().filter(|entry| entry.is_asked() && entry.former.is_none()) {
+            groups.entry(group(entry)).or_default().1.push(entry);
+        }
+        for (mut old, successors) in groups.into_values() {
+            if !must_be_unique || (old.len(), successors.len()) == (1, 1) {
+                for successor in successors {
+                    let Some(old) = old.pop() else { break };
+                    successor.bytes = old.bytes;
+                    successor.former = old.file().map(|file| FormerFile {
+                        continues: file.continues && must_be_unique,
+                        ..file
+                    });
+                }
+            }
+            left.append(&mut old);
+        }
+    }
+}

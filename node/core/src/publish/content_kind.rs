@@ -1,0 +1,225 @@
+//! Recognises the files that a failed export leaves behind: nothing, a web page or an error.
+//!
+//! Invariant: only the bytes count. Servers send errors with status 200 and any media type.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use serde_json::{Map, Value};
+
+/// How much of a file is examined. A longer file is not an error document, not even one with a
+/// stack trace.
+const EXAMINED_BYTES_MAX: u64 = 64 * 1024;
+
+/// How far into a file the tags of a web page are looked for.
+const BEGINNING_CHARS: usize = 1024;
+
+/// The tags with which a web page begins if it has no `html` element.
+const PAGE_TAGS: [&str; 9] = ["head", "body", "script", "form", "meta", "title", "h1", "br", "div"];
+
+/// The root elements of OGC exception reports and other XML errors.
+const ERROR_ELEMENTS: [&str; 6] =
+    ["exceptionreport", "serviceexceptionreport", "exception", "error", "errors", "fault"];
+
+/// The members of a JSON object that report an error, in lower case and without separators.
+const ERROR_MEMBERS: [&str; 9] = [
+    "error",
+    "errors",
+    "odataerror",
+    "errorcode",
+    "errormessage",
+    "exception",
+    "exceptionmessage",
+    "fault",
+    "felmeddelande",
+];
+
+/// The members that explain an error.
+const MESSAGE_MEMBERS: [&str; 7] =
+    ["message", "messages", "detail", "details", "description", "title", "stacktrace"];
+
+/// The beginnings of the error messages of database clients, runtimes and web servers.
+const ERROR_TEXTS: [&str; 15] = [
+    "error:",
+    "error at line",
+    "fel:",
+    "fatal:",
+    "fatal error",
+    "exception:",
+    "exception in thread",
+    "unhandled exception",
+    "traceback (most recent",
+    "ora-",
+    "psql:",
+    "sqlcmd:",
+    "internal server error",
+    "service unavailable",
+    "bad gateway",
+];
+
+/// The kind of a file's content, as far as it shows whether an export succeeded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ContentKind {
+    /// Nothing but white space.
+    Empty,
+    /// An HTML page.
+    WebPage,
+    /// An error in JSON, XML or plain text.
+    ErrorDocument,
+    /// JSON or XML for a list without items: an empty table that cannot name its columns.
+    EmptyList,
+    /// Other JSON or XML, in which a paged API states that it has more rows.
+    Structured,
+    /// Anything else.
+    Other,
+}
+
+impl ContentKind {
+    /// Examines the file at `path`.
+    pub(crate) fn of_file(path: &Path) -> io::Result<Self> {
+        let mut bytes = Vec::new();
+        let mut limited = File::open(path)?.take(EXAMINED_BYTES_MAX);
+        limited.read_to_end(&mut bytes)?;
+        Ok(Self::of(&String::from_utf8_lossy(&bytes), limited.limit() > 0))
+    }
+
+    /// Returns whether no export that succeeded gives this content.
+    pub(crate) const fn is_failure(self) -> bool {
+        matches!(self, Self::Empty | Self::WebPage | Self::ErrorDocument)
+    }
+
+    fn of(text: &str, is_whole: bool) -> Self {
+        let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_lowercase();
+        match text.chars().next() {
+            None if is_whole => Self::Empty,
+            Some('<') => Self::of_markup(&text, is_whole),
+            Some('{' | '[') => match serde_json::from_str(&text) {
+                Ok(value) if is_whole => Self::of_json(&value),
+                _ => Self::Structured,
+            },
+            _ if is_whole && is_error_text(&text) => Self::ErrorDocument,
+            _ => Self::Other,
+        }
+    }
+
+    fn of_markup(text: &str, is_whole: bool) -> Self {
+        let beginning: String = text.chars().take(BEGINNING_CHARS).collect();
+        let tags = text.split('<').filter(|tag| tag.starts_with(char::is_alphabetic));
+        let names = tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
+        let names: Vec<&str> = names.filter_map(|name| name.rsplit(':').next()).take(8).collect();
+        let root = names.first().copied().unwrap_or_default();
+        if ["<!doctype html", "<html"].iter().any(|tag| beginning.contains(tag))
+            || PAGE_TAGS.contains(&root)
+        {
+            Self::WebPage
+        } else if !is_whole {
+            Self::Structured
+        } else if ERROR_ELEMENTS.contains(&root) || root == "envelope" && names.contains(&"fault") {
+            Self::ErrorDocument
+        } else if names.len() == 1 {
+            Self::EmptyList
+        } else {
+            Self::Structured
+        }
+    }
+
+    fn of_json(value: &Value) -> Self {
+        match value {
+            Value::Object(members) if is_error(members) => Self::ErrorDocument,
+            _ if has_empty_list(value) => Self::EmptyList,
+            _ => Self::Structured,
+        }
+    }
+}
+
+/// Returns whether a text begins like an error message and not like the header of a table.
+fn is_error_text(text: &str) -> bool {
+    let first = text.lines().next().unwrap_or_default();
+    !first.contains([';', '\t']) && ERROR_TEXTS.iter().any(|start| first.starts_with(start))
+}
+
+/// Returns whether an object reports an error and has no data. Its texts are in lower case.
+fn is_error(members: &Map<String, Value>) -> bool {
+    let (mut reports_error, mut has_status, mut messages) = (false, false, 0);
+    for (name, value) in members {
+        let name = name.replace(|c: char| !c.is_alphanumeric(), "");
+        match (name.as_str(), value) {
+            (name, value) if ERROR_MEMBERS.contains(&name) => reports_error |= is_set(value),
+            (name, _) if MESSAGE_MEMBERS.contains(&name) => messages += 1,
+            ("success" | "ok", Value::Bool(false)) => reports_error = true,
+            ("status", Value::String(it)) if it == "error" || it.starts_with("fail") => {
+                reports_error = true;
+            }
+            ("status" | "statuscode" | "code", code) => {
+                let code = code.as_u64().or_else(|| code.as_str()?.parse().ok());
+                has_status |= code.is_some_and(|code| (400..600).contains(&code));
+            }
+            (_, Value::Array(items)) if items.iter().any(|it| it.is_object() || it.is_array()) => {
+                return false;
+            }
+            _ => {}
+        }
+    }
+    reports_error || messages > 0 && (has_status || messages == members.len())
+}
+
+fn is_set(value: &Value) -> bool {
+    match value {
+        Value::Null | Value::Bool(false) => false,
+        Value::Bool(true) => true,
+        Value::Number(number) => number.as_i64() != Some(0),
+        Value::String(text) => !text.is_empty() && text != "0",
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(members) => !members.is_empty(),
+    }
+}
+
+fn has_empty_list(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.is_empty(),
+        Value::Object(members) => members.values().any(has_empty_list),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ContentKind::{self, Empty, EmptyList, ErrorDocument, Other, Structured, WebPage};
+
+    #[test]
+    fn failures_are_told_from_data() {
+        for (text, kind) in [
+            ("\u{feff} \r\n", Empty),
+            ("<!-- login -->\n<!DOCTYPE HTML><title>Logga in</title>", WebPage),
+            ("<br />\n<b>Fatal error</b>", WebPage),
+            (r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#, ErrorDocument),
+            (r#"{"help":"x","success":false,"error":{"__type":"Not Found"}}"#, ErrorDocument),
+            (r#"{"errors":[{"message":"denied"}],"data":null}"#, ErrorDocument),
+            (r#"{"type":"about:blank","title":"Not Found","status":404}"#, ErrorDocument),
+            (r#"{"Message":"An error has occurred."}"#, ErrorDocument),
+            (r#"<?xml version="1.0"?><ows:ExceptionReport><ows:Exception/>"#, ErrorDocument),
+            ("<s:Envelope><s:Body><s:Fault><faultcode>Server</faultcode>", ErrorDocument),
+            ("FEL: anslutningen till databasen bröts\n", ErrorDocument),
+            ("ORA-12541: TNS:no listener", ErrorDocument),
+            ("[]", EmptyList),
+            (r#"{"type":"FeatureCollection","features":[]}"#, EmptyList),
+            (r#"<?xml version="1.0"?><rader/>"#, EmptyList),
+            (r#"{"error":null,"results":[{"a":1}]}"#, Structured),
+            (r#"{"title":"Bad","code":"0480","rows":[[1,2]]}"#, Structured),
+            (r#"[{"error":"mätfel","antal":2}]"#, Structured),
+            ("<rader><rad><error>2</error></rad></rader>", Structured),
+            ("Fel;Antal\nGatlampa;3\n", Other),
+            ("Fel: typ;Antal\nGatlampa;3\n", Other),
+            ("Error,Count\nTimeout,3\n", Other),
+        ] {
+            assert_eq!(ContentKind::of(text, true), kind, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_long_file_is_no_error_document() {
+        assert_eq!(ContentKind::of("<errors><error id=\"1\"/>", false), Structured);
+        assert_eq!(ContentKind::of("Error: 1\n", false), Other);
+    }
+}

@@ -1,0 +1,309 @@
+//! The first step to a signed edition: reads a file, and returns a plan with all its findings.
+//!
+//! Invariant: preparing changes nothing. Uploads, dry runs, the web UI, links and held editions
+//! differ only in their [`Submitter`], who decides what happens to a file with a finding.
+
+use dela_catalogue::language::Language;
+use dela_files::Received;
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::schema::Status;
+
+use super::concerns::{self, Shape};
+use super::content_kind::ContentKind;
+use super::guards::{Baseline, DoubtfulFile};
+use super::specifications::Joining;
+use super::{Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile, blocking};
+
+/// The bytes of an edition.
+#[derive(Debug)]
+pub enum EditionSource {
+    /// Bytes that were uploaded or fetched.
+    New(Received),
+    /// The file's newest edition, to be read in another way.
+    Current,
+    /// The file's earlier edition with this hash.
+    Earlier(FileId),
+}
+
+/// Who submits an edition, and so how its findings are answered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Submitter {
+    /// A person at the web UI or a terminal, who is asked about every finding.
+    Person,
+    /// A person who has seen the edition's sharp changes, and accepts them.
+    Reviewer,
+    /// A program. Its sharp changes are published with a warning, unless it is guarded.
+    Program {
+        /// Whether a sharp change is held.
+        is_guarded: bool,
+    },
+    /// The link checker. Every finding holds its file.
+    Link,
+}
+
+/// The options for an edition.
+#[derive(Debug, Clone)]
+pub struct EditionOptions {
+    /// One of the agency's datasets, or `None` for one that is yet to be published.
+    pub dataset: Option<EntityId>,
+    /// The name of the file.
+    pub name: String,
+    /// Its media type, according to its sender.
+    pub media_type: Option<String>,
+    /// Its schemas, and the file that it replaces.
+    pub file: FileOptions,
+    /// How many of the schemas it must fit. `None` if a misfit is only a warning.
+    pub must_fit: Option<usize>,
+    /// The IRIs or ids of specifications for the dataset to join.
+    pub conforms_to: Vec<String>,
+    /// Who submits it.
+    pub submitter: Submitter,
+    /// Whether the submitter overrides the findings that would refuse it.
+    pub anyway: bool,
+    /// Whether it came from the URL of a paged API.
+    pub is_paged: bool,
+    /// Whether committing only reports the result.
+    pub dry_run: bool,
+    /// The language of findings and warnings.
+    pub language: Language,
+}
+
+impl EditionOptions {
+    /// Returns the default options for a file.
+    pub fn new(
+        dataset: Option<EntityId>,
+        name: &str,
+        submitter: Submitter,
+        language: Language,
+    ) -> Self {
+        Self {
+            dataset,
+            name: name.to_owned(),
+            media_type: None,
+            file: FileOptions::default(),
+            must_fit: None,
+            conforms_to: Vec::new(),
+            submitter,
+            anyway: false,
+            is_paged: false,
+            dry_run: false,
+            language,
+        }
+    }
+}
+
+/// An edition that is ready to be committed.
+#[derive(Debug)]
+pub struct EditionPlan {
+    /// The file, as it was read.
+    pub file: ReadFile,
+    /// The specifications that its dataset joins, and further warnings for the report.
+    pub joining: Joining,
+    pub(super) options: EditionOptions,
+    pub(super) content: ContentKind,
+    pub(super) comparison: Comparison,
+    /// Whether the bytes are not already public as an edition of the file.
+    pub(super) is_submitted: bool,
+    /// Whether the bytes were fetched from a link.
+    pub(super) is_linked: bool,
+}
+
+/// The result of comparing a file with its public editions.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Comparison {
+    /// All concerns except those about privacy.
+    pub(super) concerns: Vec<Concern>,
+    /// Whether the file has the bytes of the newest edition.
+    pub(super) is_same: bool,
+    /// Whether the dataset's guard holds uploads.
+    pub(super) holds_uploads: bool,
+    /// The state of the guard if the file is published with its concerns, and nobody sees them.
+    pub(super) doubtful: Option<DoubtfulFile>,
+}
+
+impl EditionPlan {
+    /// Returns the concerns other than privacy findings, which are in the file's contents.
+    pub fn concerns(&self) -> Vec<Concern> {
+        let mut concerns = self.comparison.concerns.clone();
+        // A failed export has also lost its rows and columns, which is no news.
+        if self.has(ConcernKind::FailedExport) {
+            concerns.retain(|concern| concern.kind != ConcernKind::SharpChange);
+        }
+        concerns
+    }
+
+    pub(super) fn has(&self, kind: ConcernKind) -> bool {
+        self.comparison.concerns.iter().any(|concern| concern.kind == kind)
+    }
+}
+
+impl Publisher {
+    /// Reads a file, and compares it with its public editions.
+    #[doc(hidden)]
+    pub async fn prepare(
+        &self,
+        source: EditionSource,
+        options: EditionOptions,
+    ) -> Result<EditionPlan, PublishError> {
+        let EditionOptions { dataset, name, media_type, .. } = &options;
+        if let Some(dataset) = dataset {
+            self.refuse_restricted(*dataset).await?;
+        }
+        let published = || dataset.ok_or_else(|| PublishError::NoFile(name.clone()));
+        let is_submitted = matches!(source, EditionSource::New(_));
+        let file = match source {
+            EditionSource::New(received) => {
+                let kind = (name.as_str(), media_type.as_deref());
+                Box::pin(self.read_for(received, kind, *dataset, &options.file)).await?
+            }
+            EditionSource::Current => {
+                Box::pin(self.read_shared(published()?, name, options.file.schemas.clone())).await?
+            }
+            EditionSource::Earlier(hash) => {
+                Box::pin(self.read_earlier(published()?, name, hash)).await?
+            }
+        };
+        self.plan(file, options, is_submitted).await
+    }
+
+    /// Plans the edition of a file that was read.
+    pub(super) async fn plan(
+        &self,
+        mut file: ReadFile,
+        mut options: EditionOptions,
+        is_submitted: bool,
+    ) -> Result<EditionPlan, PublishError> {
+        let names = options.conforms_to.clone();
+        let joining = self.plan_joining(options.dataset, names, options.language).await?;
+        let publisher = self.clone();
+        blocking(move || {
+            let content = ContentKind::of_file(file.received.draft.path());
+            let (content, hash) = (content.map_err(PublishError::Disk)?, file.edition.file);
+            let mut is_linked = options.submitter == Submitter::Link;
+            if let Some(dataset) = options.dataset {
+                // Held bytes keep their origin, by whichever way they come back.
+                let held = publisher.held.find(&dataset, &file.name);
+                if let Some(held) = held.filter(|held| held.edition == hash) {
+                    is_linked |= held.is_linked;
+                    options.is_paged |= held.is_paged;
+                }
+                // A new reading of a page is still a page.
+                let signed = publisher.signed_schemas(dataset, &file.name, &hash)?;
+                if let Some(message) = (Shape { outlines: &[], schemas: &signed }).partial() {
+                    file.mark_partial(message.clone());
+                }
+            }
+            if options.is_paged && content == ContentKind::Other {
+                file.mark_partial(may_be_a_page());
+            }
+            file.is_uploaded &= !is_linked;
+            let (dataset, comparison) = (options.dataset, Comparison::default());
+            let mut plan = EditionPlan {
+                file,
+                joining,
+                options,
+                content,
+                comparison,
+                is_submitted,
+                is_linked,
+            };
+            plan.comparison = publisher.compare_plan(&plan, dataset)?;
+            Ok(plan)
+        })
+        .await
+    }
+
+    /// Compares a planned edition with the public editions of its file. Reads the disk.
+    pub(super) fn compare_plan(
+        &self,
+        plan: &EditionPlan,
+        dataset: Option<EntityId>,
+    ) -> Result<Comparison, PublishError> {
+        let (file, is_link) = (&plan.file, plan.options.submitter == Submitter::Link);
+        let new = Shape { outlines: &file.edition.tables, schemas: file.schemas() };
+        let name = file.replaces.as_ref().unwrap_or(&file.name);
+        let signed = dataset.map(|dataset| self.own_files.signed(&dataset)).transpose()?;
+        let signed = signed.into_iter().flatten().find(|signed| signed.name == *name);
+        let mut result = Comparison::default();
+        let failure = concerns::failure(plan.content).filter(|_| is_link);
+        let (Some(dataset), Some(signed), Some(newest)) =
+            (dataset, &signed, signed.as_ref().and_then(|signed| signed.newest()))
+        else {
+            result.concerns.extend(failure.or_else(|| concerns::partial(None, &new)));
+            return Ok(result);
+        };
+        result.is_same = newest.file == file.edition.file;
+        let guard = self.guards.read(&dataset).map_err(PublishError::Disk)?;
+        result.holds_uploads = guard.settings.holds_uploads;
+        result.doubtful = guard.doubtful.get(name).cloned();
+        if result.is_same || !plan.is_submitted {
+            return Ok(result);
+        }
+        let schemas = self.signed_schemas(dataset, name, &newest.file)?;
+        let old = Shape { outlines: &newest.tables, schemas: &schemas };
+        let is_replacement = file.replaces.is_some() && !is_link;
+        let failed = || concerns::failed_export(&old, &new, plan.content, is_replacement);
+        result.concerns.extend(failure.or_else(failed));
+        result.concerns.extend(concerns::partial(Some(&old), &new));
+
+        let mut baseline = result.doubtful.as_ref().and_then(|it| it.baseline.clone());
+        let tables = baseline.as_ref().map(|it| self.baseline_tables(dataset, signed, it));
+        let tables = tables.transpose()?.flatten();
+        baseline.take_if(|_| tables.is_none());
+        let before = tables.as_ref().map_or(old, |(outlines, schemas)| Shape { outlines, schemas });
+        let (specifications, may_shrink) =
+            (&plan.joining.specifications, guard.settings.may_shrink);
+        result.concerns.extend(concerns::sharp_changes(&before, &new, specifications, may_shrink));
+
+        let is_signed = |hash: &FileId| signed.editions.iter().any(|edition| edition.file == *hash);
+        let last_good = result.doubtful.take().map(|it| it.last_good).filter(is_signed);
+        if result.concerns.iter().any(|concern| concern.kind != ConcernKind::PartialTable) {
+            let rows = newest.tables.iter().map(|table| table.rows).collect();
+            let first = Baseline { edition: newest.file, rows, since: file.edition.issued_at };
+            result.doubtful = Some(DoubtfulFile {
+                last_good: last_good.unwrap_or(newest.file),
+                baseline: baseline.or(Some(first)),
+            });
+        }
+        Ok(result)
+    }
+
+    /// Reads an earlier edition of a file, by the schemas that were confirmed for it.
+    async fn read_earlier(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        hash: FileId,
+    ) -> Result<ReadFile, PublishError> {
+        let (publisher, wanted) = (self.clone(), name.to_owned());
+        let (media_type, mut schemas) = blocking(move || {
+            let files = publisher.own_files.signed(&dataset)?.into_iter();
+            let mut editions = files.filter(|it| it.name == wanted).flat_map(|it| it.editions);
+            let missing = || PublishError::NoFile(format!("{wanted}, edition {hash}"));
+            let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
+            Ok((edition.media_type, publisher.signed_schemas(dataset, &wanted, &hash)?))
+        })
+        .await?;
+        schemas.retain(|schema| schema.status == Status::Confirmed);
+        let options = FileOptions { schemas: Some(schemas), replaces: None };
+        let received = self.stored_bytes(name, hash).await?;
+        let kind = (name, Some(media_type.as_str()));
+        let mut file = self.read_for(received, kind, Some(dataset), &options).await?;
+        file.is_uploaded = false;
+        Ok(file)
+    }
+}
+
+/// The warning for a table from a paged API, in a format that cannot say whether more rows follow.
+fn may_be_a_page() -> dela_tables::Sentence {
+    dela_tables::Sentence {
+        swedish:
+            "Tabellen kan vara ofullständig. Den är hämtad från ett API som lämnar ut en sida \
+                  i taget, och filen visar inte om det finns fler rader."
+                .to_owned(),
+        english: "The table may be incomplete. It comes from an API that returns one page at a \
+                  time, and the file does not show whether there are more rows."
+            .to_owned(),
+    }
+}

@@ -1,0 +1,360 @@
+//! API endpoints for the editions that wait for review, for a dataset's guard, and for going back to
+//! an earlier edition.
+//!
+//! Every endpoint needs a token, because a held edition is not public.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Extension, Request, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use dela_catalogue::language::Language;
+use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
+use dela_protocol::api::{EditionReport, Finding, Problem};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::check::language_of;
+use super::schemas::{self, FilePreview};
+use super::{datasets, files, trash};
+use crate::app::App;
+use crate::error::{ApiError, Kind, Problems};
+use crate::middleware::auth::About;
+use crate::request::{Parameters, Segment, blocking, sent, to_the_end};
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(list_held))
+        .routes(routes!(compare_held, discard_held))
+        .routes(routes!(download_held))
+        .routes(routes!(accept_held))
+        .routes(routes!(make_current))
+        .routes(routes!(get_guard, set_guard))
+}
+
+/// The editions that wait for review.
+#[derive(Debug, Serialize, ToSchema)]
+struct WaitingEditions {
+    /// The held editions, oldest first, and then the published ones.
+    editions: Vec<WaitingEdition>,
+}
+
+/// An edition that waits for review.
+#[derive(Debug, Serialize, ToSchema)]
+struct WaitingEdition {
+    /// Its id. A later edition of the same file has another.
+    id: String,
+    /// The dataset.
+    dataset: EntityId,
+    /// The dataset's title.
+    title: String,
+    /// The name of the file.
+    name: String,
+    /// The BLAKE3 hash of its content.
+    edition: FileId,
+    /// Whether it is public, because a program without a guard uploaded it. Otherwise it is held.
+    is_published: bool,
+    /// Whether it was fetched from a link.
+    is_linked: bool,
+    /// Since when the file has waited for review.
+    since: Timestamp,
+    /// The reasons: `file-content`, `failed-export`, `partial-table` or `sharp-change`.
+    findings: Vec<Finding>,
+}
+
+impl WaitingEdition {
+    /// Reads the disk.
+    fn new(publisher: &Publisher, pending: &PendingEdition, language: Language) -> Self {
+        let (dataset, name) = pending.file();
+        let finding = |concern: &Concern| concern.finding(name, language);
+        Self {
+            id: pending.id(),
+            dataset,
+            title: publisher.dataset_title(dataset),
+            name: name.to_owned(),
+            edition: pending.edition(),
+            is_published: matches!(pending, PendingEdition::Published(_)),
+            is_linked: matches!(pending, PendingEdition::Held(held) if held.is_linked),
+            since: pending.since(),
+            findings: pending.concerns().iter().map(finding).collect(),
+        }
+    }
+}
+
+/// Names the file of a decision in the audit log, and returns the response.
+async fn decided(
+    app: App,
+    about: &About,
+    pending: PendingEdition,
+    language: Language,
+) -> Result<Json<WaitingEdition>, ApiError> {
+    about.file(pending.file().1);
+    let describe = move || WaitingEdition::new(&app.publisher, &pending, language);
+    blocking(move || Ok::<_, ApiError>(describe())).await.map(Json)
+}
+
+/// List the editions that wait for review
+///
+/// A file from a link is held for any finding, and a guarded upload for a sharp change. A held
+/// edition is private and unsigned, and the previous edition stays public. The list also has the
+/// editions that a program without a guard has published with a sharp change.
+#[utoipa::path(
+    get,
+    path = "/api/v1/held",
+    operation_id = "list_held",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("language" = Option<String>, Query, description = "The language of findings: sv or en")),
+    responses((status = 200, body = WaitingEditions, description = "The editions"), Problems)
+)]
+async fn list_held(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<WaitingEditions>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    blocking(move || {
+        let pending = app.publisher.pending_editions()?;
+        let editions = pending.iter().map(|one| WaitingEdition::new(&app.publisher, one, language));
+        Ok::<_, ApiError>(Json(WaitingEditions { editions: editions.collect() }))
+    })
+    .await
+}
+
+/// Compare a held edition with the public one
+///
+/// Returns its first rows, its warnings, and in `difference` the rows and columns that differ.
+#[utoipa::path(
+    get,
+    path = "/api/v1/held/{id}",
+    operation_id = "compare_held",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path, description = "The id of the held edition"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+    ),
+    responses((status = 200, body = FilePreview, description = "The comparison"), Problems)
+)]
+async fn compare_held(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<FilePreview>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let plan = Box::pin(app.publisher.prepare_held(&id, false, language)).await?;
+    let (plan, tables) = schemas::describe(plan).await?;
+    Ok(Json(FilePreview::new(plan, tables, language)))
+}
+
+/// Download a held edition
+#[utoipa::path(
+    get,
+    path = "/api/v1/held/{id}/file",
+    operation_id = "download_held",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The id of the held edition")),
+    responses(
+        (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
+            description = "The file"),
+        Problems
+    )
+)]
+async fn download_held(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+    request: Request,
+) -> Result<Response, ApiError> {
+    parameters.finish()?;
+    download(&app, &id, request).await
+}
+
+/// Responds with the bytes of a held edition.
+pub(crate) async fn download(app: &App, id: &str, request: Request) -> Result<Response, ApiError> {
+    let (held, path) = app.publisher.held_file(id).await?;
+    trash::send_private(&path, &held.name, request).await
+}
+
+/// Accept an edition that waits for review
+///
+/// Publishes a held edition. One that is already published stays so, and leaves the list.
+#[utoipa::path(
+    post,
+    path = "/api/v1/held/{id}/accept",
+    operation_id = "accept_held",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path, description = "The id of the edition"),
+        ("anyway" = Option<bool>, Query,
+            description = "Publish it despite privacy findings or a failed export"),
+        ("language" = Option<String>, Query, description = "The language of findings: sv or en"),
+    ),
+    responses(
+        (status = 200, body = WaitingEdition, description = "The accepted edition"),
+        (status = 422, body = Problem, content_type = "application/problem+json",
+            description = "It has `findings` that need `anyway`"),
+        Problems
+    )
+)]
+async fn accept_held(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<WaitingEdition>, ApiError> {
+    let (anyway, language) = (parameters.flag("anyway")?, language_of(&mut parameters, &headers)?);
+    parameters.finish()?;
+    let publisher = app.publisher.clone();
+    let accept = async move { publisher.accept_edition(&id, anyway, language).await };
+    decided(app, &about, to_the_end(Box::pin(accept)).await?, language).await
+}
+
+/// Discard an edition that waits for review
+///
+/// Deletes a held edition. If the edition is already published, the one before its sharp change
+/// becomes current again.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/held/{id}",
+    operation_id = "discard_held",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The id of the edition")),
+    responses((status = 200, body = WaitingEdition, description = "The discarded edition"), Problems)
+)]
+async fn discard_held(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<WaitingEdition>, ApiError> {
+    parameters.finish()?;
+    let publisher = app.publisher.clone();
+    let discard = async move { publisher.discard_edition(&id).await };
+    decided(app, &about, to_the_end(Box::pin(discard)).await?, Language::English).await
+}
+
+/// Make an earlier edition current
+///
+/// Publishes it again as the file's newest edition. The editions after it stay available.
+#[utoipa::path(
+    post,
+    path = "/api/v1/datasets/{id}/files/current",
+    operation_id = "make_edition_current",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = String, Query, description = "The name of the file"),
+        ("edition" = String, Query, description = "The BLAKE3 hash of the edition"),
+        ("language" = Option<String>, Query, description = "The language of warnings: sv or en"),
+    ),
+    responses((status = 200, body = EditionReport, description = "The edition"), Problems)
+)]
+async fn make_current(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<UploadReport>, ApiError> {
+    let (name, language) =
+        (files::named(&mut parameters)?, language_of(&mut parameters, &headers)?);
+    let edition: FileId =
+        parameters.parsed("edition", "the hash of an edition")?.ok_or_else(|| {
+            let hint = "add ?edition=HASH; GET /api/v1/datasets/{id}/files lists the editions";
+            ApiError::new(Kind::BadRequest, "no edition is named", hint)
+        })?;
+    parameters.finish()?;
+    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let work = async move { app.publisher.make_current(dataset, &name, edition, language).await };
+    to_the_end(Box::pin(work)).await.map(Json)
+}
+
+/// A change to the guard of a dataset. An omitted field keeps its value.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct GuardChange {
+    /// Whether every program's upload is held for a sharp change, as if it had `guard`.
+    hold_uploads: Option<bool>,
+    /// Whether a table may lose half or more of its rows without a finding.
+    allow_shrink: Option<bool>,
+}
+
+/// How the node treats a sharp change in a dataset's files.
+#[derive(Debug, Serialize, ToSchema)]
+struct DatasetGuard {
+    /// Whether every program's upload is held for a sharp change, as if it had `guard`.
+    hold_uploads: bool,
+    /// Whether a table may lose half or more of its rows without a finding.
+    allow_shrink: bool,
+}
+
+impl From<GuardSettings> for DatasetGuard {
+    fn from(settings: GuardSettings) -> Self {
+        Self { hold_uploads: settings.holds_uploads, allow_shrink: settings.may_shrink }
+    }
+}
+
+/// Get a dataset's guard
+#[utoipa::path(
+    get,
+    path = "/api/v1/datasets/{id}/guard",
+    operation_id = "get_guard",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    responses((status = 200, body = DatasetGuard, description = "The guard"), Problems)
+)]
+async fn get_guard(
+    State(app): State<App>,
+    Segment(id): Segment,
+    parameters: Parameters,
+) -> Result<Json<DatasetGuard>, ApiError> {
+    parameters.finish()?;
+    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    Ok(Json(blocking(move || app.publisher.guard_settings(&dataset)).await?.into()))
+}
+
+/// Change a dataset's guard
+///
+/// The guard is a setting of this node. It is not signed or replicated.
+#[utoipa::path(
+    patch,
+    path = "/api/v1/datasets/{id}/guard",
+    operation_id = "set_guard",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+    ),
+    request_body(content = GuardChange, description = "The settings to change"),
+    responses((status = 200, body = DatasetGuard, description = "The guard"), Problems)
+)]
+async fn set_guard(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    parameters: Parameters,
+    stream: Body,
+) -> Result<Json<DatasetGuard>, ApiError> {
+    let change: GuardChange = sent(parameters, &headers, stream).await?;
+    let dataset = app.publisher.own_dataset(datasets::name(&id)?).await?;
+    let settings = app.publisher.set_guard(dataset, change.hold_uploads, change.allow_shrink);
+    Ok(Json(settings.await?.into()))
+}

@@ -1,0 +1,68 @@
+//! Links that are changed or removed. The node's copy may be the only one.
+
+use super::super::held::{only_waiting, table};
+use super::{CSV, DAY, Node, Site, begin, dataset, empty_node, publish, read, turn};
+
+/// Returns the name of each shared file, and its number of editions.
+async fn shared(node: &Node) -> Vec<(String, usize)> {
+    let mut files = Vec::from_iter(
+        dataset(node).await.files.into_iter().map(|file| (file.name, file.editions.len())),
+    );
+    files.sort();
+    files
+}
+
+fn trashed(node: &Node) -> Vec<String> {
+    let files = node.publisher.trash().unwrap().files.into_iter();
+    files.map(|file| format!("{} {}", file.name.unwrap(), file.reason)).collect()
+}
+
+/// Publishes links to these paths, and checks them after `days`.
+async fn link_to(node: &Node, site: &Site, paths: &[&str], days: u32) {
+    publish(node, &Vec::from_iter(paths.iter().map(|path| site.address(path)))).await;
+    read(&node.link_reader, begin().after(DAY * days)).await;
+}
+
+fn file(name: &str, editions: usize) -> (String, usize) {
+    (format!("127.0.0.1_{name}"), editions)
+}
+
+#[tokio::test]
+async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
+    let (node, site) = (empty_node(), Site::start());
+    site.serve("/gammal.csv", CSV, table(30, 0));
+    turn(&node, true).await;
+    link_to(&node, &site, &["/gammal.csv"], 0).await;
+    link_to(&node, &site, &["/felstavad.csv"], 1).await;
+    read(&node.links_again(1 << 30), begin().after(DAY * 2)).await;
+    assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
+
+    site.serve("/ny.csv", CSV, table(2, 0));
+    link_to(&node, &site, &["/ny.csv"], 3).await;
+    assert_eq!(only_waiting(&node).await.1, "sharp-change");
+    assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
+
+    site.serve("/ny.csv", CSV, table(31, 0));
+    read(&node.link_reader, begin().after(DAY * 4)).await;
+    assert_eq!((shared(&node).await, trashed(&node)), (vec![file("ny.csv", 2)], vec![]));
+
+    turn(&node, false).await;
+    read(&node.link_reader, begin().after(DAY * 4)).await;
+    assert_eq!(trashed(&node), ["127.0.0.1_ny.csv unlinked"]);
+    assert!(shared(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn several_changed_links_continue_only_where_the_pair_is_clear() {
+    let (node, site) = (empty_node(), Site::start());
+    for (seed, path) in (0..).zip(["/a.csv", "/b.csv", "/c.csv", "/ny/a.csv", "/x.csv", "/y.csv"]) {
+        site.serve(path, CSV, table(10, seed));
+    }
+    turn(&node, true).await;
+    link_to(&node, &site, &["/a.csv", "/b.csv", "/c.csv"], 0).await;
+    link_to(&node, &site, &["/ny/a.csv", "/x.csv", "/y.csv"], 1).await;
+    assert_eq!(shared(&node).await, [file("a.csv", 2), file("x.csv", 1), file("y.csv", 1)]);
+    let mut trash = trashed(&node);
+    trash.sort();
+    assert_eq!(trash, ["127.0.0.1_b.csv unlinked", "127.0.0.1_c.csv unlinked"]);
+}
