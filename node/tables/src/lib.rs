@@ -129,7 +129,7 @@ pub use subset::RowSet;
 pub use summary::{How, Series, Summary, Wish};
 pub use table::{HeadRow, Hidden, Table};
 pub use value::{Value, ValueType};
-pub use warning::Warning;
+pub use warning::{PARTIAL_TABLE, Warning};
 pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, decimal_to_float, export_type,
     plain_cell, write_csv, write_csv_rows, write_json, write_json_lines, write_json_value,

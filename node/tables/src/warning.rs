@@ -4,6 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::sentence::Sentence;
 
+/// The code of the warning that a file has only some of its table's rows, as one page of an API.
+#[doc(hidden)]
+pub const PARTIAL_TABLE: &str = "partial-table";
+
 /// A reason to doubt a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

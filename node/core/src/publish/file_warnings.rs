@@ -3,7 +3,7 @@
 use dela_catalogue::language::{Language, words};
 use dela_protocol::api::{DatasetFiles, Finding, ImportFiles};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::{Refusal, Sentence, Warning};
+use dela_tables::{PARTIAL_TABLE, Refusal, Sentence, Warning};
 
 use super::in_language;
 use super::messages::finding;
@@ -115,6 +115,11 @@ pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Lang
     let message = if source.is_empty() { message } else { format!("{source}: {message}") };
     let remedy = if warning.code == "mandatory-note" {
         words("ingen: anmärkningen visas med tabellen", "none: the note is shown with the table")
+    } else if warning.code == PARTIAL_TABLE {
+        words(
+            "exportera alla rader från källan och dela den filen i stället",
+            "export all rows from the source, and share that file instead",
+        )
     } else {
         words(
             "granska tabellen, och rätta filen eller dess schema om den har lästs fel",

@@ -244,17 +244,17 @@ async fn answer(
     let question = Question { file, ..Question::default() };
     let (shared, table) = rows::find(&app, DatasetName::Id(dataset), &question).await?;
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
-    let callback = asking.callback.clone();
+    let (callback, warnings) = (asking.callback.clone(), rows::warning_header(&table));
     let told = match form {
         "export" => {
             let export =
                 export::export(&app, &id, (&shared, table), &asking, &asked.headers, version);
-            return Box::pin(export).await;
+            return Ok((warnings, Box::pin(export).await?).into_response());
         }
         "aliases" => json!(aliases(&id)),
         "json" => {
             let make = move || json(&asking, &table, &here.of(&path), &asked.query);
-            return blocking_query(make).await;
+            return Ok((warnings, blocking_query(make).await?).into_response());
         }
         "html" => {
             let page = format!("/dataset/{dataset}/table");

@@ -7,7 +7,7 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_T
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_protocol::api::DatasetSummary;
-use dela_tables::Warning;
+use dela_tables::{PARTIAL_TABLE, Warning};
 
 use super::components::visualisation::caption::Caption;
 use super::components::visualisation::image;
@@ -72,10 +72,12 @@ pub(crate) async fn chart_image(
     Ok((headers, drawn).into_response())
 }
 
-/// Draws the image, with the table's mandatory notes and the `warnings` about its aggregates.
+/// Draws the image, with the table's mandatory notes, the warning that it is partial, and the
+/// `warnings` about its aggregates.
 fn draw(sheet: &Sheet, source: &[String], caption: &Caption<'_>, warnings: &[Warning]) -> String {
     let outline = sheet.table.outline();
-    let notes = outline.warnings().iter().filter(|warning| warning.code == MANDATORY_NOTE);
+    let notes = outline.warnings().iter();
+    let notes = notes.filter(|warning| [MANDATORY_NOTE, PARTIAL_TABLE].contains(&&*warning.code));
     let notes = notes.chain(warnings).map(|warning| match sheet.language {
         Language::Swedish => warning.message.swedish.as_str(),
         Language::English => warning.message.english.as_str(),

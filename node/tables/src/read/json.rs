@@ -3,6 +3,7 @@
 //! Invariant: numbers, nested values and coordinates are kept as their original text and are never
 //! converted. Columns keep the order of the file.
 
+mod paging;
 mod raw;
 mod stat;
 mod syntax;
@@ -55,8 +56,15 @@ fn tables(
     let mut tables = Vec::new();
     if datasets.is_empty() {
         let mut left = Left::of(bytes);
-        for list in lists(values, &root) {
-            tables.extend(list.into_table(&mut left, dialects));
+        let lists = lists(values, &root);
+        let mut partial = paging::partial_list(&root, &lists);
+        for (index, list) in lists.into_iter().enumerate() {
+            let Some(mut table) = list.into_table(&mut left, dialects) else { continue };
+            if let Some((_, warning)) = partial.take_if(|(at, _)| *at == index) {
+                // First, because lists of warnings are shortened.
+                table.set_warnings([&[warning], table.warnings()].concat());
+            }
+            tables.push(table);
         }
         // The title of a document belongs to its table only if it has just one.
         if let ([table], Some(title)) = (&mut *tables, root.first_text(&["title", "name"]))

@@ -64,7 +64,8 @@ struct Work<'d, 'f> {
 }
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
-const KEPT_WARNINGS: [&str; 15] = [
+const KEPT_WARNINGS: [&str; 16] = [
+    crate::PARTIAL_TABLE,
     "tables-left-out",
     "member-unreadable",
     "rows-left-out",

@@ -30,6 +30,77 @@ fn a_list_of_column_names_is_not_a_table() {
     assert_eq!(lines(&table), ["a|b", "1|x"]);
 }
 
+/// Returns the message of the warning that a response is partial. `ROWS` stands for two rows.
+fn partial(response: &str) -> Option<String> {
+    let all = tables(response.replace("ROWS", r#"[{"id":"a","sek":100},{"id":"b","sek":150}]"#));
+    let mut warnings = all.iter().flat_map(dela_tables::Table::warnings);
+    warnings.find(|it| it.code == "partial-table").map(|it| it.message.english.clone())
+}
+
+#[test]
+fn a_page_that_states_its_total_is_partial() {
+    for response in [
+        r#"{"resultCount":250,"offset":0,"limit":2,"results":ROWS,"next":"https://a.example/?_offset=2"}"#,
+        r#"{"resultCount":250,"offset":248,"limit":100,"results":ROWS}"#,
+        r#"{"type":"FeatureCollection","numberMatched":250,"numberReturned":2,"features":ROWS}"#,
+        r#"{"type":"FeatureCollection","totalFeatures":250,"features":ROWS}"#,
+        r#"{"success":true,"result":{"records":ROWS,"limit":2,"total":250,"_links":{"next":"/a"}}}"#,
+        r#"{"@odata.count":250,"value":ROWS}"#,
+        r#"{"d":{"__count":"250","results":ROWS}}"#,
+        r#"{"count":250,"next":"https://a.example/?page=2","previous":null,"results":ROWS}"#,
+        r#"{"data":ROWS,"meta":{"pagination":{"total":250,"count":2}}}"#,
+        r#"{"_embedded":{"invoices":ROWS},"page":{"size":2,"totalElements":250}}"#,
+        r#"{"hydra:member":ROWS,"hydra:totalItems":250}"#,
+        r#"{"hits":{"total":{"value":250},"max_score":1,"hits":ROWS},"page":1}"#,
+        r#"{"invoices":ROWS,"total":250,"skip":0,"limit":2}"#,
+        r#"{"total":250,"items":[{"id":"a"},{"id":"b"}]}"#,
+    ] {
+        assert!(partial(response).is_some_and(|it| it.contains("2 of 250 rows")), "{response}");
+    }
+}
+
+#[test]
+fn a_page_that_only_points_to_others_is_partial() {
+    for response in [
+        r#"{"features":ROWS,"links":[{"rel":"self","href":"/a"},{"rel":"next","href":"/b"},{}]}"#,
+        r#"{"features":ROWS,"numberMatched":"unknown","links":[{"rel":"prev","href":"/a"}]}"#,
+        r#"{"value":ROWS,"@odata.nextLink":"Invoices?$skiptoken=2"}"#,
+        r#"{"fields":[{"name":"a"},{"name":"b"},{"name":"c"}],"features":ROWS,"exceededTransferLimit":true}"#,
+        r#"{"type":"FeatureCollection","features":ROWS,"properties":{"exceededTransferLimit":true}}"#,
+        r#"{"result":{"records":ROWS,"limit":2,"_links":{"next":"/a"}}}"#,
+        r#"{"result":{"records":ROWS,"limit":100,"offset":200,"_links":{"next":"/a"}}}"#,
+        r#"{"count":2,"values":ROWS,"next_page":"https://a.example/?page=2"}"#,
+        r#"{"data":ROWS,"links":{"next":{"href":"https://a.example/2"}}}"#,
+        r#"{"items":ROWS,"nextPageToken":"Ck4"}"#,
+        r#"{"data":ROWS,"page":1,"next":2}"#,
+        r#"{"data":ROWS,"page":1,"total_pages":3}"#,
+        r#"{"data":ROWS,"has_more":true}"#,
+    ] {
+        assert!(partial(response).is_some_and(|it| it.contains("2 rows, and")), "{response}");
+    }
+}
+
+#[test]
+fn a_complete_response_is_not_partial() {
+    for response in [
+        r#"{"resultCount":2,"offset":0,"limit":2,"results":ROWS,"next":"https://a.example/?_offset=2"}"#,
+        r#"{"result":{"records":ROWS,"limit":2,"total":2,"_links":{"next":"/a"}}}"#,
+        r#"{"result":{"records":ROWS,"limit":100,"_links":{"next":"/a"}}}"#,
+        r#"{"result":{"records":ROWS,"limit":100,"total":3,"total_was_estimated":true}}"#,
+        r#"{"features":ROWS,"numberMatched":2,"links":[{"rel":"next","href":"/b"}]}"#,
+        r#"{"features":ROWS,"totalFeatures":"unknown","links":[{"rel":"self","href":"/a"}]}"#,
+        r#"{"features":ROWS,"exceededTransferLimit":false,"properties":{"total":900}}"#,
+        r#"{"count":2,"next":null,"previous":null,"results":ROWS}"#,
+        r#"{"data":ROWS,"page":1,"total_pages":1,"next_cursor":"","has_more":false}"#,
+        r#"{"total":250,"items":ROWS}"#,
+        r#"{"total":9000,"districts":ROWS,"next":"2027-01-01","offset":3600}"#,
+        r#"{"totalCount":4,"open":ROWS,"closed":ROWS}"#,
+        r#"[{"total":250,"next":"https://a.example/2"}]"#,
+    ] {
+        assert_eq!(partial(response), None, "{response}");
+    }
+}
+
 #[test]
 fn what_is_left_out_gives_a_warning() {
     assert_eq!(codes(&table(r#"[{"a":1},7,null]"#)), ["items-left-out"]);

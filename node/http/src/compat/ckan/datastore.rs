@@ -7,7 +7,7 @@
 //! Invariant: an unsupported query is rejected, and is never run in part.
 
 use dela_core::query::DatasetName;
-use dela_tables::TableFile;
+use dela_tables::{PARTIAL_TABLE, TableFile};
 use serde_json::{Value, json};
 
 use super::actions::{Answer, Context, written};
@@ -112,6 +112,9 @@ fn search(table: &TableFile, arguments: &Arguments) -> Answer {
         && let Some(filter) = next_page(&selection, export.last_row)?
     {
         head["next_page"] = filter;
+    }
+    if let Some(warning) = table.outline().warnings().iter().find(|it| it.code == PARTIAL_TABLE) {
+        head["warnings"] = json!([warning]);
     }
     let head = head.to_string();
     let mut answer = body.0;

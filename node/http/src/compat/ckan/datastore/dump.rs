@@ -18,7 +18,7 @@ use super::field::Field;
 use super::records;
 use super::selection::RowSelection;
 use crate::api::files::saved_as;
-use crate::api::rows::TOTAL;
+use crate::api::rows::{TOTAL, warning_header};
 use crate::app::App;
 use crate::compat::ckan::arguments::Arguments;
 use crate::compat::ckan::failure::Failure;
@@ -94,7 +94,9 @@ async fn find_and_write(
         (CONTENT_DISPOSITION, saved_as(&format!("{id}.{extension}"))),
         (TOTAL, total.to_string()),
     ];
-    Ok((headers, export.respond(app, table, shared.edition.bytes, version).await?).into_response())
+    let warnings = warning_header(&table);
+    let body = export.respond(app, table, shared.edition.bytes, version).await?;
+    Ok((headers, warnings, body).into_response())
 }
 
 /// Runs the query. Returns the rows to write, and the number of all matching rows.

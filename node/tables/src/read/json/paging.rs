@@ -1,0 +1,256 @@
+//! Detects that a JSON file is one page of an API's response, from the members around its rows.
+//!
+//! Invariant: a stated total decides before any link, because RowStore and CKAN link to a next page
+//! even when the response has all rows.
+
+use std::collections::BTreeMap;
+
+use serde_json::value::RawValue;
+
+use super::raw::{self, Members};
+use super::{ABOUT, List};
+use crate::sentence::say;
+use crate::warning::{PARTIAL_TABLE, Warning};
+
+/// The names that APIs give to their list of rows. All names here are [normalised](normalised).
+const ROWS: &str = "features records results result value values data items rows hits content \
+    docs entries elements objects edges nodes member";
+
+/// The members whose own members describe the response.
+const ENVELOPES: &str = "meta metadata responsemetadata pagination paging pager page pageinfo \
+    info context view links";
+
+/// How deep envelopes are nested, as in `meta.pagination.links`.
+const ENVELOPE_DEPTH_MAX: usize = 3;
+
+/// The names of the number of rows on all pages.
+const TOTALS: &str = "resultcount numbermatched totalfeatures odatacount totalcount totalrecords \
+    totalrecordcount totalresults totalitems totalitemcount totalelements totalrows totalentries \
+    totalhits totalsize recordstotal numfound nhits matched traffar";
+
+/// The names of the number of pages.
+const PAGE_COUNTS: &str = "totalpages pagecount lastpage numpages";
+
+/// The names of the most rows on a page.
+const LIMITS: &str = "limit pagesize perpage itemsperpage maxresults";
+
+/// The names of a link or token for another page.
+const CURSORS: &str = "odatanextlink nextlink nexturl nextpage nextpageurl nextpagelink \
+    nextpagetoken nexttoken nextcursor nextoffset nextrecordsurl continuationtoken nastasida";
+
+/// The names of flags that are true if rows are left out.
+const FLAGS: &str = "exceededtransferlimit hasmore hasnext hasnextpage haspreviouspage istruncated";
+
+/// The relations of links to other pages.
+const RELATIONS: &str = "next prev previous";
+
+fn is_among(name: &str, names: &str) -> bool {
+    names.split(' ').any(|one| one == name)
+}
+
+/// Returns a name in lower case, without punctuation or a prefix such as `hydra:`.
+fn normalised(name: &str) -> String {
+    let local = name.rsplit(':').next().unwrap_or(name);
+    local.chars().filter(char::is_ascii_alphanumeric).map(|it| it.to_ascii_lowercase()).collect()
+}
+
+/// Reads a count. It may be a string, or an object with a `value` as in Elasticsearch.
+fn count(value: &RawValue) -> Option<usize> {
+    raw::text(Members::of(value).map_or(Some(value), |it| it.find("value"))?).parse().ok()
+}
+
+/// Returns the URL or token in a member, unless it stands for none.
+fn target(value: &RawValue) -> Option<String> {
+    let text = match Members::of(value) {
+        Some(link) => link.first_text(&["href", "url", "link", "$ref"])?,
+        None => raw::text(value),
+    };
+    (!["", "false", "0", "-1", "[]"].contains(&&*text)).then(|| text.into_owned())
+}
+
+/// The statements of a response about its other pages.
+#[derive(Default)]
+struct Paging {
+    /// The number of rows on all pages.
+    total: Option<usize>,
+    /// A member called `total`, which may also be a sum of amounts.
+    bare_total: Option<usize>,
+    /// A member called `count`, which may also count only this page.
+    bare_count: Option<usize>,
+    limit: Option<usize>,
+    offset: usize,
+    signs: Vec<Sign>,
+}
+
+/// A statement that has no number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sign {
+    /// The response has members that only paged responses have.
+    Paged,
+    /// A member called `next` or `previous` has a value that is not a URL.
+    Token,
+    /// It links to another page.
+    Link,
+    /// It states that rows are left out.
+    More,
+    /// Its total is an estimate.
+    Estimate,
+}
+
+impl Paging {
+    fn has(&self, sign: Sign) -> bool {
+        self.signs.contains(&sign)
+    }
+
+    fn mark(&mut self, sign: Sign, is_given: bool) {
+        if is_given && !self.has(sign) {
+            self.signs.push(sign);
+        }
+    }
+
+    /// Reads the members of an object that contains the rows, or of an envelope at some `depth`.
+    fn read(&mut self, object: &Members<'_>, depth: usize) {
+        for (name, value) in &object.0 {
+            // Without its punctuation, this name of OData's would be an ordinary word.
+            let is_odata = ["__count", "@count"].contains(&&**name);
+            let name = normalised(if is_odata { "@odata.count" } else { &**name });
+            self.read_member(&name, value);
+            if name == "properties" {
+                // ArcGIS has its flag here in GeoJSON. The other properties are the publisher's.
+                let properties = Members::of(value).unwrap_or_default();
+                self.mark(Sign::More, properties.text("exceededTransferLimit") == "true");
+            } else if is_among(&name, ENVELOPES) && depth < ENVELOPE_DEPTH_MAX {
+                self.read(&Members::of(value).unwrap_or_default(), depth + 1);
+            }
+        }
+    }
+
+    fn read_member(&mut self, name: &str, value: &RawValue) {
+        let is_true = value.get() == "true";
+        match name {
+            "total" => self.bare_total = self.bare_total.max(count(value)),
+            "count" => self.bare_count = self.bare_count.max(count(value)),
+            "offset" | "skip" => self.offset = count(value).unwrap_or(0),
+            "page" | "currentpage" | "pagenumber" => self.mark(Sign::Paged, count(value).is_some()),
+            "pagination" | "paging" => self.mark(Sign::Paged, true),
+            "totalwasestimated" => self.mark(Sign::Estimate, is_true),
+            "links" => {
+                let links = raw::items(value).into_iter().flatten().filter_map(Members::of);
+                let mut links = links.filter(|link| !link.text("href").is_empty());
+                self.mark(Sign::Link, links.any(|link| is_among(&link.text("rel"), RELATIONS)));
+            }
+            _ if is_among(name, RELATIONS) => {
+                let Some(target) = target(value) else { return };
+                let is_url = target.starts_with(['/', '?']) || target.contains("://");
+                self.mark(
+                    if is_url || target.contains('=') { Sign::Link } else { Sign::Token },
+                    true,
+                );
+            }
+            _ if is_among(name, TOTALS) => self.total = self.total.max(count(value)),
+            _ if is_among(name, LIMITS) => self.limit = count(value),
+            _ if is_among(name, PAGE_COUNTS) => self.mark(Sign::Link, count(value) > Some(1)),
+            _ if is_among(name, CURSORS) => self.mark(Sign::Link, target(value).is_some()),
+            _ if is_among(name, FLAGS) => self.mark(Sign::More, is_true),
+            _ => {}
+        }
+    }
+
+    fn is_paged(&self) -> bool {
+        self.limit.is_some() || [Sign::Paged, Sign::Link, Sign::More].iter().any(|it| self.has(*it))
+    }
+
+    /// Returns the number of rows on all pages, if the response states it.
+    fn stated_total(&self, list: &List<'_>) -> Option<usize> {
+        let count = self.bare_count.filter(|count| *count > list.items.len());
+        let is_of_rows = |total: &usize| {
+            *total == list.items.len()
+                || self.is_paged()
+                || (has_usual_name(list) && !is_sum_of_column(*total, list))
+        };
+        let total = self.total.or_else(|| self.bare_total.or(count).filter(is_of_rows));
+        // A smaller number counts something else.
+        total.filter(|total| *total >= list.items.len() && !self.has(Sign::Estimate))
+    }
+
+    /// Returns whether there are other pages, in a response without a total.
+    fn has_other_pages(&self, list: &List<'_>) -> bool {
+        let is_later_page = self.offset > 0 && self.limit.is_some();
+        // CKAN always has a link, so a page that is not full is its last.
+        let is_last = list.path == ["result", "records"] && self.limit > Some(list.items.len());
+        let has_token = self.has(Sign::Token) && self.is_paged();
+        is_later_page || (!is_last && (self.has(Sign::Link) || has_token))
+    }
+}
+
+fn has_usual_name(list: &List<'_>) -> bool {
+    list.path.last().is_some_and(|name| is_among(&normalised(name), ROWS))
+}
+
+/// Returns whether the numbers in some column add up to `total`, after rounding.
+fn is_sum_of_column(total: usize, list: &List<'_>) -> bool {
+    let mut sums: BTreeMap<String, f64> = BTreeMap::new();
+    for item in &list.items {
+        let row = Members::of(item).unwrap_or_default();
+        let properties = row.object("properties");
+        let named = row.0.iter().chain(&properties.0).map(|(name, cell)| (name.to_string(), *cell));
+        let placed = raw::items(item).into_iter().flatten().enumerate();
+        for (column, cell) in named.chain(placed.map(|(at, cell)| (at.to_string(), cell))) {
+            if let Ok(number) = raw::text(cell).parse::<f64>() {
+                *sums.entry(column).or_default() += number;
+            }
+        }
+    }
+    #[expect(clippy::cast_precision_loss, reason = "the comparison is approximate")]
+    let total = total as f64;
+    sums.values().any(|sum| (sum - total).abs() < 1.0)
+}
+
+/// Returns the index of the list that is only a page, with its warning. `root` is the whole file.
+pub(super) fn partial_list(root: &Members<'_>, lists: &[List<'_>]) -> Option<(usize, Warning)> {
+    let is_data = |list: &List<'_>| list.path.last().is_some_and(|it| !ABOUT.contains(&&**it));
+    let index = lists.iter().position(has_usual_name).or_else(|| lists.iter().position(is_data))?;
+    let list = lists.get(index)?;
+    let mut paging = Paging::default();
+    paging.read(root, 0);
+    let mut parent: Option<Members<'_>> = None;
+    for name in list.path.split_last()?.1 {
+        let object = parent.as_ref().unwrap_or(root).object(name);
+        paging.read(&object, 0);
+        parent = Some(object);
+    }
+    let (rows, total) = (list.items.len(), paging.stated_total(list));
+    // The total may count the rows of several lists.
+    let all_rows: usize = lists.iter().filter(|it| is_data(it)).map(|it| it.items.len()).sum();
+    let is_partial = match total {
+        Some(total) => total > rows && (total != all_rows || paging.is_paged()),
+        None => paging.has_other_pages(list),
+    };
+    (is_partial || paging.has(Sign::More))
+        .then(|| (index, warning(rows, total.filter(|total| *total > rows))))
+}
+
+fn warning(rows: usize, total: Option<usize>) -> Warning {
+    let (swedish, english) = match (rows, total) {
+        (_, Some(total)) => (format!("{rows} av {total} rader"), format!("{rows} of {total} rows")),
+        (1, None) => (
+            "1 rad och anger att det finns fler".to_owned(),
+            "1 row, and states that there are more".to_owned(),
+        ),
+        (_, None) => (
+            format!("{rows} rader och anger att det finns fler"),
+            format!("{rows} rows, and states that there are more"),
+        ),
+    };
+    let message = say(
+        format!(
+            "Tabellen är ofullständig: filen har {swedish}. Den ser ut att vara en enda sida av \
+             ett svar från ett API, så antal och summor gäller bara en del av uppgifterna."
+        ),
+        format!(
+            "The table is partial: the file has {english}. It seems to be one page of a response \
+             from an API, so counts and sums cover only a part of the data."
+        ),
+    );
+    Warning::new(PARTIAL_TABLE, message)
+}
