@@ -7,7 +7,7 @@ use dela_protocol::edition::TableOutline;
 use dela_tables::{About, Finding, Refusal, Sentence};
 use serde::{Deserialize, Serialize};
 
-use crate::EditionSchema;
+use crate::{ChecksumWriter, EditionSchema};
 
 /// The longest beginning of what a reader writes: what is said of 400 tables.
 const HEAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
@@ -61,12 +61,14 @@ impl Contents {
         Ok(serde_json::from_slice(&head)?)
     }
 
-    /// Writes this, and the tables after it.
+    /// Writes this, the tables after it, and the checksums of both.
     pub fn write(&self, tables: &[Vec<u8>], to: &mut impl Write) -> io::Result<()> {
         let head = serde_json::to_vec(self)?;
         let length = u32::try_from(head.len()).map_err(io::Error::other)?;
+        let mut to = ChecksumWriter::new(to);
         to.write_all(&length.to_be_bytes())?;
         to.write_all(&head)?;
-        tables.iter().try_for_each(|table| to.write_all(table))
+        tables.iter().try_for_each(|table| to.write_all(table))?;
+        to.finish()
     }
 }

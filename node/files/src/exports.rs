@@ -3,6 +3,8 @@
 //! Exports are in the data folder's `exports`, which the agency's files and the cached files share.
 //! The folder is emptied at startup and is not backed up, because any export can be written again.
 //!
+//! The caller writes an export with [checksums](crate::ChecksumWriter).
+//!
 //! Invariants: an export is visible only when it is complete, and is removed with its file.
 
 use std::collections::BTreeSet;

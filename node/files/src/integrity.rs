@@ -1,7 +1,8 @@
 //! Verifies stored files against the hashes that name them.
 //!
 //! A file is hashed before it is first served, whenever its size, inode or change time differs,
-//! and again once the last result is too old.
+//! and again once the last result is too old. The checksums of the agency's own tables are verified
+//! at the same times.
 
 use std::collections::HashMap;
 use std::fs::{File, Metadata};
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant, SystemTime};
 use dela_protocol::id::FileId;
 
 use crate::repair::FaultObserver;
-use crate::{Contents, Files, PIECES, Parsing, TABLES, with_end};
+use crate::{CheckedFile, Contents, Files, PIECES, Parsing, TABLES, with_end};
 
 /// How long a result is used for serving. This bounds how long corruption that leaves the
 /// metadata unchanged goes unnoticed, and how often a visitor can cause a file to be hashed.
@@ -107,7 +108,7 @@ impl Verdicts {
 impl Files {
     /// Returns the state of a file that is about to be served. May read the whole file.
     pub fn condition(&self, file: &FileId) -> Condition {
-        let longer = Duration::from_secs(self.length(file) / BYTES_PER_SECOND_SERVED);
+        let longer = Duration::from_secs(self.verified_bytes(file) / BYTES_PER_SECOND_SERVED);
         let condition = self.condition_within(file, SERVED_FOR + longer);
         if condition != Condition::Intact {
             self.verdicts.observer.notify(file);
@@ -120,12 +121,18 @@ impl Files {
         self.place(file).metadata().map_or(0, |metadata| metadata.len())
     }
 
+    /// Returns the number of bytes that are read to find the state of a file.
+    fn verified_bytes(&self, file: &FileId) -> u64 {
+        let tables = (self.parsing == Parsing::Always).then(|| self.table_bytes(file));
+        self.length(file) + tables.flatten().unwrap_or(0)
+    }
+
     /// Returns the state of a file, hashing it unless that was done within `age_max`.
     pub fn condition_within(&self, file: &FileId, age_max: Duration) -> Condition {
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
-        let is_large = self.length(file) > SMALL_FILE_BYTES_MAX;
+        let is_large = self.verified_bytes(file) > SMALL_FILE_BYTES_MAX;
         let lock = if is_large { &self.verdicts.hashing_large } else { &self.verdicts.hashing };
         let _alone = lock.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = self.known_condition(file, age_max) {
@@ -175,9 +182,15 @@ pub fn has_hash(path: &Path, file: &FileId) -> bool {
     read.is_ok() && FileId::from_bytes(*hasher.finalize().as_bytes()) == *file
 }
 
-/// Returns whether the tables beside a file are whole.
+/// Returns whether the tables beside a file are whole. Reads all of them.
 fn has_tables(path: &Path) -> io::Result<bool> {
-    let mut tables = File::open(with_end(path, TABLES))?;
+    let path = with_end(path, TABLES);
+    if let Ok(tables) = CheckedFile::open(&path) {
+        return Ok(tables.verify().is_ok());
+    }
+    // Releases up to 0.2.0 wrote no checksums. Such tables are no fault: they are never queried,
+    // but rebuilt at their first use.
+    let mut tables = File::open(path)?;
     let contents = Contents::read(&mut tables)?;
     let end = contents
         .lengths

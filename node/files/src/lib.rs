@@ -21,6 +21,7 @@ use dela_protocol::pieces::{Leaves, PIECE_BYTES, PieceQuestion};
 use sha2::Digest as _;
 
 mod cached;
+mod checksums;
 mod contents;
 mod eviction;
 mod exports;
@@ -31,6 +32,7 @@ mod schema;
 mod tables;
 mod unparsed;
 
+pub use checksums::{CheckedFile, ChecksumWriter, ContentReader, verify_checksums};
 pub use contents::Contents;
 use integrity::Verdicts;
 pub use integrity::{Condition, has_hash};
@@ -333,7 +335,12 @@ impl Files {
 
 /// Returns the result of reading the file at `path`, which is stored beside it.
 pub fn contents_beside(path: &Path) -> io::Result<Contents> {
-    Contents::read(&mut File::open(with_end(path, TABLES))?)
+    let path = with_end(path, TABLES);
+    match CheckedFile::open(&path) {
+        Ok(tables) => Contents::read(&mut tables.reader()),
+        // Releases up to 0.2.0 wrote no checksums.
+        Err(_) => Contents::read(&mut File::open(path)?),
+    }
 }
 
 /// Makes a hard link, or a durable copy on a file system without links.

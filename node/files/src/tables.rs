@@ -1,19 +1,20 @@
 //! The parsed tables beside a stored file, and a cache of the handles of those queried recently.
 //!
-//! Invariant: a table is returned only for the key of the instructions that it was read by. Two
-//! datasets may name the same bytes with different schemas, and neither gets the other's rows.
+//! Invariants:
+//! - A table is returned only for the key of the instructions that it was read by. Two datasets may
+//!   name the same bytes with different schemas, and neither gets the other's rows.
+//! - Every read of a table is verified against its checksums.
 
 use std::fs::{self, File};
-use std::io::{self, Seek as _};
-use std::os::unix::fs::FileExt as _;
+use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use dela_protocol::id::FileId;
-use dela_tables::{Damaged, Refusal, Storage, TableFile};
+use dela_tables::{Damaged, Refusal, TableFile};
 
-use crate::{Contents, Draft, Files, TABLES, with_end};
+use crate::{CheckedFile, Contents, Draft, Files, TABLES, with_end};
 
 /// The memory of the cached handles: that of one table with the most columns.
 const CACHE_BYTES_MAX: usize = 24 * 1024 * 1024;
@@ -21,7 +22,7 @@ const CACHE_BYTES_MAX: usize = 24 * 1024 * 1024;
 /// The most cached handles, each of which keeps a file open.
 const CACHED_MAX: usize = 32;
 
-/// How long a handle is used before its file is opened again, which detects a truncated one.
+/// How long a handle is used before its file is opened again.
 const CACHED_FOR: Duration = Duration::from_secs(60);
 
 /// The result of looking for a table.
@@ -31,8 +32,8 @@ pub enum StoredTable {
     Found(TableFile),
     /// The file has no table with this index. Gives the reason if it has none at all.
     Absent(Option<Refusal>),
-    /// The file must be read again: its stored tables are damaged or were read by other
-    /// instructions, or the last attempt was interrupted.
+    /// The file must be read again: its stored tables are damaged, have no checksums or were read
+    /// by other instructions, or the last attempt was interrupted.
     Outdated,
 }
 
@@ -46,12 +47,13 @@ struct CachedTable {
     index: usize,
     opened_at: Instant,
     table: TableFile,
+    storage: Arc<CheckedFile>,
 }
 
 impl TableCache {
     fn entries(&self) -> MutexGuard<'_, Vec<CachedTable>> {
         let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        entries.retain(|one| one.opened_at.elapsed() < CACHED_FOR);
+        entries.retain(|one| one.opened_at.elapsed() < CACHED_FOR && !one.storage.is_damaged());
         entries
     }
 
@@ -84,9 +86,11 @@ impl Files {
         with_end(&self.place(file), TABLES).metadata().ok().map(|metadata| metadata.len())
     }
 
-    /// Opens all stored tables of a file, as the table reader wrote them.
+    /// Verifies and opens all stored tables of a file, as the table reader wrote them.
     pub fn open_tables(&self, file: &FileId) -> io::Result<File> {
-        File::open(with_end(&self.place(file), TABLES))
+        let tables = CheckedFile::open(&with_end(&self.place(file), TABLES))?;
+        tables.verify()?;
+        Ok(tables.into_file())
     }
 
     /// Opens a table of a stored file.
@@ -119,6 +123,7 @@ impl Files {
         table
     }
 
+    /// Opens and caches a table. `path` has the file's tables, or the draft that replaces them.
     fn open_table(
         &self,
         path: &Path,
@@ -126,7 +131,13 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
-        let stored = open(path, key, index)?;
+        let place = with_end(&self.place(file), TABLES);
+        let opened = File::open(path).and_then(|opened| CheckedFile::new(opened, &place));
+        let storage = match opened {
+            Ok(storage) => Arc::new(storage),
+            Err(error) => return outdated(error),
+        };
+        let stored = find(&storage, key, index).or_else(outdated)?;
         if let StoredTable::Found(table) = &stored {
             self.ready.insert(CachedTable {
                 file: *file,
@@ -134,6 +145,7 @@ impl Files {
                 index,
                 opened_at: Instant::now(),
                 table: table.clone(),
+                storage,
             });
         }
         Ok(stored)
@@ -145,41 +157,32 @@ pub fn table_in(tables: &Draft, key: &str, index: usize) -> io::Result<StoredTab
     open(tables.path(), key, index)
 }
 
-/// An open file of tables. It stays readable if it is replaced or removed meanwhile.
-#[derive(Debug)]
-struct OpenFile(File);
-
-impl Storage for OpenFile {
-    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
-        self.0.read_exact_at(buffer, offset)
-    }
+fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
+    CheckedFile::open(path).and_then(|file| find(&Arc::new(file), key, index)).or_else(outdated)
 }
 
-fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
-    use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
-    let found = File::open(path).and_then(|mut file| {
-        let contents = Contents::read(&mut file)?;
-        if contents.key != key || (contents.is_interrupted && is_due_for_retry(&file)?) {
-            return Ok(StoredTable::Outdated);
-        }
-        let Some(length) = contents.lengths.get(index) else {
-            return Ok(StoredTable::Absent(contents.refusal));
-        };
-        let before = contents.lengths.iter().copied().take(index);
-        let start = before.fold(file.stream_position()?, u64::saturating_add);
-        let range = start..start.saturating_add(*length);
-        if range.end > file.metadata()?.len() {
-            return Err(Damaged::Content.into());
-        }
-        TableFile::open(Arc::new(OpenFile(file)), range).map(StoredTable::Found)
-    });
-    match found {
-        // The tables are derived from their file, so reading that again repairs them.
-        Err(error) if matches!(error.kind(), InvalidData | UnexpectedEof | NotFound) => {
-            Ok(StoredTable::Outdated)
-        }
-        found => found,
+fn find(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTable> {
+    let mut reader = file.reader();
+    let contents = Contents::read(&mut reader)?;
+    if contents.key != key || (contents.is_interrupted && is_due_for_retry(file.file())?) {
+        return Ok(StoredTable::Outdated);
     }
+    let Some(length) = contents.lengths.get(index) else {
+        return Ok(StoredTable::Absent(contents.refusal));
+    };
+    let before = contents.lengths.iter().copied().take(index);
+    let start = before.fold(reader.position(), u64::saturating_add);
+    let range = start..start.saturating_add(*length);
+    if range.end > file.content_bytes() {
+        return Err(Damaged::Content.into());
+    }
+    TableFile::open(Arc::<CheckedFile>::clone(file), range).map(StoredTable::Found)
+}
+
+/// The tables are derived from their file, so reading that again repairs any damage.
+fn outdated(error: io::Error) -> io::Result<StoredTable> {
+    let is_repairable = crate::is_damage(&error) || error.kind() == io::ErrorKind::UnexpectedEof;
+    if is_repairable { Ok(StoredTable::Outdated) } else { Err(error) }
 }
 
 /// Returns whether an interrupted result is old enough. The clock may have been set back.
@@ -190,9 +193,46 @@ fn is_due_for_retry(tables: &File) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::FileExt as _;
     use std::time::SystemTime;
 
+    use dela_tables::{Hint, QueryError};
+
     use super::*;
+
+    /// Returns the cells of a grouped sum, which reads both columns.
+    fn sums(table: &TableFile) -> Result<Vec<String>, QueryError> {
+        let request = table.request([("club__groupby", ""), ("amount__sum", "")]).unwrap();
+        let batch = table.run(&request)?.next_batch()?.unwrap();
+        Ok((0..3).flat_map(|row| batch.table().row(row)).map(str::to_owned).collect())
+    }
+
+    #[test]
+    fn a_flip_at_any_byte_gives_the_right_sums_or_an_error() {
+        let rows = (0..150).map(|n| format!("{};{}\n", ["Ash", "Elm", "Oak"][n % 3], n * 7_919));
+        let csv = format!("club;amount\n{}", rows.collect::<Vec<_>>().concat());
+        let encoded = dela_tables::read(csv.as_bytes(), Hint::default()).unwrap()[0].encode();
+        let contents = Contents { lengths: vec![encoded.len() as u64], ..Contents::default() };
+        let (folder, mut sound) = (tempfile::tempdir().unwrap(), Vec::new());
+        contents.write(&[encoded], &mut sound).unwrap();
+        let path = folder.path().join("a.tables");
+        let opened = || match open(&path, "", 0).unwrap() {
+            StoredTable::Found(table) => Some(table),
+            StoredTable::Outdated => None,
+            StoredTable::Absent(_) => panic!("the table is taken for absent"),
+        };
+        let expected = ["Ash", "29102325", "Elm", "29498275", "Oak", "29894225"];
+        for (at, byte) in (0_u64..).zip(&sound) {
+            fs::write(&path, &sound).unwrap();
+            let running = opened().unwrap();
+            let file = File::options().write(true).open(&path).unwrap();
+            file.write_all_at(&[byte ^ (1 << (at % 8))], at).unwrap();
+            let restarted = opened();
+            let results: Vec<_> = restarted.iter().chain([&running]).map(sums).collect();
+            assert!(results.iter().flatten().all(|cells| *cells == expected), "byte {at}");
+            assert!(opened().is_none(), "damage at byte {at} causes no rebuild");
+        }
+    }
 
     #[test]
     fn only_an_interrupted_result_expires() {

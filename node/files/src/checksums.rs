@@ -1,0 +1,327 @@
+//! Checksums for derived files: stored tables, the parts of combined tables, and exports.
+//!
+//! The content is followed by the CRC-32 of each block, the length of the content and a signature,
+//! with numbers in little-endian order. A read verifies only the blocks that it touches.
+//!
+//! Invariant: no byte is returned unless its block matched its checksum in the same read.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use dela_tables::{Damaged, Storage};
+
+use crate::is_damage;
+
+/// The bytes that one checksum covers. Reading one cell costs a block, and the checksums take
+/// 0.2 % of the file.
+const BLOCK_BYTES: usize = 2 * 1024;
+const BLOCK: u64 = BLOCK_BYTES as u64;
+
+/// The most bytes that are verified at a time. They stay in the processor's cache.
+const CHUNK_BYTES: usize = 256 * 1024;
+
+/// The last bytes of a file. Another format gets another signature.
+const SIGNATURE: [u8; 8] = *b"dela crc";
+
+/// The length of the content, and the signature.
+const FOOTER_BYTES: u64 = 16;
+
+/// Passes content on, and adds its checksums when it is [finished](Self::finish).
+#[derive(Debug)]
+pub struct ChecksumWriter<W> {
+    out: W,
+    /// The checksum of the unfinished block.
+    block: crc32fast::Hasher,
+    block_bytes: usize,
+    checksums: Vec<u8>,
+    content_bytes: u64,
+}
+
+impl<W: Write> ChecksumWriter<W> {
+    /// Starts a file.
+    pub fn new(out: W) -> Self {
+        let block = crc32fast::Hasher::new();
+        Self { out, block, block_bytes: 0, checksums: Vec::new(), content_bytes: 0 }
+    }
+
+    /// Ends the file.
+    pub fn finish(mut self) -> io::Result<()> {
+        if self.block_bytes > 0 {
+            self.end_block();
+        }
+        self.checksums.extend(self.content_bytes.to_le_bytes());
+        self.checksums.extend(SIGNATURE);
+        self.out.write_all(&self.checksums)?;
+        self.out.flush()
+    }
+
+    fn end_block(&mut self) {
+        self.checksums.extend(core::mem::take(&mut self.block).finalize().to_le_bytes());
+        self.block_bytes = 0;
+    }
+}
+
+impl<W: Write> Write for ChecksumWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let written = self.out.write(bytes)?;
+        let mut rest = &bytes[..written];
+        while !rest.is_empty() {
+            let (now, later) = rest.split_at(rest.len().min(BLOCK_BYTES - self.block_bytes));
+            self.block.update(now);
+            self.block_bytes += now.len();
+            if self.block_bytes == BLOCK_BYTES {
+                self.end_block();
+            }
+            rest = later;
+        }
+        self.content_bytes += written as u64;
+        Ok(written)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+}
+
+/// Reads bytes at a position, without verifying them.
+type RawRead<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<()>;
+
+/// Returns the length of the content of a file of so many bytes.
+fn content_bytes(raw: RawRead<'_>, file_bytes: u64) -> io::Result<u64> {
+    let footer_at = file_bytes.checked_sub(FOOTER_BYTES).ok_or(Damaged::Form)?;
+    let mut footer = [[0; 8]; 2];
+    raw(footer_at, footer.as_flattened_mut())?;
+    let [length, signature] = footer;
+    if signature != SIGNATURE {
+        return Err(Damaged::Form.into());
+    }
+    let length = u64::from_le_bytes(length);
+    if length.checked_add(4 * length.div_ceil(BLOCK)) != Some(footer_at) {
+        return Err(Damaged::Content.into());
+    }
+    Ok(length)
+}
+
+/// Replaces `blocks` with the blocks that hold the bytes from `start` to `end`, and verifies them.
+fn read_blocks(
+    raw: RawRead<'_>,
+    content_bytes: u64,
+    (start, end): (u64, u64),
+    blocks: &mut Vec<u8>,
+) -> io::Result<()> {
+    let (first, end) = (start / BLOCK, end.next_multiple_of(BLOCK).min(content_bytes));
+    blocks.resize(usize::try_from(end - first * BLOCK).map_err(io::Error::other)?, 0);
+    raw(first * BLOCK, blocks)?;
+    let mut checksums = vec![[0; 4]; blocks.len().div_ceil(BLOCK_BYTES)];
+    raw(content_bytes + 4 * first, checksums.as_flattened_mut())?;
+    let found = blocks.chunks(BLOCK_BYTES).map(|block| crc32fast::hash(block).to_le_bytes());
+    if found.eq(checksums) { Ok(()) } else { Err(Damaged::Content.into()) }
+}
+
+fn verify_all(raw: RawRead<'_>, content_bytes: u64) -> io::Result<()> {
+    let mut blocks = Vec::new();
+    (0..content_bytes).step_by(CHUNK_BYTES).try_for_each(|start| {
+        read_blocks(raw, content_bytes, (start, start + CHUNK_BYTES as u64), &mut blocks)
+    })
+}
+
+/// Verifies a whole file that is in memory.
+pub fn verify_checksums(file: &[u8]) -> io::Result<()> {
+    let raw = |offset, buffer: &mut [u8]| Storage::read_at(&file, offset, buffer);
+    verify_all(&raw, content_bytes(&raw, file.len() as u64)?)
+}
+
+/// An open file whose reads are verified. It stays readable if it is replaced or removed meanwhile.
+///
+/// The first read that finds damage deletes the file, so that its next user rebuilds it.
+#[derive(Debug)]
+pub struct CheckedFile {
+    file: File,
+    path: PathBuf,
+    content_bytes: u64,
+    is_damaged: AtomicBool,
+}
+
+impl CheckedFile {
+    /// Opens a file. One without checksums is an error of the kind `InvalidData`.
+    pub fn open(path: &Path) -> io::Result<Self> {
+        Self::new(File::open(path)?, path)
+    }
+
+    /// Takes an open file that is at `path`, or is about to be moved there.
+    pub(crate) fn new(file: File, path: &Path) -> io::Result<Self> {
+        let raw = |offset, buffer: &mut [u8]| file.read_exact_at(buffer, offset);
+        let content_bytes = content_bytes(&raw, file.metadata()?.len())?;
+        Ok(Self { file, path: path.to_owned(), content_bytes, is_damaged: AtomicBool::new(false) })
+    }
+
+    /// Returns the length of the content.
+    pub const fn content_bytes(&self) -> u64 {
+        self.content_bytes
+    }
+
+    /// Verifies all of the content.
+    pub fn verify(&self) -> io::Result<()> {
+        self.checked(|raw| verify_all(raw, self.content_bytes))
+    }
+
+    /// Returns a reader of the content, from its start.
+    pub const fn reader(&self) -> ContentReader<'_> {
+        ContentReader { file: self, position: 0 }
+    }
+
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
+    }
+
+    pub(crate) const fn file(&self) -> &File {
+        &self.file
+    }
+
+    pub(crate) fn into_file(self) -> File {
+        self.file
+    }
+
+    /// Runs a read, and discards the file if the read finds damage.
+    fn checked(&self, read: impl FnOnce(RawRead<'_>) -> io::Result<()>) -> io::Result<()> {
+        if self.is_damaged() {
+            return Err(Damaged::Content.into());
+        }
+        match read(&|offset, buffer: &mut [u8]| self.file.read_exact_at(buffer, offset)) {
+            Err(error) if is_damage(&error) || error.kind() == io::ErrorKind::UnexpectedEof => {
+                if !self.is_damaged.swap(true, Ordering::Relaxed) {
+                    self.discard(&error);
+                }
+                Err(Damaged::Content.into())
+            }
+            result => result,
+        }
+    }
+
+    fn discard(&self, error: &io::Error) {
+        let path = self.path.display();
+        tracing::warn!(%error, %path, "a derived file fails its checksum and will be rebuilt");
+        let identity = |metadata: fs::Metadata| (metadata.dev(), metadata.ino());
+        // The path may already have the rebuilt file.
+        if self.path.metadata().map(identity).ok() == self.file.metadata().map(identity).ok()
+            && let Err(error) = fs::remove_file(&self.path)
+        {
+            tracing::warn!(%error, %path, "cannot delete a damaged file");
+        }
+    }
+}
+
+impl Storage for CheckedFile {
+    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+        if offset.saturating_add(buffer.len() as u64) > self.content_bytes {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        self.checked(|raw| {
+            let (mut start, mut blocks) = (offset, Vec::new());
+            for chunk in buffer.chunks_mut(CHUNK_BYTES) {
+                let end = start + chunk.len() as u64;
+                read_blocks(raw, self.content_bytes, (start, end), &mut blocks)?;
+                let skipped = usize::try_from(start % BLOCK).map_err(io::Error::other)?;
+                chunk.copy_from_slice(&blocks[skipped..skipped + chunk.len()]);
+                start = end;
+            }
+            Ok(())
+        })
+    }
+}
+
+/// Reads the content of a [`CheckedFile`] in order.
+#[derive(Debug)]
+pub struct ContentReader<'a> {
+    file: &'a CheckedFile,
+    position: u64,
+}
+
+impl ContentReader<'_> {
+    /// Returns the number of bytes that have been read.
+    pub const fn position(&self) -> u64 {
+        self.position
+    }
+}
+
+impl Read for ContentReader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let left = usize::try_from(self.file.content_bytes - self.position).unwrap_or(usize::MAX);
+        let length = buffer.len().min(left);
+        self.file.read_at(self.position, &mut buffer[..length])?;
+        self.position += length as u64;
+        Ok(length)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn content(length: usize) -> Vec<u8> {
+        (0..=250).cycle().take(length).collect()
+    }
+
+    fn with_checksums(content: &[u8]) -> Vec<u8> {
+        let mut file = Vec::new();
+        let mut writer = ChecksumWriter::new(&mut file);
+        content.chunks(777).for_each(|piece| writer.write_all(piece).unwrap());
+        writer.finish().unwrap();
+        file
+    }
+
+    #[test]
+    fn the_format_is_stable() {
+        let expected = b"123456789\x26\x39\xf4\xcb\x09\0\0\0\0\0\0\0dela crc";
+        assert_eq!(with_checksums(b"123456789"), expected);
+    }
+
+    #[test]
+    fn every_range_of_the_content_is_read_back() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("a");
+        for length in [0, 1, BLOCK_BYTES, BLOCK_BYTES + 1, CHUNK_BYTES + BLOCK_BYTES + 5] {
+            let content = content(length);
+            fs::write(&path, with_checksums(&content)).unwrap();
+            let file = CheckedFile::open(&path).unwrap();
+            file.verify().unwrap();
+            for start in [0, 1, BLOCK_BYTES - 1, BLOCK_BYTES, length].map(|at| at.min(length)) {
+                for end in [start, start + 2, length].map(|at| at.min(length)) {
+                    let mut read = vec![0; end - start];
+                    file.read_at(start as u64, &mut read).unwrap();
+                    assert_eq!(read, content[start..end]);
+                }
+            }
+            assert!(file.read_at(length as u64, &mut [0]).is_err());
+            assert!(path.exists(), "a read beyond the end is not damage");
+        }
+    }
+
+    #[test]
+    fn every_flipped_byte_and_every_truncation_is_detected() {
+        let sound = with_checksums(&content(BLOCK_BYTES + 100));
+        verify_checksums(&sound).unwrap();
+        for at in 0..sound.len() {
+            let mut flipped = sound.clone();
+            flipped[at] ^= 1 << (at % 8);
+            assert!(verify_checksums(&flipped).is_err(), "flipped at {at}");
+            assert!(verify_checksums(&sound[..at]).is_err(), "cut at {at}");
+        }
+    }
+
+    #[test]
+    fn a_damaged_file_is_deleted_but_its_replacement_is_not() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, sound) = (folder.path().join("a"), with_checksums(&content(2 * BLOCK_BYTES)));
+        fs::write(&path, &sound).unwrap();
+        let [first, second] = [(); 2].map(|()| CheckedFile::open(&path).unwrap());
+        File::options().write(true).open(&path).unwrap().write_all_at(&[255], BLOCK).unwrap();
+        first.read_at(0, &mut [0; 8]).unwrap();
+        assert!(first.read_at(BLOCK + 9, &mut [0]).is_err() && !path.exists());
+        fs::write(&path, &sound).unwrap();
+        assert!(second.verify().is_err() && path.exists());
+    }
+}
