@@ -100,6 +100,26 @@ fn a_value_leads_to_its_rows_at_a_node_that_does_not_keep_the_file() {
 }
 
 #[test]
+fn a_file_that_nobody_asked_for_is_parsed_with_the_small_allowance() {
+    let (mut cluster, id) = start();
+    cluster.members[1].stop().unwrap();
+    cluster.members[1].wrapper = ["env", "DELA_LOG=info,dela_core=debug"].map(str::to_owned).into();
+    cluster.launch(1).unwrap();
+    // By its first bytes it may be a Parquet file, and so unpack to 100 times its size.
+    put(&cluster, &id, &format!("PAR1;Plats;Text\n1;Sandudden;{}\n", "x".repeat(2_000_000)));
+    wait_for_value(&mut cluster, 1, "Sandudden");
+    let log = cluster.members[1].log();
+    let is_small = || -> Vec<bool> {
+        let log = fs::read_to_string(&log).unwrap();
+        let parsers = log.lines().filter(|line| line.contains("parsing a data file"));
+        parsers.map(|line| line.contains("memory_mib=1536")).collect()
+    };
+    assert!(!is_small().is_empty() && !is_small().contains(&false));
+    get(&cluster, 1, &format!("/api/v1/datasets/{id}/rows?_columns=Plats"));
+    assert_eq!(is_small().last(), Some(&false), "a visitor's query gets the full allowance");
+}
+
+#[test]
 fn values_outlive_their_publisher_and_the_index_but_not_a_block_or_the_setting() {
     let (mut cluster, _) = start();
     let agency = cluster.members[0].client.status().unwrap().value.agency.to_string();

@@ -11,7 +11,6 @@
 //! - An unchanged file is not fetched or read again while its part is on the disk.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -230,7 +229,7 @@ impl Combiner {
             .await?;
         blocking(move || {
             let mut reports = Vec::new();
-            for outcome in read_outcomes(&File::open(output.path())?)?.0 {
+            for outcome in read_outcomes(output.path())?.0 {
                 match outcome {
                     TableOutcome::Conformed { report, .. } => reports.push(*report),
                     TableOutcome::TooLarge => return Err(CombineError::TooLarge),

@@ -18,6 +18,7 @@ use dela_protocol::pieces::{Leaves, PieceQuestion};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, watch};
 
+use super::damaged_tables::replace_silently;
 use super::fixture::{Node, empty_node};
 use super::{Answer, get, send, write};
 
@@ -245,6 +246,43 @@ async fn a_restart_reads_nothing_again_and_a_damaged_part_is_remade() {
 }
 
 #[tokio::test]
+async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
+    let ledgers = Ledgers::with_files().await;
+    let query = "rows?leverant%C3%B6r__groupby&belopp__sum";
+    let sound = ok(&ledgers.get(query).await);
+    let damage = |kind| {
+        let paths = ledgers.stored(kind);
+        assert!(paths.iter().any(|path| replace_silently(path, "100.00", "900.00")));
+    };
+    for kinds in [&["table"][..], &["part", "table"]] {
+        kinds.iter().copied().for_each(damage);
+        assert_eq!(ledgers.get(query).await.status, StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(ok(&ledgers.get(query).await), sound);
+    }
+    assert_eq!(ledgers.work(), (4, 3), "only the damaged files are rebuilt");
+    let parquet = ledgers.get("rows.parquet").await.body;
+    assert!(replace_silently(&ledgers.stored("export")[0], "Norrby", "Vorrby"));
+    assert_eq!(ledgers.get("rows.parquet").await.body, parquet);
+}
+
+#[tokio::test]
+async fn a_page_of_an_api_makes_the_table_partial_unless_a_whole_file_replaces_it() {
+    let ledgers = Ledgers::new().await;
+    ledgers.describe("south", "Sydby", &format!("{JOINS} {CC0}")).await;
+    let row =
+        json!({ "id": "A1", "datum": "2025-01-02", "leverantör": "Skolmat AB", "belopp": 10.5 });
+    ledgers.put("south", "a.json", json!({ "resultCount": 2, "results": [row] }).to_string()).await;
+    let page = ok(&ledgers.get("rows").await);
+    assert_eq!((&page["partial"], &page["total"]), (&json!(true), &json!(1)));
+    assert_eq!(each(&page["missing"], "reason"), ["partial-table"]);
+    assert_eq!(ledgers.get("rows?_complete=true").await.status, StatusCode::CONFLICT);
+    assert!(ledgers.get("coverage").await.text().contains("1 of 2 rows"));
+
+    ledgers.put("south", "a.csv", JANUARY).await;
+    assert_eq!(ok(&ledgers.get("rows?_complete=true").await)["total"], 2);
+}
+
+#[tokio::test]
 async fn rows_that_were_withdrawn_while_the_node_was_down_are_deleted_at_the_start() {
     let mut ledgers = Ledgers::with_files().await;
     ledgers.ids().await;
@@ -355,8 +393,8 @@ async fn a_sum_over_overlapping_files_has_a_warning() {
 }
 
 /// Gives the node a cache, and a peer that has `content` while the returned flag is set.
-fn with_peer(ledgers: &mut Ledgers, content: &'static str) -> watch::Sender<bool> {
-    let (node, (commands, mut sent)) = (&mut ledgers.node, mpsc::channel(8));
+pub(super) fn with_peer(node: &mut Node, content: &'static str) -> watch::Sender<bool> {
+    let (commands, mut sent) = mpsc::channel(8);
     let copies = Files::copies(node.dir.path()).unwrap();
     let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
     node.app = node.app.clone().with_file_cache(cache);
@@ -378,7 +416,7 @@ fn with_peer(ledgers: &mut Ledgers, content: &'static str) -> watch::Sender<bool
 async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     const FAR: &str = "id;datum;leverantör;belopp\nF1;2025-01-09;Taxi AB;9,00\n";
     let (mut ledgers, elsewhere) = (Ledgers::with_files().await, Ledgers::with_files().await);
-    let has_file = with_peer(&mut ledgers, FAR);
+    let has_file = with_peer(&mut ledgers.node, FAR);
     elsewhere.put("north", "ledger.csv", FAR).await;
     let path = format!("/api/v1/datasets/{}", elsewhere.dataset("north"));
     let files = get(&elsewhere.node, &path).await.json::<DatasetView>().files;

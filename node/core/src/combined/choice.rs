@@ -11,6 +11,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use blake3::Hash;
+use dela_tables::PARTIAL_TABLE;
 
 use super::folder::SealedFile;
 use super::parts::{Outcome, Part, PartTable};
@@ -174,6 +175,9 @@ impl Choice {
                 period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
             });
         let (verdicts, mut names) = (repeated(&candidates.collect::<Vec<_>>()), BTreeSet::new());
+        for file in partial_files(sorted, &verdicts) {
+            self.add_missing(participant, Some(file), Absence::PartialTable);
+        }
         for (&(file, index, part, table), verdict) in sorted.conformed.iter().zip(verdicts) {
             let Some(Repeated { same_as, differs }) = verdict else {
                 names.insert(file.name.as_str());
@@ -212,6 +216,15 @@ impl Choice {
             self.add_missing(participant, None, Absence::NoFile);
         }
     }
+}
+
+/// Returns the files that are only a page of their source, unless other rows are taken instead.
+fn partial_files<'a>(sorted: &Sorted<'a>, verdicts: &[Option<Repeated<'_>>]) -> BTreeSet<&'a str> {
+    let partial = sorted.conformed.iter().zip(verdicts).filter(|((.., table), verdict)| {
+        verdict.is_none_or(|it| !it.differs)
+            && table.report.warnings.iter().any(|it| it.code == PARTIAL_TABLE)
+    });
+    partial.map(|(&(file, ..), _)| file.name.as_str()).collect()
 }
 
 fn included(

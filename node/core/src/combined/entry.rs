@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use blake3::Hash;
 use dela_protocol::id::EntityId;
-use tokio::sync::Semaphore;
+use tokio::sync::{Notify, Semaphore};
 
 use super::choice::{self, Choice};
 use super::folder::{Folder, PART};
@@ -20,7 +20,7 @@ use super::parts::{self, Parts};
 use super::plan::{Plan, Revision};
 use super::table::CombinedTable;
 use super::upkeep::Shortage;
-use super::{CombineError, READS_AT_ONCE, Services};
+use super::{CombineError, READS_AT_ONCE, REQUEST_MAX, Services};
 use crate::query::Index;
 
 /// One specification's combined table.
@@ -36,6 +36,8 @@ pub(super) struct Entry {
     pub(super) is_updating: AtomicBool,
     /// The time of the last request, if there was one since the start or the last eviction.
     used_at: Mutex<Option<Instant>>,
+    /// Wakes the files that wait for a request.
+    pub(super) requested: Notify,
     latest: Mutex<Option<Latest>>,
 }
 
@@ -93,6 +95,7 @@ impl Entry {
             state: Arc::default(),
             is_updating: AtomicBool::new(false),
             used_at: Mutex::default(),
+            requested: Notify::new(),
             latest: Mutex::default(),
         }
     }
@@ -103,6 +106,12 @@ impl Entry {
 
     pub(super) fn mark_used(&self) {
         *lock(&self.used_at) = Some(Instant::now());
+        self.requested.notify_waiters();
+    }
+
+    /// Returns whether a request may be waiting for the table.
+    pub(super) fn is_requested(&self) -> bool {
+        self.used_at().is_some_and(|at| at.elapsed() < REQUEST_MAX)
     }
 
     /// Returns the last result if neither the store nor any part has changed since.

@@ -1,18 +1,17 @@
 //! The folder of one specification, with its parts, its merged table and that table's export.
 //!
-//! Invariant: a part or a merged table has the hash of its content in its name, and is used only
-//! if that is right. Nothing is therefore synced to the disk, and a damaged file is made again.
+//! Invariant: every file has checksums, which every read verifies. Nothing is therefore synced to
+//! the disk, and a damaged file is deleted and rebuilt.
 
 use std::collections::HashMap;
-use std::fs::{self, File, Metadata};
+use std::fs::{self, Metadata};
 use std::io;
-use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
 use blake3::Hash;
-use dela_files::Draft;
+use dela_files::{CheckedFile, Draft};
 use dela_tables::Storage;
 use tokio_util::sync::CancellationToken;
 
@@ -33,13 +32,15 @@ pub(super) struct Folder {
     drafts: AtomicU64,
 }
 
-/// Returns the key and the content hash in the name `KEY.HASH.EXTENSION`.
-fn parse(path: &Path) -> Option<(Hash, Hash, &str)> {
-    let mut pieces = path.file_name()?.to_str()?.splitn(3, '.');
-    let mut hash = || Hash::from_hex(pieces.next()?).ok();
-    let (key, content) = (hash()?, hash()?);
-    let extension = pieces.next().filter(|it| [PART, MERGED, EXPORT].contains(it))?;
-    Some((key, content, extension))
+/// Returns the key and the extension in the name `KEY.EXTENSION`, or `KEY.HASH.export`.
+fn parse(path: &Path) -> Option<(Hash, &str)> {
+    let (key, rest) = path.file_name()?.to_str()?.split_once('.')?;
+    let kind = match rest.split_once('.') {
+        Some((_, EXPORT)) => EXPORT,
+        None if [PART, MERGED].contains(&rest) => rest,
+        _ => return None,
+    };
+    Some((Hash::from_hex(key).ok()?, kind))
 }
 
 /// Treats a missing file as success: another thread may have removed it.
@@ -73,10 +74,10 @@ impl Folder {
         Draft::beside(&self.path.join(number.to_string()))
     }
 
-    /// Stores a complete file under its key. Reads the whole file.
+    /// Stores a complete file under its key.
     pub(super) fn seal(&self, draft: &Draft, key: &Hash, kind: &str) -> io::Result<SealedFile> {
-        let (content, stamp) = examine(draft.path())?;
-        let path = self.path.join(format!("{key}.{content}.{kind}"));
+        let stamp = Stamp::of(&draft.path().metadata()?);
+        let path = self.path.join(format!("{key}.{kind}"));
         fs::rename(draft.path(), &path)?;
         self.bytes.fetch_add(stamp.bytes, Ordering::Relaxed);
         Ok(SealedFile { path, key: *key, stamp })
@@ -91,7 +92,7 @@ impl Folder {
         let (mut kept, mut bytes, mut paths) = (HashMap::new(), 0, list(&self.path)?);
         paths.sort_by_key(|path| path.extension().is_some_and(|it| it == EXPORT));
         for path in &paths {
-            let Some((key, _, kind)) = parse(path) else { continue };
+            let Some((key, kind)) = parse(path) else { continue };
             if kind == EXPORT && kept.contains_key(&key) {
                 bytes += path.metadata().map_or(0, |metadata| metadata.len());
             } else if kind != EXPORT && is_kept(&key, kind, path) {
@@ -105,10 +106,10 @@ impl Folder {
         Ok(kept)
     }
 
-    /// Deletes the drafts of an earlier process, and its exports, which have no checksum.
+    /// Deletes the drafts and exports of an earlier process, and the files of earlier releases.
     pub(super) fn remove_leftovers(&self) -> io::Result<()> {
         for path in list(&self.path)? {
-            if parse(&path).is_none_or(|(_, _, kind)| kind == EXPORT) {
+            if parse(&path).is_none_or(|(_, kind)| kind == EXPORT) {
                 unless_missing(fs::remove_file(&path))?;
             }
         }
@@ -135,13 +136,13 @@ impl Stamp {
     }
 }
 
-fn examine(path: &Path) -> io::Result<(Hash, Stamp)> {
-    let file = File::open(path)?;
-    let stamp = Stamp::of(&file.metadata()?);
-    Ok((blake3::Hasher::new().update_reader(&file)?.finalize(), stamp))
+fn examine(path: &Path) -> io::Result<Stamp> {
+    let stamp = Stamp::of(&path.metadata()?);
+    CheckedFile::open(path)?.verify()?;
+    Ok(stamp)
 }
 
-/// A part or a merged table whose content has been verified.
+/// A complete part or merged table.
 #[derive(Debug, Clone)]
 pub(super) struct SealedFile {
     path: PathBuf,
@@ -152,13 +153,11 @@ pub(super) struct SealedFile {
 impl SealedFile {
     /// Verifies a stored file, and deletes it if it is damaged. Reads the whole file.
     pub(super) fn verify(path: &Path) -> Option<Self> {
-        let (key, content, _) = parse(path)?;
+        let (key, _) = parse(path)?;
         match examine(path) {
-            Ok((found, stamp)) if found == content => {
-                return Some(Self { path: path.to_owned(), key, stamp });
-            }
+            Ok(stamp) => return Some(Self { path: path.to_owned(), key, stamp }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
-            Ok(_) | Err(_) => {}
+            Err(_) => {}
         }
         tracing::warn!(path = %path.display(), "a combined table's file is damaged; rebuilding it");
         fs::remove_file(path).ok();
@@ -201,7 +200,7 @@ impl SealedFile {
     pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
         let path = self.export_path(key);
         for other in list(self.path.parent().unwrap_or(&self.path))? {
-            if parse(&other).is_some_and(|(_, _, kind)| kind == EXPORT) {
+            if parse(&other).is_some_and(|(_, kind)| kind == EXPORT) {
                 unless_missing(fs::remove_file(&other))?;
             }
         }
@@ -227,27 +226,23 @@ impl Storage for ClosedFile {
         if self.stop.is_cancelled() {
             return Err(io::Error::other("the node is stopping"));
         }
-        File::open(&self.path)?.read_exact_at(buffer, offset)
-    }
-}
-
-/// An open file, which running queries can still read after it is deleted.
-#[derive(Debug)]
-pub(super) struct OpenFile(pub(super) File);
-
-impl Storage for OpenFile {
-    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
-        self.0.read_exact_at(buffer, offset)
+        CheckedFile::open(&self.path)?.read_at(offset, buffer)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::Write as _;
+
+    use dela_files::ChecksumWriter;
+
     use super::*;
 
     fn store(folder: &Folder, key: &[u8], kind: &str) -> SealedFile {
         let draft = folder.draft().unwrap();
-        fs::write(draft.path(), "rows").unwrap();
+        let mut out = ChecksumWriter::new(fs::File::create(draft.path()).unwrap());
+        out.write_all(b"rows").unwrap();
+        out.finish().unwrap();
         folder.seal(&draft, &blake3::hash(key), kind).unwrap()
     }
 
@@ -272,7 +267,7 @@ mod tests {
             table.keep_export(&blake3::hash(b"c"), &draft)
         };
         let path = export().unwrap();
-        assert_eq!((folder.retain(|_, _, _| true).unwrap().len(), folder.bytes()), (2, 12));
+        assert_eq!((folder.retain(|_, _, _| true).unwrap().len(), folder.bytes()), (2, 52));
         folder.retain(|_, kind, _| kind == PART).unwrap();
         assert!(part.path().exists() && !table.path().exists() && !path.exists());
         assert_eq!(export().unwrap_err().kind(), io::ErrorKind::NotFound);

@@ -4,18 +4,19 @@
 //! them is withdrawn, also after a restart.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Write as _};
+use std::io::{self, BufWriter};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 
 use blake3::Hash;
+use dela_files::{CheckedFile, ChecksumWriter};
 use dela_tables::TableFile;
 use dela_tables::combine::{self, Source};
 use serde::{Deserialize, Serialize};
 
 use super::choice::{Choice, Included};
-use super::folder::{Folder, MERGED, OpenFile, SealedFile};
+use super::folder::{Folder, MERGED, SealedFile};
 use super::plan::Plan;
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
 use super::{CombineError, Services, hash_of, warnings};
@@ -65,7 +66,8 @@ pub(super) fn key(choice: &Choice) -> Hash {
 
 /// Returns whether a stored table has only rows that are in the plan.
 pub(super) fn is_within(path: &Path, plan: &Plan) -> bool {
-    let read = File::open(path).and_then(|file| trailer::read::<Trailer>(&file, TRAILER_BYTES_MAX));
+    let read =
+        CheckedFile::open(path).and_then(|file| trailer::read::<Trailer>(&file, TRAILER_BYTES_MAX));
     read.is_ok_and(|(trailer, _)| {
         trailer.parts.into_iter().all(|key| plan.wanted.contains(&Hash::from_bytes(key)))
     })
@@ -78,9 +80,9 @@ impl Merged {
     }
 
     fn of(file: SealedFile) -> io::Result<Self> {
-        let opened = File::open(file.path())?;
+        let opened = CheckedFile::open(file.path())?;
         let (Trailer { duplicates, .. }, end) = trailer::read(&opened, TRAILER_BYTES_MAX)?;
-        let table = TableFile::open(Arc::new(OpenFile(opened)), 0..end)?;
+        let table = TableFile::open(Arc::new(opened), 0..end)?;
         Ok(Self { file, table, duplicates })
     }
 
@@ -96,15 +98,15 @@ impl Merged {
         let fits = combine::fitting(definition, &parts);
         let parts = parts.into_iter().zip(&fits).filter_map(|(part, fits)| fits.then_some(part));
         let (parts, draft) = (parts.collect::<Vec<_>>(), folder.draft()?);
-        let mut out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
+        let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
+        let mut out = ChecksumWriter::new(out);
         let mut counts =
             combine::combine(definition, title, &parts, &mut out)?.duplicates.into_iter();
         let trailer = Trailer {
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),
             duplicates: fits.iter().map(|fits| fits.then(|| counts.next().unwrap_or(0))).collect(),
         };
-        trailer::write(&trailer, &mut out)?;
-        out.flush()?;
+        trailer::write(&trailer, out)?;
         services.merges.fetch_add(1, Ordering::Relaxed);
         Ok(Self::of(folder.seal(&draft, &key(choice), MERGED)?)?)
     }

@@ -59,8 +59,7 @@ pub(super) struct Part {
 
 impl Part {
     fn read(file: SealedFile) -> io::Result<Self> {
-        let outcomes = File::open(file.path()).and_then(|opened| read_outcomes(&opened));
-        let (outcomes, report_bytes) = outcomes.inspect_err(|_| file.remove())?;
+        let (outcomes, report_bytes) = read_outcomes(file.path()).inspect_err(|_| file.remove())?;
         let tables = outcomes.into_iter().map(|outcome| match outcome {
             TableOutcome::Conformed { range, digest, report } => {
                 Ok(PartTable { range, digest, report: report.into() })
@@ -228,14 +227,35 @@ enum Found {
     Edition(Box<(SharedEdition, Instructions)>),
 }
 
+/// The result of an attempt that did not fail.
+enum Attempt {
+    /// The part is recorded.
+    Recorded,
+    /// The file exceeds the small allowance, so it waits for a request for the table.
+    NeedsRequest,
+}
+
 impl Job {
     async fn run(self: Arc<Self>) {
         let (mut peers, mut pause) = (self.services.new_peers.subscribe(), RETRY_FIRST);
-        let mut retry_turn = None;
+        let (mut retry_turn, mut is_asked) = (None, false);
         loop {
             peers.mark_unchanged();
-            let Err(reason) = Box::pin(self.attempt()).await else { return };
-            drop(retry_turn);
+            is_asked |= self.entry.is_requested();
+            let request = self.entry.requested.notified();
+            let attempt = Box::pin(self.attempt(is_asked)).await;
+            drop(retry_turn.take());
+            let reason = match attempt {
+                Ok(Attempt::Recorded) => return,
+                Ok(Attempt::NeedsRequest) => {
+                    self.entry.parts.record(&self.file.key, Err(Absence::Pending));
+                    self.services.wake.notify_one();
+                    request.await;
+                    is_asked = true;
+                    continue;
+                }
+                Err(reason) => reason,
+            };
             self.entry.parts.record(&self.file.key, Err(reason));
             self.services.wake.notify_one();
             if reason != Absence::Pending {
@@ -254,12 +274,13 @@ impl Job {
         }
     }
 
-    /// Makes and records the part.
-    async fn attempt(self: &Arc<Self>) -> Result<(), Absence> {
+    /// Makes and records the part. Unless the table was requested, another agency's file is
+    /// parsed with the small allowance.
+    async fn attempt(self: &Arc<Self>, is_asked: bool) -> Result<Attempt, Absence> {
         let services = &self.services;
         let turn = (self.entry.reads.acquire().await, services.reads.acquire().await);
         let (shared, how) = match self.blocking(Self::find).await? {
-            Found::Part => return Ok(()),
+            Found::Part => return Ok(Attempt::Recorded),
             Found::Tables(tables) => return self.conform(tables).await,
             Found::Edition(edition) => *edition,
         };
@@ -267,6 +288,12 @@ impl Job {
         // These are held to the end, so that the cache does not fill with files that wait.
         let _of_agency = services.fetches_of_agency.acquire(self.file.named.agency).await;
         let _fetch = services.fetches.acquire().await;
+        if !is_asked {
+            let is_parsed = Box::pin(services.files.prefetch(&shared, &how)).await;
+            if !is_parsed.map_err(|error| self.explain(&error))? {
+                return Ok(Attempt::NeedsRequest);
+            }
+        }
         let read = Box::pin(services.files.read(&shared, how, 0)).await;
         let (files, _) = read.map_err(|error| self.explain(&error))?;
         let tables = self.blocking(move |job| job.open_tables(&files)).await?;
@@ -295,16 +322,14 @@ impl Job {
         })
     }
 
-    /// Opens the stored tables, if they are whole and were read by the planned instructions.
+    /// Opens the stored tables, if they are intact and were read by the planned instructions.
     fn open_tables(&self, files: &Files) -> Result<Option<File>, Absence> {
         let open = || -> io::Result<_> {
             let mut file = files.open_tables(&self.file.edition)?;
             let contents = Contents::read(&mut file)?;
-            let lengths = contents.lengths.iter().copied();
-            let end = lengths.fold(file.stream_position()?, u64::saturating_add);
             file.rewind()?;
             let is_current = contents.key == self.file.instructions;
-            Ok((is_current && end <= file.metadata()?.len()).then_some((file, contents)))
+            Ok(is_current.then_some((file, contents)))
         };
         match open().ok().flatten() {
             Some((_, contents)) if contents.is_interrupted => Err(Absence::Unreadable),
@@ -312,7 +337,7 @@ impl Job {
         }
     }
 
-    async fn conform(self: &Arc<Self>, tables: File) -> Result<(), Absence> {
+    async fn conform(self: &Arc<Self>, tables: File) -> Result<Attempt, Absence> {
         let bytes = tables.metadata().map_or(0, |metadata| metadata.len());
         let draft = self.blocking(move |job| {
             job.demand_room(bytes, 0)?;
@@ -330,7 +355,8 @@ impl Job {
             let sealed = job.entry.folder.seal(&draft, &job.file.key, PART);
             job.record(sealed.and_then(Part::read).map_err(|error| job.failed(&error))?)
         })
-        .await
+        .await?;
+        Ok(Attempt::Recorded)
     }
 
     /// Fails if the parts would take more than half of the room. The merged table needs the rest.

@@ -14,7 +14,7 @@ use dela_protocol::api::{CombinedEdition, CombinedSources, DataOrigin, MissingRo
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
 use dela_tables::specification::Report;
-use dela_tables::{Request, Sentence, TableFile, Warning};
+use dela_tables::{PARTIAL_TABLE, Request, Sentence, TableFile, Warning};
 
 use super::folder::SealedFile;
 use super::warnings::{Repeats, sentence};
@@ -108,6 +108,8 @@ pub enum Absence {
     OtherColumns,
     /// The file exceeds a limit of the combined table, or the node has no room for it.
     TooLarge,
+    /// The file is included, but states that it has only some of its source's rows.
+    PartialTable,
 }
 
 impl Absence {
@@ -121,6 +123,7 @@ impl Absence {
             Self::Unreadable => "unreadable",
             Self::OtherColumns => "other-columns",
             Self::TooLarge => "too-large",
+            Self::PartialTable => PARTIAL_TABLE,
         }
     }
 
@@ -155,6 +158,11 @@ impl Absence {
             Self::TooLarge => (
                 "Filen får inte plats i den gemensamma tabellen, helt eller delvis.",
                 "The file, or a part of it, does not fit in the combined table.",
+            ),
+            Self::PartialTable => (
+                "Filen är med, men är bara en sida av ett svar från ett API. Övriga rader saknas.",
+                "The file is included, but is only one page of a response from an API. The other \
+                 rows are missing.",
             ),
         };
         sentence(swedish, english)

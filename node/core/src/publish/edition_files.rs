@@ -163,6 +163,48 @@ impl EditionFiles {
         Ok((files, table))
     }
 
+    /// Fetches and parses another agency's edition that nobody has asked for, so that
+    /// [`Self::read`] finds its tables. Returns `false` if that exceeds the small allowance.
+    pub(crate) async fn prefetch(
+        &self,
+        shared: &SharedEdition,
+        how: &Instructions,
+    ) -> Result<bool, EditionError> {
+        let Some(cache) = self.cache.as_ref().filter(|_| !self.is_own(shared)) else {
+            return Ok(true);
+        };
+        let SharedEdition { named, name, edition } = shared;
+        let (file, bytes) = (edition.file, edition.bytes);
+        let (this, wanted) = (self.clone(), shared.clone());
+        let files = if let Some(files) = blocking(move || this.local_folder(&wanted)).await? {
+            files
+        } else {
+            cache.open(*named, edition, u64::MAX).await?;
+            cache.files().clone()
+        };
+        let (stored, copies, key) = (files.clone(), cache.files().clone(), how.key());
+        let unparsed = blocking(move || {
+            if !matches!(stored.peek_table(&file, &key, 0)?, StoredTable::Outdated) {
+                return Ok(None);
+            }
+            copies.make_room_for_tables(&file, bytes)?;
+            Ok(Some((stored.find(&file).ok_or(CacheError::Coming)?, copies, key)))
+        });
+        let Some((path, copies, key)) = unparsed.await? else { return Ok(true) };
+        let (kind, tables) = ((name.as_str(), edition.media_type.as_str()), files.draft());
+        let parsed =
+            self.publisher.readers().contents_unasked(&path, kind, how, tables.path()).await;
+        if parsed.map_err(io::Error::other)?.is_none() {
+            return Ok(false);
+        }
+        blocking(move || {
+            files.replace_tables(&file, &tables, &key, 0)?;
+            copies.shrink_to_budget(&file)?;
+            Ok(true)
+        })
+        .await
+    }
+
     fn instructions(&self, shared: &SharedEdition) -> Result<Instructions, EditionError> {
         Ok(instructions(&self.publisher.index, shared.named, &shared.name, &shared.edition)?)
     }

@@ -41,6 +41,12 @@ impl Allowance {
         Ok(Self { file_bytes, unpacked_bytes: unpacked_bytes_max(&beginning, file_bytes) })
     }
 
+    /// Returns the allowance for the same file if nobody has asked for it: that of the smallest
+    /// file, since any member can make every node parse its files.
+    pub(super) const fn unasked(self) -> Self {
+        Self { file_bytes: self.file_bytes, ..Self::SMALL }
+    }
+
     /// Returns the limits on memory and processor time.
     ///
     /// The memory holds the file, its text in another encoding, and its tables twice: the privacy
@@ -114,6 +120,7 @@ mod tests {
         assert_eq!(stated(allowance(b"Ort;", 100)), (1_536, 60, 512));
         assert_eq!(stated(allowance(b"Ort;", SHARED_FILE_BYTES_MAX)), (8_704, 572, 4_096));
         assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB)), (8_704, 572, 4_096));
+        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB).unasked()), (1_536, 60, 512));
     }
 
     #[test]

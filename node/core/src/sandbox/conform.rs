@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use dela_files::{Contents, Draft};
+use dela_files::{CheckedFile, ChecksumWriter, Contents, Draft, verify_checksums};
 use dela_os::subprocess::{Role, WorkerExit};
 use dela_tables::combine::rows_digest;
 use dela_tables::limits::TABLES_MAX;
@@ -50,9 +50,10 @@ pub(crate) enum Scope {
 }
 
 /// Reads the outcomes at the end of a worker's output, and returns them with their size.
-pub(crate) fn read_outcomes(output: &File) -> io::Result<(Vec<TableOutcome>, u64)> {
-    match trailer::read(output, OUTCOMES_BYTES_MAX) {
-        Ok((outcomes, start)) => Ok((outcomes, output.metadata()?.len().saturating_sub(start))),
+pub(crate) fn read_outcomes(output: &Path) -> io::Result<(Vec<TableOutcome>, u64)> {
+    let output = CheckedFile::open(output)?;
+    match trailer::read(&output, OUTCOMES_BYTES_MAX) {
+        Ok((outcomes, start)) => Ok((outcomes, output.content_bytes().saturating_sub(start))),
         Err(error) if error.kind() == io::ErrorKind::FileTooLarge => {
             Ok((vec![TableOutcome::TooLarge], 0))
         }
@@ -66,7 +67,8 @@ fn conform(
     stored: Vec<u8>,
     to: &mut impl Write,
 ) -> io::Result<()> {
-    let mut tables = stored.as_slice();
+    verify_checksums(&stored)?;
+    let (mut tables, mut to) = (stored.as_slice(), ChecksumWriter::new(to));
     let lengths = Contents::read(&mut tables)?.lengths;
     let (mut read, mut written) = ((stored.len() - tables.len()) as u64, 0);
     let storage: Arc<dyn Storage> = Arc::new(stored);
@@ -81,7 +83,7 @@ fn conform(
             outcomes.push(TableOutcome::OtherColumns);
             continue;
         }
-        outcomes.push(match conform_table(definition, &table, to) {
+        outcomes.push(match conform_table(definition, &table, &mut to) {
             Ok((bytes, digest, report)) => {
                 written += bytes;
                 TableOutcome::Conformed { range: written - bytes..written, digest, report }
@@ -167,8 +169,8 @@ impl Sandbox {
         match made_by(program, Role::Conformer, &arguments, (stored, output)).await? {
             None => Ok(()),
             Some(WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth) => {
-                let write = || trailer::write(&[TableOutcome::TooLarge], &mut File::create(to)?);
-                write().map_err(not_started)
+                let output = ChecksumWriter::new(File::create(to).map_err(not_started)?);
+                trailer::write(&[TableOutcome::TooLarge], output).map_err(not_started)
             }
             Some(WorkerExit::Killed | WorkerExit::Bug) => {
                 Err(not_started(io::Error::other("the worker ended without a result")))

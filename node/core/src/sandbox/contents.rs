@@ -10,7 +10,7 @@ use std::io::{self, Read as _, Write};
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
-use dela_files::{Contents, Draft, EditionSchema, Instructions};
+use dela_files::{CheckedFile, Contents, Draft, EditionSchema, Instructions};
 use dela_os::disk::Disk;
 use dela_os::subprocess::{Program, Role, WorkerExit, confine, limit_output};
 use dela_tables::{Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
@@ -155,14 +155,41 @@ impl Sandbox {
     pub async fn contents_by(
         &self,
         file: &Path,
-        (name, media_type): (&str, &str),
+        kind: (&str, &str),
         how: &Instructions,
         to: &Path,
     ) -> Result<Contents, ReadError> {
+        Ok(self.parse(file, kind, how, to, |full| full).await?.0)
+    }
+
+    /// Like [`Self::contents_by`], with the small allowance for a file that nobody has asked for.
+    /// Returns `None` if the worker died within it. That says nothing about the file's tables, so
+    /// `to` must then be discarded.
+    pub(crate) async fn contents_unasked(
+        &self,
+        file: &Path,
+        kind: (&str, &str),
+        how: &Instructions,
+        to: &Path,
+    ) -> Result<Option<Contents>, ReadError> {
+        let (contents, death) = self.parse(file, kind, how, to, Allowance::unasked).await?;
+        Ok((death.is_none() || contents.is_interrupted).then_some(contents))
+    }
+
+    /// Parses a file with the part of its allowance that `grant` returns. Also returns how the
+    /// worker died, if it did.
+    async fn parse(
+        &self,
+        file: &Path,
+        (name, media_type): (&str, &str),
+        how: &Instructions,
+        to: &Path,
+        grant: fn(Allowance) -> Allowance,
+    ) -> Result<(Contents, Option<WorkerExit>), ReadError> {
         let not_started = ReadError::NotStarted;
         let open = || Ok((File::open(file)?, File::create(to)?));
         let (input, mut output) = open().map_err(not_started)?;
-        let allowance = Allowance::of(&input).map_err(not_started)?;
+        let allowance = grant(Allowance::of(&input).map_err(not_started)?);
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let Some(program) = self.program else {
             let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
@@ -172,7 +199,7 @@ impl Sandbox {
                 read(&bytes, (&name, &media_type), &how, &mut output)
             });
             work.await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
-            return written(to).map_err(not_started);
+            return Ok((written(to).map_err(not_started)?, None));
         };
         // Instructions can be longer than an argument may be.
         let note = Draft::beside(to).map_err(not_started)?;
@@ -186,8 +213,10 @@ impl Sandbox {
             note.path().as_os_str(),
             OsStr::new(&limits),
         ];
+        let memory_mib = allowance.limits().memory_bytes >> 20;
+        tracing::debug!(name, memory_mib, "parsing a data file");
         let made = made_by(program, Role::TableReader, &arguments, (input, output)).await?;
-        let Some(death) = made else { return written(to).map_err(not_started) };
+        let Some(death) = made else { return Ok((written(to).map_err(not_started)?, None)) };
         // A worker that cannot write fails too, and that says nothing about the file.
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
             return Err(not_started(io::ErrorKind::StorageFull.into()));
@@ -195,12 +224,12 @@ impl Sandbox {
         let contents = after_death(death, allowance, name, how);
         let write = || contents.write(&[], &mut File::create(to)?);
         write().map_err(not_started)?;
-        Ok(contents)
+        Ok((contents, Some(death)))
     }
 }
 
 fn written(path: &Path) -> io::Result<Contents> {
-    Contents::read(&mut File::open(path)?)
+    Contents::read(&mut CheckedFile::open(path)?.reader())
 }
 
 /// Returns the contents of a file whose worker died.

@@ -67,7 +67,7 @@ impl Source {
 
 #[derive(Debug)]
 enum State {
-    Waiting { failures: u32, due: Instant, is_stored: bool },
+    Waiting { failures: u32, due: Instant, is_stored: bool, may_parse: bool },
     Indexed { cost_bytes: u64 },
 }
 
@@ -117,8 +117,11 @@ impl Ledger {
             if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {
                 account.files += 1;
                 let is_stored = self.folder.join(source.file_name()).is_file();
-                files
-                    .push((source, State::Waiting { failures: 0, due: Instant::now(), is_stored }));
+                let due = Instant::now();
+                files.push((
+                    source,
+                    State::Waiting { failures: 0, due, is_stored, may_parse: true },
+                ));
             }
         }
         if !files.is_empty() {
@@ -162,7 +165,7 @@ impl Ledger {
         }
         let waiting = || {
             self.files().filter(|_| self.is_tidy).filter_map(|(source, state)| match *state {
-                State::Waiting { failures, due, is_stored } => {
+                State::Waiting { failures, due, is_stored, .. } => {
                     let busy = self.accounts.get(&source.named.agency).map(|it| it.busy);
                     Some((due, (!is_stored, busy, failures, source.bytes), source))
                 }
@@ -233,11 +236,23 @@ impl Ledger {
     /// Records the time that an attempt took, and puts the file off if it is still waiting.
     pub(super) fn finish(&mut self, source: &Source, began: Instant, now: Instant) {
         self.accounts.entry(source.named.agency).or_default().busy += now.duration_since(began);
-        if let Some(State::Waiting { failures, due, is_stored }) = self.state_mut(source) {
+        if let Some(State::Waiting { failures, due, is_stored, .. }) = self.state_mut(source) {
             let pause = RETRY_FIRST.saturating_mul(2_u32.saturating_pow(*failures));
             (*due, *is_stored) = (now + pause.min(RETRY_MAX), false);
             *failures = failures.saturating_add(1);
         }
+    }
+
+    /// Notes that a file exceeds the allowance. Its values then wait until a visitor's query has
+    /// stored its tables.
+    pub(super) fn stop_parsing(&mut self, source: &Source) {
+        if let Some(State::Waiting { may_parse, .. }) = self.state_mut(source) {
+            *may_parse = false;
+        }
+    }
+
+    pub(super) fn may_parse(&mut self, source: &Source) -> bool {
+        matches!(self.state_mut(source), Some(State::Waiting { may_parse: true, .. }))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Reads the values of one file at a time, from the cheapest source: its stored values, its stored
 //! tables, a local copy or replica, or a download.
 //!
-//! Invariant: a file is parsed only in the sandbox, and by its signed schema.
+//! Invariant: a file is parsed only in the sandbox, by its signed schema, and with the small
+//! allowance.
 
 use std::io;
 use std::path::PathBuf;
@@ -77,14 +78,18 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
         tokio::time::timeout(DOWNLOAD_WITHIN, fetch).await?.map_err(io::Error::other)?;
     }
     let kind = (source.name.as_str(), edition.media_type.as_str());
-    let parsed = shared.sandbox.contents_by(&path, kind, &how, tables.path()).await;
+    let parsed = shared.sandbox.contents_unasked(&path, kind, &how, tables.path()).await;
     let (source, parsed) = (source.clone(), parsed.map_err(|error| error.to_string()));
     let take = move |shared: &Shared| {
         drop(download);
         if is_remote {
             shared.ledger().count_download(&source);
         }
-        if parsed.map_err(io::Error::other)?.is_interrupted {
+        let Some(contents) = parsed.map_err(io::Error::other)? else {
+            shared.ledger().stop_parsing(&source);
+            return Err(io::Error::other("parsing it exceeds the allowance for background work"));
+        };
+        if contents.is_interrupted {
             return Err(io::ErrorKind::Interrupted.into());
         }
         let opened = open_tables(&edition, |index| table_in(&tables, &source.key, index))?;
@@ -113,7 +118,8 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
             return keep(shared, source, &tables, budget_bytes).map(|()| None);
         }
     }
-    if source.bytes > PARSED_BYTES_MAX.max(shared.settings.download_bytes) {
+    let is_too_large = source.bytes > PARSED_BYTES_MAX.max(shared.settings.download_bytes);
+    if is_too_large || !shared.ledger().may_parse(source) {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
     let copy = shared.cache.files().find(file);

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::header::{CONTENT_TYPE, LINK};
 use axum::http::request::Parts;
-use axum::http::{HeaderName, HeaderValue};
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
@@ -454,6 +454,22 @@ fn json_page(
     Ok(body.0)
 }
 
+/// Returns the header with the codes of a table's warnings, for APIs that have no place for them.
+pub(crate) fn warning_header(table: &TableFile) -> HeaderMap {
+    warning_codes(table.outline().warnings()).map(|codes| (WARNINGS, codes)).into_iter().collect()
+}
+
+fn warning_codes(warnings: &[Warning]) -> Option<HeaderValue> {
+    // Any agency can sign a warning, so its code is checked.
+    let is_code = |code: &&str| {
+        (1..=40).contains(&code.len())
+            && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
+    };
+    let codes = warnings.iter().map(|warning| warning.code.as_str()).filter(is_code);
+    let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");
+    HeaderValue::from_str(&codes).ok().filter(|codes| !codes.is_empty())
+}
+
 /// The facts about a result that every format has in its headers.
 #[derive(Debug)]
 struct Summary {
@@ -464,15 +480,7 @@ struct Summary {
 
 impl Summary {
     fn new(total: usize, next_after: Option<usize>, warnings: &[Warning]) -> Self {
-        // Any agency can sign a warning, so its code is checked.
-        let is_code = |code: &&str| {
-            (1..=40).contains(&code.len())
-                && code.bytes().all(|it| it.is_ascii_lowercase() || it == b'-')
-        };
-        let codes = warnings.iter().map(|warning| warning.code.as_str()).filter(is_code);
-        let codes = Vec::from_iter(codes.collect::<BTreeSet<_>>()).join(", ");
-        let warning_codes = HeaderValue::from_str(&codes).ok().filter(|codes| !codes.is_empty());
-        Self { total, next_after, warning_codes }
+        Self { total, next_after, warning_codes: warning_codes(warnings) }
     }
 
     /// Summarises a result, with the further warnings of its origin.

@@ -83,6 +83,10 @@ impl From<QueryError> for ApiError {
             QueryError::Refused(refusal) => {
                 super::rows::refused(&refusal).because(Cause::Table(refusal))
             }
+            QueryError::Storage(error) if error.kind() == io::ErrorKind::InvalidData => {
+                let detail = "the node's stored copy of the table is damaged";
+                Self::new(Kind::Unavailable, detail, "retry the request, which rebuilds it")
+            }
             other => Self::internal(&other),
         }
     }

@@ -5,7 +5,7 @@
 
 use dela_core::usage::UsageKind;
 use dela_tables::limits::FILTERS_MAX;
-use dela_tables::{BETWEEN, Function, Period, Request, TableFile, Warning};
+use dela_tables::{BETWEEN, Function, PARTIAL_TABLE, Period, Request, TableFile, Warning};
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -358,6 +358,7 @@ pub(super) struct ResultPage {
     matching_rows: usize,
     left_out: usize,
     has_warnings: bool,
+    is_partial: bool,
 }
 
 impl ResultPage {
@@ -366,6 +367,11 @@ impl ResultPage {
         let end = query.offset.saturating_add(self.rows);
         Reply::new(self.total, merge(self.data, json!({ "source": source })))
             .note_if(self.has_warnings, NOTE_WARNINGS)
+            .note_if(
+                self.is_partial,
+                "The table is partial: its file has only some of the source's rows, so counts and \
+                 sums are not those of the whole. Say so.",
+            )
             .note_if(
                 self.matching_rows == 0,
                 "No row matches. Check how the values are written, with group_by or contains.",
@@ -415,5 +421,6 @@ pub(super) fn read(
         matching_rows,
         left_out,
         has_warnings: !warnings.is_empty(),
+        is_partial: warnings.iter().any(|it| it.code == PARTIAL_TABLE),
     })
 }

@@ -8,28 +8,28 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Seek as _, Write};
-use std::path::Path;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use axum::Extension;
 use axum::body::Body;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_LENGTH, ETAG, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
-    IF_UNMODIFIED_SINCE, LAST_MODIFIED, RANGE,
+    CACHE_CONTROL, CONTENT_LENGTH, ETAG, IF_MATCH, IF_NONE_MATCH, IF_RANGE, RANGE,
 };
-use axum::http::request::Parts;
-use axum::http::{HeaderValue, Request, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use dela_files::Files;
+use dela_files::{CheckedFile, Files};
 use dela_os::disk::{Disk, DiskSpace};
+use dela_tables::Storage as _;
 use futures::StreamExt as _;
+use mime_guess::mime::APPLICATION_OCTET_STREAM;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 use tokio_util::io::ReaderStream;
 use tokio_util::sync::CancellationToken;
-use tower_http::services::ServeFile;
 
 use super::Accounted;
 use super::conditional::lists_tag;
+use super::range::Selection;
 use crate::connection::Paced;
 use crate::error::{ApiError, Kind};
 use crate::limits::Permit;
@@ -40,7 +40,7 @@ pub(crate) const CHECK_EVERY_BYTES: usize = 1024 * 1024;
 /// The disk must take this much at each check: what all downloads write until their next one.
 const ROOM_BYTES: u64 = 16 * 1024 * 1024;
 
-/// The size of the reads from a temporary file.
+/// The size of the reads from a file.
 const READ_BYTES: usize = 256 * 1024;
 
 /// Responds with chunks that are made by `next`, on a blocking thread. `state` is dropped when the
@@ -152,12 +152,12 @@ pub(crate) async fn spooled(
 }
 
 /// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
-pub(crate) async fn ranged(
-    path: &Path,
+pub(crate) fn ranged(
+    file: CheckedFile,
     tag: &HeaderValue,
-    mut request: Parts,
+    mut headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let (headers, text) = (&mut request.headers, tag.to_str().unwrap_or_default());
+    let (headers, text) = (&mut headers, tag.to_str().unwrap_or_default());
     if headers.contains_key(IF_MATCH) && !lists_tag(headers, &IF_MATCH, text) {
         let hint = "read it again from the start; with _edition, a new edition does not change it";
         let mut error = ApiError::new(Kind::BadRequest, "the table has changed", hint);
@@ -170,24 +170,30 @@ pub(crate) async fn ranged(
         if headers.get(IF_RANGE).is_some_and(|held| held != tag) {
             headers.remove(RANGE);
         }
-        // The file's time of change is that of its last use, so only the tag identifies it.
-        for name in [IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_MODIFIED_SINCE, IF_UNMODIFIED_SINCE] {
-            headers.remove(name);
-        }
-        let served =
-            ServeFile::new(path).try_call(Request::from_parts(request, Body::empty())).await;
-        served.map_err(|error| ApiError::internal(&error))?.into_response()
+        let selection = Selection::of(headers, file.content_bytes());
+        selection.respond(&APPLICATION_OCTET_STREAM, |range| verified_body(file, range))
     };
-    if response.status() == StatusCode::NOT_FOUND {
-        let detail = "the file was just removed from this node";
-        return Err(ApiError::new(Kind::Unavailable, detail, "retry the request"));
-    }
     let headers = response.headers_mut();
-    headers.remove(LAST_MODIFIED);
     headers.insert(ETAG, tag.clone());
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     response.extensions_mut().insert(Accounted);
     Ok(response)
+}
+
+/// Returns a range of a file as a body, which is aborted at a block that fails its checksum.
+fn verified_body(file: CheckedFile, range: Range<u64>) -> Body {
+    Body::from_stream(futures::stream::try_unfold((file, range), |(file, range)| async move {
+        if range.is_empty() {
+            return Ok(None);
+        }
+        let length = usize::try_from(range.end - range.start).unwrap_or(usize::MAX).min(READ_BYTES);
+        let read = move || {
+            let mut chunk = vec![0; length];
+            file.read_at(range.start, &mut chunk)?;
+            Ok::<_, io::Error>(Some((chunk, (file, range.start + length as u64..range.end))))
+        };
+        tokio::task::spawn_blocking(read).await?
+    }))
 }
 
 /// One lock for each file that is being written, so that concurrent requests write it once.

@@ -1,4 +1,4 @@
-//! Range requests for content that is not a whole file yet, and so cannot be given to `ServeFile`.
+//! Range requests for content that is verified as it is sent, and so cannot be given to `ServeFile`.
 //!
 //! Invariant: a response has a `Content-Length`, so a client can see that a body was cut short.
 

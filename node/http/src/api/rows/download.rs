@@ -8,7 +8,7 @@
 //! fails visibly.
 
 use std::fs::File;
-use std::io::{BufWriter, Write as _};
+use std::io::{BufWriter, Write};
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -96,9 +96,9 @@ impl Download {
 
     /// Sets the media type and the file name.
     pub(super) fn describe(&self, response: &mut Response) {
-        let ((media_type, extension), stem) = (self.format.names(), self.origin.stem());
+        let ((media_type, extension), stem) = (self.format.names(), self.origin.stem(&self.table));
         // JSON Lines are otherwise shown in place, without a name that could say so.
-        let extension = extension.or(Some("jsonl").filter(|_| self.origin.is_partial()));
+        let extension = extension.or(Some("jsonl").filter(|_| self.origin.is_partial(&self.table)));
         let saved = extension.map(|extension| saved_as(&format!("{stem}.{extension}")));
         let saved = saved.and_then(|saved| HeaderValue::from_str(&saved).ok());
         let headers = response.headers_mut();
@@ -129,7 +129,9 @@ impl Download {
         let permit = wait_for_permit().await?;
         let (files, stop) = (self.app.publisher.files().clone(), self.app.stop.clone());
         let (Format::Rows(format), true) = (self.format, version >= Version::HTTP_11) else {
-            let write = move |watchdog: &Watchdog, file: &File| self.write_to(watchdog, file);
+            let write = move |watchdog: &Watchdog, file: &File| {
+                self.write_to(watchdog, watchdog.watch(file))
+            };
             return spooled(files, &stop, permit, write).await;
         };
         let start = move || {
@@ -153,9 +155,13 @@ impl Download {
         Ok(self.table.run(&self.request)?)
     }
 
-    /// Writes the whole result to a file.
-    pub(super) fn write_to(&self, watchdog: &Watchdog, file: &File) -> Result<(), ApiError> {
-        let (mut cursor, mut out) = (self.open()?, BufWriter::new(watchdog.watch(file)));
+    /// Writes the whole result to a file that `watchdog` watches.
+    pub(super) fn write_to(
+        &self,
+        watchdog: &Watchdog,
+        file: impl Write + Send,
+    ) -> Result<(), ApiError> {
+        let (mut cursor, mut out) = (self.open()?, BufWriter::new(file));
         if let Format::Rows(format) = self.format {
             let mut export = Export::new(cursor, format, &self.source.metadata())?;
             while let Some(chunk) = export.next_chunk()? {

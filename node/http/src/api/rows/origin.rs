@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use dela_core::combined::CombinedTable;
-use dela_tables::{Request, Warning};
+use dela_tables::{PARTIAL_TABLE, Request, TableFile, Warning};
 
 use crate::api::combined;
 use crate::api::files::Shared;
@@ -23,8 +23,8 @@ pub(crate) enum Origin {
 
 impl Origin {
     /// Returns the name of a download, without its extension.
-    pub(super) fn stem(&self) -> String {
-        match self {
+    pub(super) fn stem(&self, table: &TableFile) -> String {
+        let stem = match self {
             Self::Edition(shared) => {
                 shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem).to_owned()
             }
@@ -34,14 +34,20 @@ impl Origin {
                 let words = title.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty());
                 let mut words: Vec<&str> = words.collect();
                 words.extend(words.is_empty().then_some("table"));
-                words.extend(self.is_partial().then_some("partial"));
                 words.join("-")
             }
-        }
+        };
+        if self.is_partial(table) { format!("{stem}-partial") } else { stem }
     }
 
-    pub(super) fn is_partial(&self) -> bool {
-        matches!(self, Self::Combined(combined) if combined.is_partial())
+    /// Returns whether its table is known to lack rows of its sources.
+    pub(super) fn is_partial(&self, table: &TableFile) -> bool {
+        match self {
+            Self::Edition(_) => {
+                table.outline().warnings().iter().any(|it| it.code == PARTIAL_TABLE)
+            }
+            Self::Combined(combined) => combined.is_partial(),
+        }
     }
 
     /// Returns the size of the files that the rows come from.

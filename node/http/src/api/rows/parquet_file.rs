@@ -12,7 +12,7 @@ use axum::http::HeaderValue;
 use axum::http::request::Parts;
 use axum::response::Response;
 use dela_core::combined::CombinedTable;
-use dela_files::{Draft, Files};
+use dela_files::{CheckedFile, ChecksumWriter, Draft, Files};
 use dela_protocol::id::FileId;
 
 use super::download::{Download, wait_for_permit};
@@ -20,6 +20,10 @@ use super::{Origin, Summary};
 use crate::error::{ApiError, Kind};
 use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
+
+/// An export up to this size is verified whole before a response starts, so that damage costs no
+/// request. A larger one is verified as it is sent.
+const VERIFIED_FIRST_BYTES_MAX: u64 = 1024 * 1024;
 
 /// The place of a table's exports, which are deleted with its rows.
 #[derive(Debug, Clone)]
@@ -29,11 +33,14 @@ enum Exports {
 }
 
 impl Exports {
-    fn find(&self, key: &blake3::Hash) -> Option<PathBuf> {
-        match self {
+    /// Opens an export, unless it must be written.
+    fn find(&self, key: &blake3::Hash) -> Option<CheckedFile> {
+        let path = match self {
             Self::Edition(files, file) => files.export(file, key),
             Self::Combined(combined) => combined.export(key),
-        }
+        };
+        let file = CheckedFile::open(&path?).ok()?;
+        (file.content_bytes() > VERIFIED_FIRST_BYTES_MAX || file.verify().is_ok()).then_some(file)
     }
 
     fn draft(&self, key: &blake3::Hash) -> io::Result<Draft> {
@@ -66,8 +73,8 @@ pub(super) async fn respond(
         Origin::Edition(it) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
         Origin::Combined(combined) => Exports::Combined(Arc::clone(combined)),
     };
-    let path = find_or_write(&download, exports, key).await?;
-    let mut response = ranged(&path, &tag, parts).await?;
+    let file = find_or_write(&download, exports, key).await?;
+    let mut response = ranged(file, &tag, parts.headers)?;
     download.describe(&mut response);
     Ok((
         response,
@@ -79,14 +86,14 @@ async fn find_or_write(
     download: &Arc<Download>,
     exports: Exports,
     key: blake3::Hash,
-) -> Result<PathBuf, ApiError> {
+) -> Result<CheckedFile, ApiError> {
     let find = |exports: Exports| blocking(move || Ok::<_, ApiError>(exports.find(&key)));
-    if let Some(path) = find(exports.clone()).await? {
-        return Ok(path);
+    if let Some(file) = find(exports.clone()).await? {
+        return Ok(file);
     }
     let lock = download.app.export_writers.lock(key).await;
-    if let Some(path) = find(exports.clone()).await? {
-        return Ok(path);
+    if let Some(file) = find(exports.clone()).await? {
+        return Ok(file);
     }
     // A small table does not wait for other clients' large downloads.
     let (this, download) = (Arc::clone(download), Arc::clone(download));
@@ -108,7 +115,7 @@ fn write(
     small: Option<&[u8]>,
     watchdog: &Watchdog,
     (exports, key): (&Exports, &blake3::Hash),
-) -> Result<PathBuf, ApiError> {
+) -> Result<CheckedFile, ApiError> {
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::NotFound => {
             let detail = "the file was just removed from this node";
@@ -121,10 +128,12 @@ fn write(
         watchdog.files.shrink_exports(0).map_err(failed)?;
     }
     let draft = exports.draft(key).map_err(failed)?;
-    let out = File::create(draft.path()).map_err(failed)?;
+    let file = File::create(draft.path()).map_err(failed)?;
+    let mut out = ChecksumWriter::new(watchdog.watch(&file));
     match small {
-        Some(bytes) => watchdog.watch(&out).write_all(bytes).map_err(failed)?,
-        None => download.write_to(watchdog, &out)?,
+        Some(bytes) => out.write_all(bytes).map_err(failed)?,
+        None => download.write_to(watchdog, &mut out)?,
     }
-    exports.keep(key, &draft).map_err(failed)
+    out.finish().map_err(failed)?;
+    exports.keep(key, &draft).and_then(|path| CheckedFile::open(&path)).map_err(failed)
 }
