@@ -14,11 +14,11 @@ use std::time::Instant;
 
 use dela_protocol::time::Timestamp;
 use openidconnect::core::{CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod};
-use openidconnect::http::{Request, header};
+use openidconnect::http::{Request, Uri, header};
 use openidconnect::{
     AccessToken, AuthType, AuthorizationCode, ClientId, ClientSecret, CsrfToken, EndpointMaybeSet,
-    EndpointNotSet, EndpointSet, HttpRequest, IssuerUrl, Nonce, OAuth2TokenResponse as _,
-    PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, RequestTokenError, Scope,
+    EndpointNotSet, EndpointSet, HttpRequest, IssuerUrl, Nonce, PkceCodeChallenge,
+    PkceCodeVerifier, RedirectUrl, Scope,
 };
 use tokio::sync::{Mutex, Semaphore};
 use tokio::task::spawn_blocking;
@@ -27,6 +27,7 @@ use self::claims::Claims;
 use self::discovery::{Metadata, unavailable};
 use self::error::shown;
 use self::state::States;
+use self::token_response::IssuedTokens;
 use crate::fetch::{OutboundSettings, ProviderClient};
 use crate::identity::key_file;
 use crate::identity::tokens::TokenHolder;
@@ -35,11 +36,14 @@ mod claims;
 mod discovery;
 mod error;
 mod id_token;
+mod rejection;
 mod settings;
 mod state;
+mod token_response;
 
 pub use self::error::{OidcError, SignInError};
-pub use self::settings::OidcSettings;
+pub use self::rejection::ClientRejection;
+pub use self::settings::{ClientAuthMethod, OidcSettings};
 pub use self::state::{STATE_LIFETIME, return_to};
 
 /// The path of the node's redirect URI.
@@ -84,12 +88,14 @@ pub struct AuthorizationResponse {
 pub struct Provider {
     settings: OidcSettings,
     issuer: IssuerUrl,
+    discovery_url: Option<Uri>,
     client_id: ClientId,
     /// Its `Debug` output is redacted.
     client_secret: Option<ClientSecret>,
     redirect_uri: RedirectUrl,
     http: Arc<ProviderClient>,
     states: States,
+    rejection: ClientRejection,
     discovered: Arc<Mutex<Option<(Instant, Discovered)>>>,
     requests: Arc<Semaphore>,
 }
@@ -111,6 +117,9 @@ impl Provider {
         };
         let issuer = IssuerUrl::new(issuer.clone())
             .map_err(|error| OidcError::setting("oidc.issuer", &error.to_string()))?;
+        let discovery_url = settings.discovery_url.as_deref().map(str::parse::<Uri>).transpose();
+        let discovery_url = discovery_url
+            .map_err(|error| OidcError::setting("oidc.discovery_url", &error.to_string()))?;
         let redirect_uri =
             RedirectUrl::new(format!("{}{CALLBACK_PATH}", public_url.trim_end_matches('/')))
                 .map_err(|error| OidcError::setting("public_url", &error.to_string()))?;
@@ -120,11 +129,13 @@ impl Provider {
         Ok(Some(Self {
             settings: settings.clone(),
             issuer,
+            discovery_url,
             client_id: ClientId::new(client_id.trim().to_owned()),
             client_secret: secret_file.as_deref().map(read_secret).transpose()?,
             redirect_uri,
             http: Arc::new(http),
             states: States::new().map_err(|_| OidcError::NoRandomness)?,
+            rejection: ClientRejection::open(data_folder),
             discovered: Arc::default(),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
         }))
@@ -133,6 +144,12 @@ impl Provider {
     /// Returns how long a session lasts at most.
     pub fn session_lifetime(&self) -> Duration {
         Duration::from_secs(u64::from(self.settings.session_hours) * 60 * 60)
+    }
+
+    /// Returns a handle that shows since when the provider has rejected the client secret.
+    #[doc(hidden)]
+    pub fn client_rejection(&self) -> ClientRejection {
+        self.rejection.clone()
     }
 
     /// Returns whether the provider responds.
@@ -189,8 +206,8 @@ impl Provider {
         if let Some(error) = &response.error {
             return Err(SignInError::Denied(shown(error)));
         }
-        let (token, access_token) =
-            self.exchange(&metadata, response.code, pending.pkce_verifier).await?;
+        let IssuedTokens { id_token: token, access_token } =
+            self.exchange(&metadata, response.code, pending.pkce_verifier, now).await?;
         let verify =
             |keys: &Metadata| id_token::verify(&token, keys, &self.client_id, &pending.nonce, now);
         let claims = match verify(&metadata) {
@@ -198,7 +215,7 @@ impl Provider {
             Err(SignInError::BadSignature(_)) => verify(&*self.metadata(Duration::ZERO).await?),
             verified => verified,
         };
-        self.authorise(claims?, &metadata, &access_token).await
+        self.authorise(claims?, &metadata, access_token.as_ref()).await
     }
 
     /// Finds the name and role in an ID token's claims, or else at the userinfo endpoint.
@@ -206,7 +223,7 @@ impl Provider {
         &self,
         mut claims: Claims,
         metadata: &Metadata,
-        access_token: &AccessToken,
+        access_token: Option<&AccessToken>,
     ) -> Result<TokenHolder, SignInError> {
         let settings = &self.settings;
         if claims::has_overage(&claims, settings) {
@@ -216,10 +233,8 @@ impl Provider {
         let mut note = String::new();
         if lacks_groups || claims::find(&claims, &settings.name_claim).is_none() {
             match self.userinfo(metadata, access_token).await {
-                Ok(mut more) if more.get("sub") == claims.get("sub") => {
-                    // The signed claims take precedence.
-                    more.extend(claims.into_iter().filter(|(_, value)| !value.is_null()));
-                    claims = more;
+                Ok(more) if more.get("sub") == claims.get("sub") => {
+                    claims::merge(&mut claims, more);
                 }
                 Ok(_) => {
                     let reason = "the userinfo endpoint describes another subject";
@@ -242,27 +257,26 @@ impl Provider {
         metadata: &Metadata,
         code: String,
         pkce_verifier: String,
-    ) -> Result<(String, AccessToken), SignInError> {
-        let client = self.client(metadata);
+        now: Timestamp,
+    ) -> Result<IssuedTokens, SignInError> {
+        let (client, rejection) = (self.client(metadata), self.rejection.clone());
         self.request(move |http| {
-            let token = Cell::new(None::<String>);
+            let issued = Cell::new(None);
             let send = |request: HttpRequest| {
-                discovery::send(http, request, REQUEST_TIMEOUT).map(|mut response| {
-                    token.set(id_token::take_from(response.body_mut()));
-                    response
-                })
+                discovery::send(http, request, REQUEST_TIMEOUT)
+                    .inspect(|response| issued.set(Some(token_response::read(response))))
             };
             let request = client.exchange_code(AuthorizationCode::new(code));
             let request = request.map_err(|error| unavailable(&error))?;
-            let response = request.set_pkce_verifier(PkceCodeVerifier::new(pkce_verifier));
-            let tokens = response.request(&send).map_err(|error| match error {
-                RequestTokenError::ServerResponse(error) => {
-                    SignInError::CodeRefused(shown(&error.to_string()))
-                }
-                other => unavailable(&other),
-            })?;
-            let missing = || SignInError::InvalidToken("the provider sent none".to_owned());
-            Ok((token.take().ok_or_else(missing)?, tokens.access_token().clone()))
+            let request = request.set_pkce_verifier(PkceCodeVerifier::new(pkce_verifier));
+            // The library's result matters only if there was no response.
+            let failure = request.request(&send).err().map(|error| unavailable(&error));
+            let issued = issued.take().or(failure.map(Err));
+            let issued = issued.expect("the library succeeds only with a response");
+            if matches!(issued, Ok(_) | Err(SignInError::ClientRejected(_))) {
+                rejection.record(issued.is_err(), now);
+            }
+            issued
         })
         .await
     }
@@ -271,10 +285,11 @@ impl Provider {
     async fn userinfo(
         &self,
         metadata: &Metadata,
-        access_token: &AccessToken,
+        access_token: Option<&AccessToken>,
     ) -> Result<Claims, SignInError> {
         let denied = |reason: &str| SignInError::NoUserinfo(reason.to_owned());
         let url = metadata.userinfo_endpoint().ok_or_else(|| denied("is not advertised"))?;
+        let access_token = access_token.ok_or_else(|| denied("needs an access token"))?;
         let request = Request::get(url.as_str())
             .header(header::ACCEPT, "application/json")
             .header(header::AUTHORIZATION, format!("Bearer {}", access_token.secret()))
@@ -318,8 +333,9 @@ impl Provider {
             return result.clone();
         }
         let (http, issuer) = (Arc::clone(&self.http), self.issuer.clone());
+        let discovery_url = self.discovery_url.clone();
         let task = spawn_blocking(move || {
-            let result = discovery::discover(&http, &issuer).map(Arc::new);
+            let result = discovery::discover(&http, &issuer, discovery_url).map(Arc::new);
             let previous = cache.as_ref().and_then(|(_, previous)| previous.as_ref().err());
             if let Some(error) = result.as_ref().err().filter(|error| Some(*error) != previous) {
                 tracing::warn!(%error, "single sign-on does not work; tokens still do");
@@ -336,10 +352,13 @@ impl Provider {
             methods.contains(&CoreClientAuthMethod::ClientSecretPost)
                 && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
         });
+        let method = self.settings.token_endpoint_auth_method;
+        let is_post =
+            method.map_or(only_post, |method| method == ClientAuthMethod::ClientSecretPost);
         let (id, secret) = (self.client_id.clone(), self.client_secret.clone());
         Client::from_provider_metadata(metadata.clone(), id, secret)
             .set_redirect_uri(self.redirect_uri.clone())
-            .set_auth_type(if only_post { AuthType::RequestBody } else { AuthType::BasicAuth })
+            .set_auth_type(if is_post { AuthType::RequestBody } else { AuthType::BasicAuth })
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A session starts with a token, a one-time link or single sign-on. The cookie holds a separate
 //! secret. A session ends at sign-out, after an idle timeout of a few hours, when its
-//! [`Credential`] becomes invalid, or when the process exits.
+//! [`Credential`] becomes invalid, when an administrator ends it, or when the process exits.
 //!
 //! Invariants:
 //! - Secrets are stored as hashes, compared as hashes in constant time, and never logged.
@@ -84,6 +84,8 @@ pub(crate) enum Attempt {
     Token,
     Link,
     SignOn,
+    /// A refusal by the identity provider. Its limit applies only to the node's log.
+    Denied,
 }
 
 /// Names a session inside the process: the hash of its secret.
@@ -173,8 +175,18 @@ struct State<Workspace> {
 struct Session<Workspace> {
     csrf_token: Secret,
     credential: Credential,
+    started_at: Timestamp,
     used_at: Timestamp,
     workspace: Workspace,
+}
+
+/// A session without its secrets and its workspace.
+#[derive(Debug)]
+pub(crate) struct OpenSession {
+    pub(crate) key: SessionKey,
+    pub(crate) credential: Credential,
+    pub(crate) started_at: Timestamp,
+    pub(crate) used_at: Timestamp,
 }
 
 /// The wrong tries of one client.
@@ -208,8 +220,13 @@ impl<Workspace: Default> Sessions<Workspace> {
                 state.open.remove(&key);
             }
         }
-        let session =
-            Session { csrf_token, credential, used_at: now, workspace: Workspace::default() };
+        let session = Session {
+            csrf_token,
+            credential,
+            started_at: now,
+            used_at: now,
+            workspace: Workspace::default(),
+        };
         state.open.insert(SessionKey::of(secret.reveal()), session);
         Ok(secret)
     }
@@ -227,6 +244,26 @@ impl<Workspace: Default> Sessions<Workspace> {
         let session = state.open.get_mut(&key)?;
         session.used_at = session.used_at.max(now);
         Some((key, session.csrf_token.clone(), session.credential.clone()))
+    }
+
+    /// Returns all sessions, oldest first. The token of one may no longer be valid.
+    pub(crate) fn list(&self, now: Timestamp) -> Vec<OpenSession> {
+        let mut state = self.state();
+        state.forget_ended(now);
+        let open = state.open.iter().map(|(key, session)| OpenSession {
+            key: *key,
+            credential: session.credential.clone(),
+            started_at: session.started_at,
+            used_at: session.used_at,
+        });
+        let mut open: Vec<_> = open.collect();
+        open.sort_by_key(|session| session.started_at);
+        open
+    }
+
+    /// Returns whether a session is still open.
+    pub(crate) fn is_open(&self, key: &SessionKey) -> bool {
+        self.state().open.contains_key(key)
     }
 
     /// Continues a session with another credential.

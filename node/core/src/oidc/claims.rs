@@ -26,6 +26,17 @@ pub(super) fn find<'a>(claims: &'a Claims, path: &str) -> Option<&'a Value> {
     })
 }
 
+/// Adds the claims from the userinfo endpoint, at every level. The signed claims take precedence.
+pub(super) fn merge(signed: &mut Claims, userinfo: Claims) {
+    for (name, value) in userinfo {
+        match (signed.entry(name).or_insert(Value::Null), value) {
+            (Value::Object(nested), Value::Object(more)) => merge(nested, more),
+            (missing @ Value::Null, value) => *missing = value,
+            _ => {}
+        }
+    }
+}
+
 /// Returns whether the provider left out the groups because there are too many, as Entra ID does.
 pub(super) fn has_overage(claims: &Claims, settings: &OidcSettings) -> bool {
     let claim = settings.groups_claim.as_str();

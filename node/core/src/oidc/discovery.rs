@@ -1,5 +1,6 @@
 //! The provider's metadata and signing keys, from OIDC discovery.
 
+use core::cell::Cell;
 use core::error::Error;
 use core::time::Duration;
 
@@ -8,6 +9,7 @@ use openidconnect::core::{
     CoreJsonWebKey, CoreJweContentEncryptionAlgorithm, CoreJweKeyManagementAlgorithm,
     CoreResponseMode, CoreResponseType, CoreSubjectIdentifierType,
 };
+use openidconnect::http::Uri;
 use openidconnect::url::Url;
 use openidconnect::{
     AdditionalProviderMetadata, HttpRequest, HttpResponse, IssuerUrl, ProviderMetadata,
@@ -47,9 +49,26 @@ pub(super) type Metadata = ProviderMetadata<
     CoreSubjectIdentifierType,
 >;
 
-/// Fetches the metadata and the keys. The library checks that the issuer is the configured one.
-pub(super) fn discover(http: &ProviderClient, issuer: &IssuerUrl) -> Result<Metadata, SignInError> {
-    let client = |request: HttpRequest| send(http, request, DISCOVERY_TIMEOUT);
+/// Fetches the metadata, from `discovery_url` if there is one, and the keys. The library checks
+/// that the issuer is the configured one.
+pub(super) fn discover(
+    http: &ProviderClient,
+    issuer: &IssuerUrl,
+    discovery_url: Option<Uri>,
+) -> Result<Metadata, SignInError> {
+    // The library's first request is for the metadata, always at the standard URL.
+    let discovery_url = Cell::new(discovery_url);
+    let client = |mut request: HttpRequest| {
+        let Some(url) = discovery_url.take() else { return send(http, request, DISCOVERY_TIMEOUT) };
+        *request.uri_mut() = url;
+        let response = send(http, request, DISCOVERY_TIMEOUT)?;
+        let status = response.status();
+        if status.is_success() {
+            Ok(response)
+        } else {
+            Err(ProviderRequestError(format!("`oidc.discovery_url` returned {status}")))
+        }
+    };
     let metadata = Metadata::discover(issuer, &client).map_err(|error| unavailable(&error))?;
     if !is_secure(metadata.authorization_endpoint().url()) {
         let reason = "its authorization endpoint does not use HTTPS";

@@ -48,9 +48,16 @@ pub enum SignInError {
     /// The provider returned an error instead of a code.
     #[error("the identity provider refused the sign-in: {0}")]
     Denied(String),
-    /// The token endpoint refused the code or the client's credentials.
-    #[error("the identity provider refused the code or the client secret: {0}")]
+    /// The token endpoint refused the code.
+    #[error("the identity provider refused the code: {0}")]
     CodeRefused(String),
+    /// The token endpoint refused the client's credentials.
+    #[error(
+        "the identity provider rejected the node's client id or secret: {0}; if the secret has \
+         expired, replace `oidc.client_secret_file` and restart the node, and otherwise check \
+         `oidc.client_id` and `oidc.token_endpoint_auth_method`"
+    )]
+    ClientRejected(String),
     /// The userinfo endpoint gave no claims.
     #[error("the userinfo endpoint {0}")]
     NoUserinfo(String),

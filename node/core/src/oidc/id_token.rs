@@ -48,14 +48,6 @@ struct Header {
     kid: Option<String>,
 }
 
-/// Removes the ID token from the body of a token response, so that the library does not parse it.
-pub(super) fn take_from(body: &mut Vec<u8>) -> Option<String> {
-    let mut fields: Claims = serde_json::from_slice(body.as_slice()).ok()?;
-    let token = fields.remove("id_token")?;
-    *body = Value::Object(fields).to_string().into_bytes();
-    token.as_str().map(str::to_owned)
-}
-
 /// Validates an ID token, and returns all its claims.
 pub(super) fn verify(
     token: &str,
@@ -201,11 +193,7 @@ mod tests {
 
     #[test]
     fn claims_of_unusual_types_are_accepted() {
-        let response = json!({"access_token": "a", "id_token": token(HEADER, CLAIMS)});
-        let mut body = response.to_string().into_bytes();
-        let claims = check(&take_from(&mut body).unwrap()).unwrap();
-        assert_eq!(claims["groups"], "it");
-        assert_eq!(String::from_utf8(body).unwrap(), r#"{"access_token":"a"}"#);
+        assert_eq!(check(&token(HEADER, CLAIMS)).unwrap()["groups"], "it");
     }
 
     #[test]

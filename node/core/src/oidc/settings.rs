@@ -19,10 +19,14 @@ const SESSION_HOURS_MAX: u32 = 24;
 pub struct OidcSettings {
     /// The provider's issuer URL. Single sign-on is off without it.
     pub issuer: Option<String>,
+    /// The URL of the discovery document, if it is not the standard one under the issuer.
+    pub discovery_url: Option<String>,
     /// The node's client id at the provider.
     pub client_id: Option<String>,
     /// The file with the client secret. A public client has none.
     pub client_secret_file: Option<PathBuf>,
+    /// How the client secret is sent. Without it, the provider's metadata decides.
+    pub token_endpoint_auth_method: Option<ClientAuthMethod>,
     /// The scopes to request in addition to `openid`.
     pub scopes: Vec<String>,
     /// The claim with the person's groups. Dots select a nested claim.
@@ -41,12 +45,25 @@ pub struct OidcSettings {
     pub form_post: bool,
 }
 
+/// The ways to send the client secret to the token endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ClientAuthMethod {
+    /// In the `Authorization` header.
+    ClientSecretBasic,
+    /// In the request's body.
+    ClientSecretPost,
+}
+
 impl Default for OidcSettings {
     fn default() -> Self {
         Self {
             issuer: None,
+            discovery_url: None,
             client_id: None,
             client_secret_file: None,
+            token_endpoint_auth_method: None,
             scopes: vec!["profile".to_owned()],
             groups_claim: "groups".to_owned(),
             name_claim: "name".to_owned(),
@@ -69,20 +86,34 @@ impl OidcSettings {
             let reason = "it is required when other `oidc` settings are given";
             return require(*self == Self::default(), "oidc.issuer", reason);
         };
-        let is_plain = |text: &str| {
-            !text.contains(char::is_whitespace)
-                && Url::parse(text).is_ok_and(|url| is_secure(&url) && url.query().is_none())
-        };
+        let is_plain = |text: &str| secure_url(text).is_some_and(|url| url.query().is_none());
+        require(
+            !issuer.contains('?'),
+            "oidc.issuer",
+            "an issuer has no query; if the discovery document needs one, give its whole URL in \
+             `oidc.discovery_url`",
+        )?;
         require(
             is_plain(issuer),
             "oidc.issuer",
-            "it must be an HTTPS URL without a password, query or fragment, such as \
+            "it must be an HTTPS URL without a password or fragment, such as \
              https://id.example/realms/staff; HTTP is allowed only on loopback",
         )?;
         require(
             !issuer.contains("/.well-known/"),
             "oidc.issuer",
             "give the issuer URL without /.well-known/openid-configuration",
+        )?;
+        require(
+            self.discovery_url.as_deref().is_none_or(|url| secure_url(url).is_some()),
+            "oidc.discovery_url",
+            "it must be an HTTPS URL without a password or fragment; HTTP is allowed only on \
+             loopback",
+        )?;
+        require(
+            self.token_endpoint_auth_method.is_none() || self.client_secret_file.is_some(),
+            "oidc.token_endpoint_auth_method",
+            "it needs `oidc.client_secret_file`; omit it for a public client",
         )?;
         require(
             public_url.is_some_and(is_plain),
@@ -118,6 +149,10 @@ impl OidcSettings {
     }
 }
 
+fn secure_url(text: &str) -> Option<Url> {
+    Url::parse(text).ok().filter(|url| is_secure(url) && !text.contains(char::is_whitespace))
+}
+
 /// Returns whether a URL may carry secrets: it uses HTTPS, or HTTP on loopback.
 pub(super) fn is_secure(url: &Url) -> bool {
     let is_loopback = match url.host() {
@@ -144,6 +179,11 @@ mod tests {
             ..OidcSettings::default()
         };
         let valid = || with_issuer("https://id.example/realms/staff");
+        let with_discovery =
+            |url: &str| OidcSettings { discovery_url: Some(url.to_owned()), ..valid() };
+        let token_endpoint_auth_method = Some(ClientAuthMethod::ClientSecretPost);
+        let without_secret = OidcSettings { token_endpoint_auth_method, ..valid() };
+        with_discovery("https://id.example/discovery?appid=dela").check(public_url).unwrap();
         OidcSettings::default().check(None).unwrap();
         valid().check(public_url).unwrap();
         with_issuer("http://[::1]:8080").check(Some("http://localhost:4800")).unwrap();
@@ -153,6 +193,9 @@ mod tests {
             (with_issuer("https://a:b@id.example"), public_url, "oidc.issuer"),
             (with_issuer("https://id.example/.well-known/x"), public_url, "oidc.issuer"),
             (OidcSettings { issuer: None, ..valid() }, public_url, "oidc.issuer"),
+            (with_issuer("https://id.example?appid=dela"), public_url, "oidc.issuer"),
+            (with_discovery("http://id.example/discovery"), public_url, "oidc.discovery_url"),
+            (without_secret, public_url, "oidc.token_endpoint_auth_method"),
             (valid(), None, "public_url"),
             (valid(), Some("http://data.example"), "public_url"),
             (OidcSettings { client_id: None, ..valid() }, public_url, "oidc.client_id"),

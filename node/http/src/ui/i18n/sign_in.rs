@@ -95,6 +95,12 @@ pub(crate) const PROVIDER_DOWN_TEXT: Words = words(
     "Try again in a moment, or sign in with a token. If the problem persists, contact your IT \
      department. The cause is in the node's log.",
 );
+pub(crate) const CLIENT_REJECTED_TEXT: Words = words(
+    "Inloggningstjänsten godtar inte den här webbplatsen. Det beror inte på ditt konto. Skicka \
+     informationen här nedanför till IT-avdelningen, och logga in med en nyckel så länge.",
+    "The sign-in service does not accept this site. Your account is not the cause. Send the \
+     details below to your IT department, and sign in with a token meanwhile.",
+);
 pub(crate) const STALE: Words =
     words("Inloggningen är inte längre giltig", "The sign-in is no longer valid");
 pub(crate) const STALE_TEXT: Words = words(
@@ -179,7 +185,58 @@ pub(crate) const UNUSED_LINKS: Words = words("Oanvända engångslänkar:", "Unus
 pub(crate) const REVOKE_LINKS: Words = words("Spärra länkarna", "Revoke the links");
 pub(crate) const MADE_BY: Words = words("Skapad av", "Created by");
 pub(crate) const OUTLIVES_ACCOUNT: Words = words(
-    "En nyckel fortsätter att gälla även om ditt jobbkonto stängs. Ange gärna en sista dag.",
-    "A token stays valid even if your work account is closed. Consider giving it an expiry \
-     date.",
+    "En nyckel fortsätter att gälla även om jobbkontot bakom den stängs. Därför måste den ha en \
+     sista dag, senast",
+    "A token stays valid even if the work account behind it is closed. It must therefore expire, \
+     at the latest on",
+);
+pub(crate) const VALID_UNTIL: Words = words("Till och med", "Valid until");
+pub(crate) const NO_EXPIRY: Words = words("Tills vidare", "No expiry");
+
+// Users and their sessions
+
+pub(crate) const USERS: Words = words("Användare och inloggningar", "Users and sessions");
+pub(crate) const USERS_TEXT: Words = words(
+    "Här visas de som är inloggade eller har skapat nycklar. När någon slutar kan du logga ut \
+     personen och ta bort personens nycklar på en gång.",
+    "These users are signed in, or have created tokens. When someone leaves, you can sign them \
+     out and revoke their tokens at once.",
+);
+pub(crate) const NOT_SIGNED_IN: Words = words("Inte inloggad.", "Not signed in.");
+pub(crate) const SIGNED_IN_AT: Words = words("Loggade in", "Signed in");
+pub(crate) const WITH_ROLE: Words = words("med rollen", "with the role");
+pub(crate) const LAST_ACTIVE: Words = words("senast aktiv", "last active");
+pub(crate) const TOKENS: Words = words("Nycklar", "Tokens");
+pub(crate) const END_ACCESS: Words = words("Avsluta åtkomsten", "End access");
+pub(crate) const END_SESSIONS_TEXT: Words = words(
+    "Användaren loggas ut överallt, och utkast som inte är publicerade försvinner.",
+    "The user is signed out everywhere, and loses any unpublished drafts.",
+);
+pub(crate) const END_TOKENS_TEXT: Words = words(
+    "Nycklarna här ovanför tas bort för gott. Personer och program som använder dem behöver nya.",
+    "The tokens above are revoked for good. People and programs that use them need new ones.",
+);
+pub(crate) const END_OPERATOR_TEXT: Words =
+    words("Operatörens nyckel fortsätter att gälla.", "The operator's token stays valid.");
+pub(crate) const END_ACCOUNT_TEXT: Words = words(
+    "Be först IT-avdelningen att ta bort kontots behörighet. Annars kan personen logga in igen.",
+    "First ask your IT department to remove the account's access. Otherwise the person can sign \
+     in again.",
+);
+pub(crate) const END_OWN_TEXT: Words =
+    words("Du blir själv utloggad.", "You will be signed out yourself.");
+pub(crate) const END_NOW: Words = words("Avsluta åtkomsten nu", "End access now");
+pub(crate) const ACCESS_ENDED: Words =
+    words("Åtkomsten är avslutad.", "The user's access has ended.");
+pub(crate) const NOT_REVOKED: Words =
+    words("Nycklarna gäller fortfarande", "The tokens still work");
+pub(crate) const NOT_REVOKED_TEXT: Words = words(
+    "Användaren är utloggad, men nycklarna gick inte att ta bort. Be \
+     IT-avdelningen att kontrollera serverns disk, och försök sedan igen.",
+    "The user is signed out, but the tokens could not be revoked. Ask your IT \
+     department to check the server's disk, and then try again.",
+);
+pub(crate) const UNKNOWN_USER: Words = words(
+    "Användaren har inte längre någon inloggning eller nyckel.",
+    "That user no longer has a session or a token.",
 );

@@ -145,6 +145,13 @@ fn record_failure(app: &App, place: Place, error: &SignInError) {
             app.access.note_sign_in(who, &Method::GET, CALLBACK_PATH, StatusCode::FORBIDDEN);
         }
         SignInError::Unavailable(_) => {}
+        // These cause no request to the provider, so they must not lock out a shared address.
+        SignInError::Denied(_) => {
+            if app.sessions.may_try(Attempt::Denied, place.client, now()).is_err() {
+                return;
+            }
+            app.sessions.was_wrong(Attempt::Denied, place.client, now());
+        }
         // Invented codes must not become a flood of requests to the provider.
         _ => app.sessions.was_wrong(Attempt::SignOn, place.client, now()),
     }
@@ -162,6 +169,7 @@ fn notice(error: &SignInError) -> Notice {
             (say::STALE, say::STALE_TEXT)
         }
         SignInError::Denied(_) => (say::DENIED, say::DENIED_TEXT),
+        SignInError::ClientRejected(_) => (say::PROVIDER_DOWN, say::CLIENT_REJECTED_TEXT),
         SignInError::NoRole { .. } => (say::NO_ROLE, say::NO_ROLE_TEXT),
         SignInError::GroupOverage { .. } => (say::OVERAGE, say::OVERAGE_TEXT),
         _ => (say::UNVERIFIED, say::UNVERIFIED_TEXT),

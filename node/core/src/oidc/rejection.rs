@@ -1,0 +1,54 @@
+//! Remembers that the provider rejects the node's client secret, which happens when it expires.
+//!
+//! Invariant: only a response of the token endpoint changes the state. A restart does not, and
+//! neither does a parameter that a browser sends.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use dela_os::state_file;
+use dela_protocol::time::Timestamp;
+
+/// The file in the data folder, which exists while the client is rejected.
+const FILE_NAME: &str = "oidc-rejected";
+const FORMAT: &str = "dela oidc-rejected 1";
+
+/// The provider's rejection of the node's client id or secret, if any. Clones share the state.
+#[derive(Debug, Clone)]
+pub struct ClientRejection {
+    file: PathBuf,
+    since: Arc<Mutex<Option<Timestamp>>>,
+}
+
+impl ClientRejection {
+    /// Reads the state. A damaged file is ignored, because the next rejection replaces it.
+    pub(super) fn open(data_folder: &Path) -> Self {
+        let file = data_folder.join(FILE_NAME);
+        let since = state_file::read(&file, FORMAT).ok();
+        Self { file, since: Arc::new(Mutex::new(since)) }
+    }
+
+    /// Returns the time of the first rejection, unless the provider has accepted the client since.
+    pub fn since(&self) -> Option<Timestamp> {
+        *self.lock()
+    }
+
+    /// Records whether the token endpoint rejected the client. This may write to the disk.
+    pub(super) fn record(&self, is_rejected: bool, now: Timestamp) {
+        let mut since = self.lock();
+        let saved = if is_rejected {
+            state_file::write(&self.file, FORMAT, &*since.get_or_insert(now))
+        } else if since.take().is_some() {
+            state_file::remove(&self.file)
+        } else {
+            Ok(())
+        };
+        if let Err(error) = saved {
+            tracing::warn!(%error, file = FILE_NAME, "cannot save the state of single sign-on");
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Timestamp>> {
+        self.since.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
