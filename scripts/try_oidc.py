@@ -155,6 +155,11 @@ def check_roles(trial: Trial, node: Node) -> None:
     is_named = expected <= names and "operator" not in names
     trial.check("the audit log has names and subjects", is_named, names)
 
+    ended = require(node.dela("session", "end", "sso:governor", "--yes"))
+    is_ended = ended.matches("Revoked the token for import") and governor.role() is None
+    trial.check("one command ends a person's session and token", is_ended, ended)
+    trial.check("other people stay signed in", reader.role() == "read")
+
 
 def check_refusals(trial: Trial, node: Node) -> None:
     for account, reason in REFUSED.items():

@@ -27,6 +27,7 @@ mod replicas;
 mod rows;
 mod schema;
 mod search;
+mod session;
 mod show;
 mod sources;
 mod spec;
@@ -72,6 +73,7 @@ pub(crate) enum Command {
     Federation(federation::FederationArgs),
     Leave(leave::LeaveArgs),
     Token(token::TokenCommand),
+    Session(session::SessionCommand),
     #[command(alias = "trace")]
     AuditLog(audit_log::AuditLogArgs),
     Quality(quality::QualityArgs),
@@ -113,6 +115,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Peers(args) => args.run(global, output),
         Command::Leave(args) => args.run(global, output),
         Command::Token(args) => args.run(global, output),
+        Command::Session(args) => args.run(global, output),
         Command::AuditLog(args) => args.run(global, output),
         Command::Quality(args) => args.run(global, output),
         Command::Watch(args) => args.run(global, output),

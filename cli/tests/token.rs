@@ -1,10 +1,12 @@
-//! Token lookup, and the cases in which a token must not be sent.
+//! Token lookup, the cases in which a token must not be sent, and the commands that manage access.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use crate::node::{self, Ended, FakeNode, TOKEN, dela};
+use serde_json::json;
+
+use crate::node::{self, Canned, Ended, FakeNode, TOKEN, dela};
 
 /// Imports a file, with this environment.
 fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> Ended {
@@ -111,4 +113,44 @@ fn a_token_that_is_refused_is_told_with_its_origin() {
     let ended = import(&node, &["--token-file", file.to_str().unwrap()], &[]);
     assert_eq!(ended.code, 1);
     assert!(ended.stderr.contains(&format!("from {}\n", file.display())), "{}", ended.stderr);
+}
+
+#[test]
+fn a_user_is_listed_and_then_ended_by_id() {
+    let node = FakeNode::answering(|request| {
+        let at = "2026-01-01T08:00:00Z";
+        let user = json!({
+            "id": "sso:7", "who": "Eva Ek (sso:7)", "tokens": ["import", "watch"],
+            "sessions": [{"role": "govern", "started_at": at, "used_at": at}],
+        });
+        Canned::json(&if request.line.starts_with("GET") { json!({"users": [user]}) } else { user })
+    });
+    let list = node.dela(&["session", "list", "--token", TOKEN]).done();
+    let row = list.lines().nth(1).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(row, "sso:7 Eva Ek govern 2026-01-01T08:00:00Z 2026-01-01T08:00:00Z import, watch");
+    let ended = node.dela(&["session", "end", "Eva Ek", "--yes", "--token", TOKEN]);
+    assert!(ended.stderr.contains("or it can sign in again"), "{ended:?}");
+    assert_eq!(
+        ended.done(),
+        "✓ Ended 1 session of Eva Ek (sso:7)\n✓ Revoked the token for import\n✓ Revoked the token \
+         for watch\n"
+    );
+    let last = node.received().pop().unwrap().line.replace("%3A", ":");
+    assert_eq!(last, "DELETE /api/v1/sessions?user=sso:7");
+}
+
+#[test]
+fn an_expiry_date_that_the_node_has_changed_is_reported() {
+    let named = json!({
+        "name": "import", "role": "read", "made_at": "2026-01-01T08:00:00Z", "until": "2027-01-05",
+        "has_ended": false,
+    });
+    let node = FakeNode::answering(move |_| Canned::json(&json!({"token": "t", "named": named})));
+    let add = ["token", "add", "import", "--role", "read", "--token", TOKEN];
+    for (until, warns) in
+        [(&[][..], true), (&["--until=2030-01-01"], true), (&["--until=2027-1-5"], false)]
+    {
+        let ended = node.dela(&[&add, until].concat());
+        assert_eq!(ended.stderr.contains("valid only until 2027-01-05"), warns, "{ended:?}");
+    }
 }

@@ -92,5 +92,8 @@ pub use specifications::{
     SpecificationColumn, SpecificationList, SpecificationSummary, SpecificationView,
 };
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
-pub use token::{Deed, MadeToken, NamedToken, NewToken, Role, TokenFile, TokenList, Trace};
+pub use token::{
+    Deed, MadeToken, NamedToken, NewToken, Role, SessionList, TokenFile, TokenList, Trace,
+    UserAccess, WebSession,
+};
 pub use trash::{TrashList, TrashedFile};

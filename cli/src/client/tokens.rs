@@ -1,6 +1,8 @@
-//! Client methods for named API tokens and the audit log.
+//! Client methods for named API tokens, sessions and the audit log.
 
-use dela_protocol::api::{MadeToken, NamedToken, NewToken, TokenList, Trace};
+use dela_protocol::api::{
+    MadeToken, NamedToken, NewToken, SessionList, TokenList, Trace, UserAccess,
+};
 use ureq::http::Method;
 
 use super::{Answer, Client, ClientError};
@@ -19,6 +21,17 @@ impl Client {
     /// `DELETE /api/v1/tokens/{name}`: revokes a token.
     pub fn revoke_token(&self, name: &str) -> Result<Answer<NamedToken>, ClientError> {
         self.with_the_token(Method::DELETE, &["tokens", name], &[], None::<&()>)
+    }
+
+    /// `GET /api/v1/sessions`: lists the sessions and tokens of all users, or of one.
+    pub(crate) fn sessions(&self, user: Option<&str>) -> Result<Answer<SessionList>, ClientError> {
+        let query = user.map(|user| ("user", user));
+        self.with_the_token(Method::GET, &["sessions"], query.as_slice(), None::<&()>)
+    }
+
+    /// `DELETE /api/v1/sessions`: ends a user's sessions and revokes their tokens.
+    pub(crate) fn end_sessions(&self, user: &str) -> Result<Answer<UserAccess>, ClientError> {
+        self.with_the_token(Method::DELETE, &["sessions"], &[("user", user)], None::<&()>)
     }
 
     /// `GET /api/v1/trace`: returns the audit log, newest first. `after` is the pagination cursor.

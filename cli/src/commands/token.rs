@@ -1,7 +1,8 @@
 //! `dela token`: creates, lists and revokes named API tokens.
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{NewToken, Role};
+use dela_catalogue::calendar::Day;
+use dela_protocol::api::{NamedToken, NewToken, Role};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
@@ -11,7 +12,8 @@ use crate::output::{Column, Output, Table, clean, moment};
 ///
 /// Each token has a name, a role and an optional expiry date. `dela audit-log` shows which token
 /// made each change, and one token can be revoked without affecting the others. The operator's
-/// token in the node's data folder is not managed here. Requires a token with the govern role.
+/// token in the node's data folder is not managed here. `dela session` lists and revokes the tokens
+/// that one person has created. Requires a token with the govern role.
 #[derive(Debug, Args)]
 pub(crate) struct TokenCommand {
     #[command(subcommand)]
@@ -78,11 +80,18 @@ impl AddArgs {
         let client = global.writing_client(&self.token, output);
         let new = NewToken { name: self.name.clone(), role: self.role, until: self.until.clone() };
         let answer = client.add_token(&new)?;
+        let NamedToken { name, until, .. } = &answer.value.named;
+        let asked = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
+        if let Some(until) = until.as_ref().filter(|_| *until != asked) {
+            output.warning(&format!(
+                "the token is valid only until {until}, because your own token stems from a work \
+                 account"
+            ));
+        }
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         output.line(&clean(&answer.value.token))?;
-        let name = answer.value.named.name;
         output.say(&format!("created the token for {name}; it cannot be shown again"));
         output.suggest(
             "store it in a file that only you can read, and pass that with `--token-file FILE`",

@@ -15,9 +15,11 @@ use dela_os::clock::now;
 use dela_protocol::api::{Deed, Role};
 
 use crate::error::{ApiError, HINT_TOKEN, Kind};
+use crate::session::Credential;
 
 mod audit_actions;
 pub(crate) mod audit_sentence;
+pub(crate) mod users;
 
 /// The address of the peer of a connection.
 #[derive(Debug, Clone, Copy)]
@@ -116,6 +118,14 @@ impl Access {
             return Some(TokenHolder { name: OPERATOR.to_owned(), role: Role::Govern });
         }
         self.inner.tokens.holder(hash, now())
+    }
+
+    /// Returns the user of a session, unless its token has expired or been revoked.
+    pub(crate) fn user_of(&self, credential: Credential) -> Option<TokenHolder> {
+        match credential {
+            Credential::Token(hash) => self.holder(&hash),
+            Credential::Grant { holder, .. } => Some(holder),
+        }
     }
 
     /// Records a sign-in to the web UI, or its refusal, in the audit log.

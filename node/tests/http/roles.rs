@@ -33,7 +33,7 @@ fn request(token: &str, method: &str, path: &str, body: impl Into<Body>) -> Requ
         .unwrap()
 }
 
-async fn with(node: &Node, token: &str, method: &str, path: &str, body: &str) -> Answer {
+pub(super) async fn with(node: &Node, token: &str, method: &str, path: &str, body: &str) -> Answer {
     send(&node.router, request(token, method, path, body.to_owned())).await
 }
 

@@ -1,5 +1,9 @@
-//! Sign-in with a one-time link, and single sign-on while the provider is down. `scripts/try-oidc`
-//! signs in at a real provider.
+//! Sign-in with a one-time link, and single sign-on with a mock provider. `scripts/try-oidc` signs
+//! in at a real one.
+
+mod leaving;
+mod provider;
+mod quirks;
 
 use std::net::TcpListener;
 

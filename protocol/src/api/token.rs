@@ -1,4 +1,4 @@
-//! API types for access control: named API tokens, their roles and the audit log.
+//! API types for access control: named API tokens, their roles, sessions and the audit log.
 
 use core::fmt;
 use core::str::FromStr;
@@ -73,7 +73,8 @@ pub struct NewToken {
     /// The token's role.
     pub role: Role,
     /// The last day on which the token is valid, in UTC, such as `2027-03-31`. If omitted, the
-    /// token never expires.
+    /// token never expires. A token that stems from a work account always expires: within a year,
+    /// and no later than the token that it is created with.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub until: Option<String>,
 }
@@ -111,6 +112,51 @@ pub struct MadeToken {
 pub struct TokenList {
     /// The tokens, sorted by name.
     pub tokens: Vec<NamedToken>,
+}
+
+/// `GET /api/v1/sessions`: the users who are signed in to the web UI, or who have created tokens.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SessionList {
+    /// The users, sorted by `who`.
+    pub users: Vec<UserAccess>,
+}
+
+/// The sessions and tokens of one user.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct UserAccess {
+    /// The user's unique id: `sso:SUBJECT`, `token:NAME`, `link:ID` or `operator`.
+    pub id: String,
+    /// The user's name in the audit log.
+    pub who: String,
+    /// The user's sessions, oldest first.
+    pub sessions: Vec<WebSession>,
+    /// The names of the user's own token, of the tokens that the user created, and of the tokens
+    /// that were created with those. The operator has none.
+    pub tokens: Vec<String>,
+}
+
+/// A session in the web UI.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct WebSession {
+    /// The session's role.
+    pub role: Role,
+    /// When the user signed in.
+    pub started_at: Timestamp,
+    /// When the session was last used.
+    pub used_at: Timestamp,
+}
+
+impl WebSession {
+    /// Describes a session.
+    pub const fn new(role: Role, started_at: Timestamp, used_at: Timestamp) -> Self {
+        Self { role, started_at, used_at }
+    }
 }
 
 /// `GET /api/v1/trace`: the audit log of actions performed with tokens, newest first.

@@ -42,6 +42,26 @@ impl<'a> Actor<'a> {
             Self::Token(who)
         }
     }
+
+    /// Returns the actor's unique id. A person keeps it when their name changes.
+    pub fn id(self) -> String {
+        match self {
+            Self::Operator | Self::Link(_) => self.to_string(),
+            Self::Token(name) => format!("token:{name}"),
+            Self::Person { subject, .. } => format!("sso:{subject}"),
+        }
+    }
+
+    /// Returns whether `text` is the actor's name, stored form or subject. It may fit several.
+    pub fn is_named(self, text: &str) -> bool {
+        let (stored, name) = (self.to_string(), text.to_lowercase());
+        match self {
+            Self::Person { name: own, subject } => {
+                text == stored || text == subject || name == own.to_lowercase()
+            }
+            Self::Operator | Self::Token(_) | Self::Link(_) => name == stored.to_lowercase(),
+        }
+    }
 }
 
 impl fmt::Display for Actor<'_> {

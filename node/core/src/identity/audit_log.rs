@@ -49,6 +49,10 @@ pub struct AuditDetails {
     /// Whether a form took effect. Its status does not show that, because it redirects either way.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changed: Option<bool>,
+    /// The names of the tokens that were revoked along with a user's sessions.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub revoked: Vec<String>,
 }
 
 /// An entry as it is stored.

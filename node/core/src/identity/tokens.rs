@@ -5,8 +5,11 @@
 //!   constant time. A token has 256 bits, so the hash needs no salt.
 //! - A revoked or expired token stops working immediately, including in web UI sessions, because
 //!   every request is checked here.
+//! - A token that is created from a work account, directly or through other tokens, expires and can
+//!   be traced to that account.
 //! - The file is written atomically, and the node refuses to start if it is unreadable.
 
+use core::time::Duration;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
@@ -32,6 +35,10 @@ pub const NAME_CHARS_MAX: usize = 64;
 
 /// How the operator's own token, the one in the data folder, is called in the trace.
 pub const OPERATOR: &str = "operator";
+
+/// The longest life of a token from a work account. The node does not learn that an account is
+/// closed, and a year lets an agency renew its programs' tokens in an annual review.
+const ACCOUNT_TOKEN_LIFETIME_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// Who holds a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,7 +73,7 @@ struct StoredToken {
     made_at: Timestamp,
     #[serde(skip_serializing_if = "Option::is_none", default)]
     until: Option<String>,
-    /// The person who created it after single sign-on, as named in the audit log.
+    /// Its creator, as named in the audit log, unless that was the operator.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     made_by: Option<String>,
     #[serde(with = "as_text")]
@@ -131,10 +138,37 @@ impl Tokens {
         self.inner.file.as_deref().map(|file| SignInLinks::new(atomic_file::folder_of(file)))
     }
 
-    /// Returns the person who created a token after single sign-on, as named in the audit log.
+    /// Returns a token's creator, as named in the audit log, unless that was the operator.
     pub fn made_by(&self, name: &str) -> Option<String> {
         let kept = self.inner.kept.read().unwrap_or_else(PoisonError::into_inner);
         kept.iter().find(|one| one.name == name)?.made_by.clone()
+    }
+
+    /// Returns the latest expiry date of a token that `creator` makes now, if there is a limit.
+    #[doc(hidden)]
+    pub fn latest_expiry(&self, creator: Actor<'_>, now: Timestamp) -> Option<String> {
+        latest_expiry(&self.read(), creator, now)
+    }
+
+    /// Returns the sorted names of a user's tokens: their own, those that they created, and those
+    /// that were created with any of these.
+    #[doc(hidden)]
+    pub fn names_of_user(&self, user: Actor<'_>) -> Vec<String> {
+        names_of_user(&self.read(), user)
+    }
+
+    /// Revokes all of a user's tokens, or none if the file cannot be written. Returns their names.
+    #[doc(hidden)]
+    pub fn revoke_user(&self, user: Actor<'_>) -> Result<Vec<String>, TokenFault> {
+        // A user without tokens can be signed out while the disk is full.
+        if self.names_of_user(user).is_empty() {
+            return Ok(Vec::new());
+        }
+        self.change(|kept| {
+            let names = names_of_user(kept, user);
+            kept.retain(|one| !names.contains(&one.name));
+            Ok(names)
+        })
     }
 
     /// Returns who holds the token with that hash, as long as it opens anything.
@@ -160,15 +194,15 @@ impl Tokens {
         self.add_by(new, Actor::Operator, now)
     }
 
-    /// Creates a token like [`Self::add`]. A creator who used single sign-on is stored with it,
-    /// because the token outlives that person's account.
+    /// Creates a token like [`Self::add`], and stores its creator. A token that stems from a work
+    /// account expires within a year, and no later than the token that it is created with.
     pub fn add_by(
         &self,
         new: NewToken,
         creator: Actor<'_>,
         now: Timestamp,
     ) -> Result<MadeToken, TokenFault> {
-        let made_by = matches!(creator, Actor::Person { .. }).then(|| creator.to_string());
+        let made_by = (creator != Actor::Operator).then(|| creator.to_string());
         let name = new.name.trim().to_owned();
         let is_shown = |c: char| c.is_alphanumeric() || " -_.@".contains(c);
         let is_short = (1..=NAME_CHARS_MAX).contains(&name.chars().count());
@@ -185,9 +219,16 @@ impl Tokens {
         getrandom::fill(&mut secret).map_err(|error| io::Error::other(error.to_string()))?;
         let token = HEXLOWER.encode(&secret);
         let hash = blake3::hash(token.as_bytes());
-        let made = StoredToken { name, role: new.role, made_at: now, until, made_by, hash };
-        let named = made.named(now);
-        self.change(|kept| {
+        let named = self.change(|kept| {
+            // The creator's token may have been revoked since the request began.
+            if let Actor::Token(own) = creator
+                && !kept.iter().any(|one| one.name == own)
+            {
+                return Err(TokenFault::NotFound(own.to_owned()));
+            }
+            let until = until.into_iter().chain(latest_expiry(kept, creator, now)).min();
+            let made = StoredToken { name, role: new.role, made_at: now, until, made_by, hash };
+            let named = made.named(now);
             if kept.iter().any(|one| one.name == made.name) {
                 return Err(TokenFault::Known(made.name));
             }
@@ -195,7 +236,7 @@ impl Tokens {
                 return Err(TokenFault::TooMany);
             }
             kept.push(made);
-            Ok(())
+            Ok(named)
         })?;
         Ok(MadeToken { token, named })
     }
@@ -209,6 +250,11 @@ impl Tokens {
         self.change(|kept| {
             let found = kept.iter().position(|one| one.name == name);
             let place = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+            // The name can be used again, so the tokens that it created pass to its work account.
+            let account = work_account(kept, Actor::Token(name)).map(|account| account.to_string());
+            for created in kept.iter_mut().filter(|one| one.made_by.as_deref() == Some(name)) {
+                created.made_by.clone_from(&account);
+            }
             Ok(kept.remove(place).named(now))
         })
     }
@@ -250,6 +296,38 @@ impl StoredToken {
     }
 }
 
+/// Returns an actor, its creator if it is a token, that creator's creator, and so on.
+fn lineage<'a>(tokens: &'a [StoredToken], actor: Actor<'a>) -> impl Iterator<Item = Actor<'a>> {
+    let creator = move |actor: &Actor<'a>| {
+        let token = tokens.iter().find(|one| Actor::Token(&one.name) == *actor)?;
+        token.made_by.as_deref().map(Actor::parse)
+    };
+    // An edited file could have a cycle.
+    core::iter::successors(Some(actor), creator).take(tokens.len() + 1)
+}
+
+/// Returns the work account that an actor is, or that its token stems from.
+fn work_account<'a>(tokens: &'a [StoredToken], actor: Actor<'a>) -> Option<Actor<'a>> {
+    lineage(tokens, actor).find(|one| matches!(one, Actor::Person { .. }))
+}
+
+fn latest_expiry(tokens: &[StoredToken], creator: Actor<'_>, now: Timestamp) -> Option<String> {
+    work_account(tokens, creator)?;
+    let own = tokens.iter().find(|one| Actor::Token(&one.name) == creator);
+    let limit = Day::of(now.after(ACCOUNT_TOKEN_LIFETIME_MAX)).to_string();
+    own.and_then(|own| own.until.clone()).into_iter().chain([limit]).min()
+}
+
+fn names_of_user(tokens: &[StoredToken], user: Actor<'_>) -> Vec<String> {
+    let id = user.id();
+    let own = tokens
+        .iter()
+        .filter(|one| lineage(tokens, Actor::Token(&one.name)).any(|actor| actor.id() == id));
+    let mut names: Vec<String> = own.map(|one| one.name.clone()).collect();
+    names.sort();
+    names
+}
+
 /// Returns whether a day is over. Days are in the order of their text.
 fn is_over(last: &str, now: Timestamp) -> bool {
     now.to_string().get(..last.len()).is_none_or(|today| today > last)
@@ -257,8 +335,6 @@ fn is_over(last: &str, now: Timestamp) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use core::time::Duration;
-
     use super::*;
 
     /// The beginning of 2026-11-30.

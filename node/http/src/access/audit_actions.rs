@@ -39,6 +39,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "spärrade|spärra de oanvända engångslänkarna",
         "revoked|revoke the unused one-time links",
     ),
+    (
+        &["POST /share/access/end", "DELETE /api/v1/sessions"],
+        "avslutade|avsluta åtkomsten för {user}",
+        "ended|end the access of {user}",
+    ),
     // Datasets
     (
         &["POST /share/dataset/publish", "POST /api/v1/datasets"],

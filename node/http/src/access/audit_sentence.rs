@@ -35,10 +35,12 @@ pub(crate) enum TargetKind {
     Agency,
     Motion,
     Token,
+    /// A user, in the form of an entry's author.
+    User,
 }
 
 /// Each placeholder with its kind, and its wording with and without a name.
-const TARGETS: [(&str, TargetKind, Words, Words); 9] = [
+const TARGETS: [(&str, TargetKind, Words, Words); 10] = [
     (
         "{dataset}",
         TargetKind::Entry,
@@ -68,6 +70,7 @@ const TARGETS: [(&str, TargetKind, Words, Words); 9] = [
         words("ett förslag", "a motion"),
     ),
     ("{token}", TargetKind::Token, words("nyckeln", "the token"), words("en nyckel", "a token")),
+    ("{user}", TargetKind::User, words("användaren", "the user"), words("en användare", "a user")),
 ];
 
 const THE_FILE: Words = words("filen", "the file");
@@ -139,8 +142,18 @@ pub(crate) fn sentence(entry: &AuditEntry, language: Language) -> String {
             "men den här äldre posten visar inte resultatet",
             "but this older entry does not show the result",
         )),
-        Some(_) => format!("{who} {past} {object}."),
+        Some(_) => format!("{who} {past} {object}.{}", revoked_tokens(entry, language)),
     }
+}
+
+/// Returns a further sentence that names the revoked tokens, if there are any.
+fn revoked_tokens(entry: &AuditEntry, language: Language) -> String {
+    let names: Vec<String> = entry.more.revoked.iter().map(|name| quote(name, language)).collect();
+    if names.is_empty() {
+        return String::new();
+    }
+    let label = words("Borttagna nycklar", "Revoked tokens").text(language);
+    format!(" {label}: {}.", names.join(", "))
 }
 
 /// Returns whether a form was sent back. Some show that also in the entries of release 0.1.0.
@@ -170,6 +183,9 @@ fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String 
                 named.text(language),
                 quote(name, language)
             );
+        }
+        if *kind == TargetKind::User && !id.is_empty() {
+            return format!("{} {}", named.text(language), quote(&actor(id, language), language));
         }
         let is_id = id.len() >= 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
         let short = id.get(..ID_DIGITS).filter(|_| is_id && *kind != TargetKind::Token);

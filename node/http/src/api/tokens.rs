@@ -1,14 +1,16 @@
-//! API endpoints for named tokens and the audit log.
+//! API endpoints for named tokens, sessions and the audit log.
 
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
+use dela_core::identity::actor::Actor;
 use dela_core::identity::tokens::TokenFault;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Deed, Extended, MadeToken, NamedToken, NewToken, Problem, TokenFile, TokenList, Trace,
+    Deed, Extended, MadeToken, NamedToken, NewToken, Problem, SessionList, TokenFile, TokenList,
+    Trace, UserAccess,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -21,6 +23,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind, Problems};
 use crate::middleware::audit::read_log;
 use crate::middleware::auth::{About, is_local};
+use crate::middleware::signed_in::{end_access, users};
 use crate::request::{Parameters, Segment, blocking, sent};
 
 /// How many deeds an answer has, where no number is asked for.
@@ -44,12 +47,28 @@ pub(crate) struct AuditPage {
     next: Option<u64>,
 }
 
+/// The fields that were added to a listed token after its release.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct TokenCreator {
+    /// The token's creator, as named in the audit log. Not set for the operator, or if it is not
+    /// known. Only the list of tokens has this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    made_by: Option<String>,
+}
+
+/// A [`TokenList`] whose tokens have creators.
+#[derive(Debug, Serialize)]
+pub(crate) struct TokensWithCreators {
+    tokens: Vec<Extended<NamedToken, TokenCreator>>,
+}
+
 /// Returns the routes of this part of the API.
 pub(crate) fn api() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(token_file))
         .routes(routes!(list, add))
         .routes(routes!(revoke))
+        .routes(routes!(sessions, end_sessions))
         .routes(routes!(trace))
 }
 
@@ -83,7 +102,7 @@ pub(crate) async fn token_file(
 
 /// List the named tokens
 ///
-/// Returns each token's name, role and expiry date. The operator's token is not included.
+/// Returns each token's name, role, expiry date and creator. The operator's token is not included.
 #[utoipa::path(
     get,
     path = "/api/v1/tokens",
@@ -95,9 +114,14 @@ pub(crate) async fn token_file(
 pub(crate) async fn list(
     State(app): State<App>,
     parameters: Parameters,
-) -> Result<Json<TokenList>, ApiError> {
+) -> Result<Json<TokensWithCreators>, ApiError> {
     parameters.finish()?;
-    Ok(Json(app.access.tokens().list(now())))
+    let stored = app.access.tokens();
+    let tokens = stored.list(now()).tokens.into_iter().map(|base| {
+        let more = TokenCreator { made_by: stored.made_by(&base.name) };
+        Extended { base, more }
+    });
+    Ok(Json(TokensWithCreators { tokens: tokens.collect() }))
 }
 
 /// Create a token
@@ -126,8 +150,8 @@ pub(crate) async fn add(
 ) -> Result<(StatusCode, Json<MadeToken>), ApiError> {
     let new: NewToken = sent(parameters, &headers, stream).await?;
     about.is(format_args!("{}: {}", new.name, new.role));
-    let tokens = app.access.tokens().clone();
-    let made = blocking(move || tokens.add(new, now())).await?;
+    let (tokens, creator) = (app.access.tokens().clone(), app.access.who(&headers)?);
+    let made = blocking(move || tokens.add_by(new, Actor::parse(&creator.name), now())).await?;
     Ok((StatusCode::CREATED, Json(made)))
 }
 
@@ -151,6 +175,71 @@ pub(crate) async fn revoke(
     parameters.finish()?;
     let tokens = app.access.tokens().clone();
     blocking(move || tokens.revoke(&name, now())).await.map(Json)
+}
+
+/// List the sessions of the web UI
+///
+/// Returns each user who is signed in or has created tokens, with their sessions and tokens.
+#[utoipa::path(
+    get,
+    path = "/api/v1/sessions",
+    operation_id = "list_sessions",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(("user" = Option<String>, Query,
+        description = "Return only this user: an id, or a name that fits only one user")),
+    responses(
+        (status = 200, body = SessionList, description = "The users"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "Several users have that name"),
+        Problems
+    )
+)]
+pub(crate) async fn sessions(
+    State(app): State<App>,
+    mut parameters: Parameters,
+) -> Result<Json<SessionList>, ApiError> {
+    let user = parameters.one("user")?;
+    parameters.finish()?;
+    let mut list = SessionList::default();
+    list.users = match user {
+        Some(name) => vec![users(&app).find(&name)?],
+        None => users(&app).list(),
+    };
+    Ok(Json(list))
+}
+
+/// End a user's sessions and revoke their tokens
+///
+/// Revokes the user's own token, the tokens that the user created, and the tokens that were created
+/// with those. The operator's token is never revoked. A work account can sign in again until the
+/// identity provider refuses it.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/sessions",
+    operation_id = "end_sessions",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(("user" = String, Query, description = "An id, or a name that fits only one user")),
+    responses(
+        (status = 200, body = UserAccess, description = "The ended sessions and revoked tokens"),
+        (status = 409, body = Problem, content_type = "application/problem+json",
+            description = "Several users have that name"),
+        Problems
+    )
+)]
+pub(crate) async fn end_sessions(
+    State(app): State<App>,
+    Extension(about): Extension<About>,
+    mut parameters: Parameters,
+) -> Result<Json<UserAccess>, ApiError> {
+    let name = parameters.one("user")?;
+    parameters.finish()?;
+    let name = name.ok_or_else(|| {
+        let hint = "pass an id from GET /api/v1/sessions, such as user=token:import";
+        ApiError::new(Kind::BadRequest, "the parameter `user` is missing", hint)
+    })?;
+    blocking(move || end_access(&app, &name, &about)).await.map(Json)
 }
 
 /// Read the audit log, newest first

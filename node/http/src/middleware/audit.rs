@@ -59,6 +59,11 @@ impl About {
         self.draft().details.file = Some(shortened(name)).filter(|name| !name.is_empty());
     }
 
+    /// Names the tokens that were revoked along with a user's sessions.
+    pub(crate) fn revoked(&self, tokens: &[String]) {
+        self.draft().details.revoked = tokens.to_vec();
+    }
+
     /// Records that a form was sent back without taking effect.
     pub(crate) fn changed_nothing(&self) {
         self.draft().details.changed = Some(false);
@@ -227,7 +232,7 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
             let motions = app.council.as_ref()?.report().motions;
             motions.into_iter().find(|motion| motion.id.to_string().starts_with(id))?.name
         }
-        TargetKind::Token => return None,
+        TargetKind::Token | TargetKind::User => return None,
     };
     Some(shortened(&title)).filter(|title| !title.is_empty())
 }

@@ -1,12 +1,17 @@
-//! Session lookup: finds the web UI session that a request's cookie belongs to.
+//! Session lookup: finds the web UI session that a request's cookie belongs to, and the users of
+//! all sessions.
 
 use axum::http::HeaderMap;
 use axum::http::header::COOKIE;
 use dela_core::identity::tokens::TokenHolder;
 use dela_os::clock::now;
+use dela_protocol::api::UserAccess;
 
+use super::audit::About;
+use crate::access::users::Users;
 use crate::app::App;
-use crate::session::{Credential, Secret, SessionKey};
+use crate::error::ApiError;
+use crate::session::{Secret, SessionKey};
 
 /// Returns the name of the cookie. It has the agency's id in it, because
 /// browsers do not tell the ports of a machine apart: two nodes on one would
@@ -22,16 +27,24 @@ pub(crate) fn session_of(
 ) -> Option<(SessionKey, Secret, TokenHolder)> {
     let cookie = cookie(headers, &cookie_name(app))?;
     let (key, secret, credential) = app.sessions.find(&cookie, now())?;
-    let holder = match credential {
-        Credential::Token(hash) => app.access.holder(&hash)?,
-        Credential::Grant { holder, .. } => holder,
-    };
-    Some((key, secret, holder))
+    Some((key, secret, app.access.user_of(credential)?))
 }
 
 /// Returns who asks, if they are signed in.
 pub(crate) fn who_is_signed_in(app: &App, headers: &HeaderMap) -> Option<TokenHolder> {
     session_of(app, headers).map(|(.., holder)| holder)
+}
+
+/// Returns the node's users, with their sessions and tokens.
+pub(crate) fn users(app: &App) -> Users<'_> {
+    Users { access: &app.access, sessions: &app.sessions }
+}
+
+/// Ends a user's sessions and tokens, and names them in the request's audit entry.
+pub(crate) fn end_access(app: &App, name: &str, about: &About) -> Result<UserAccess, ApiError> {
+    let user = users(app).find(name)?;
+    about.is(&user.who);
+    users(app).end(user).inspect(|ended| about.revoked(&ended.tokens))
 }
 
 /// Returns the value of a cookie.

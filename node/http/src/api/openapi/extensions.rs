@@ -3,8 +3,9 @@
 
 use dela_protocol::api::{
     DatasetSpecifications, DatasetView, Deed, EditionReport, Event, EventDetails, HealthChecks,
-    HealthReport, ImportFiles, ImportReport, LinkList, NewDataset, NewDatasetDetails, NoteReport,
-    NoteWarnings, PublishReport, SearchPage, Source, SourceFiles, SourceReport, UploadNotices,
+    HealthReport, ImportFiles, ImportReport, LinkList, NamedToken, NewDataset, NewDatasetDetails,
+    NoteReport, NoteWarnings, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
+    UploadNotices,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
@@ -14,12 +15,13 @@ use crate::api::datasets::values::MatchingValues;
 use crate::api::links::LinkAdvice;
 use crate::api::schemas::TableNotices;
 use crate::api::sources::SourceCompleteness;
-use crate::api::tokens::DeedSentence;
+use crate::api::tokens::{DeedSentence, TokenCreator};
 
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
     extend::<DatasetView, DatasetSpecifications>(components);
     extend::<Deed, DeedSentence>(components);
+    extend::<NamedToken, TokenCreator>(components);
     extend::<NewDataset, NewDatasetDetails>(components);
     extend::<EditionReport, UploadNotices>(components);
     extend::<EditionReport, TableNotices>(components);

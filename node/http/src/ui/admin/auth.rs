@@ -154,6 +154,10 @@ impl FromRequest<App> for Submitted {
         if !signed.csrf_token.is(fields.one("secret")) {
             return Err(foreign(signed.language()));
         }
+        // The session may have been ended while the form was being sent.
+        if !app.sessions.is_open(&signed.key) {
+            return Err(signed_out(signed.language()));
+        }
         let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
         if let Some(name) = names.into_iter().find(|name| !name.is_empty()) {
             signed.about.is(name);

@@ -45,6 +45,7 @@ pub(super) fn routes() -> Router<App> {
         .route("/share/sign-out", post(sign_out))
         .route(link::PATH, get(link::show).post(link::redeem))
         .route(tokens::REVOKE_LINKS_PATH, post(tokens::revoke_links))
+        .route(tokens::users::END_PATH, post(tokens::users::end))
         .route(sign_on::PATH, get(sign_on::begin))
         .route(CALLBACK_PATH, get(sign_on::finish).post(sign_on::resend))
 }

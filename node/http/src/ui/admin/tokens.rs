@@ -1,4 +1,4 @@
-//! The admin page for access tokens and the audit log. It requires the govern role.
+//! The admin page for sessions, access tokens and the audit log. It requires the govern role.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -6,7 +6,8 @@ use dela_catalogue::language::{Words, words};
 use dela_core::identity::actor::Actor;
 use dela_core::identity::tokens::{NAME_CHARS_MAX, TokenFault, Tokens};
 use dela_os::clock::now;
-use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role};
+use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, UserAccess};
+use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::FormPage;
@@ -15,12 +16,14 @@ use super::layout::go;
 use crate::access::{audit_sentence, hash};
 use crate::error::ApiError;
 use crate::middleware::audit::read_log;
+use crate::middleware::signed_in;
 use crate::session::{Credential, Secret};
 use crate::ui::App;
 use crate::ui::i18n::sign_in as say;
 use crate::ui::public::dataset::date;
 
 mod audit_log;
+pub(super) mod users;
 
 pub(super) const PATH: &str = "/share/access";
 pub(super) const REVOKE_LINKS_PATH: &str = "/share/access/revoke-links";
@@ -38,6 +41,7 @@ const ENTRIES_SHOWN: usize = 50;
 pub(crate) struct NewTokenView {
     name: String,
     token: Secret,
+    until: Option<String>,
     /// Whether its creator will sign in with it from now on.
     is_own: bool,
 }
@@ -45,6 +49,9 @@ pub(crate) struct NewTokenView {
 /// The page's content, apart from the audit log.
 struct AccessView<'a> {
     tokens: &'a Tokens,
+    users: Vec<UserAccess>,
+    /// Whether a user's access was just ended.
+    has_ended: bool,
     unused_links: usize,
     made: Option<NewTokenView>,
     fault: String,
@@ -55,6 +62,7 @@ struct AccessView<'a> {
 /// Shows the tokens and the audit log.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (fault, after) = (signed.asked("fault"), signed.asked("after").parse().ok());
+    let has_ended = signed.asked("done") == "ended";
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
     let (reader, who) = (Box::new(app.clone()), signed.who.clone());
     let make = move |_: &_, sheet: &FormPage<'_>| {
@@ -63,6 +71,8 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         let unused_links = tokens.sign_in_links().map_or(Ok(0), |links| links.count(now()));
         let view = AccessView {
             tokens,
+            users: signed_in::users(&reader).list(),
+            has_ended,
             unused_links: unused_links.map_err(|error| ApiError::internal(&error))?,
             made,
             fault,
@@ -91,7 +101,12 @@ pub(super) async fn add(State(app): State<App>, submitted: Submitted) -> Respons
                 // From now on the audit log names the person, and not the link.
                 app.sessions.set_credential(&signed.key, Credential::Token(hash(&token)));
             }
-            let made = NewTokenView { name: named.name, token: Secret::of(token), is_own };
+            let made = NewTokenView {
+                name: named.name,
+                token: Secret::of(token),
+                until: named.until,
+                is_own,
+            };
             app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
             return go(signed.language(), PATH, [], "made");
         }
@@ -152,10 +167,11 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
         @if let Some(fault) = fault_text(&view.fault) {
             div.errors #fault role="alert" { p { (text(fault)) } }
         }
-        @if let Some(NewTokenView { name, token, is_own }) = &view.made {
+        @if let Some(NewTokenView { name, token, until, is_own }) = &view.made {
             div.done #made role="status" {
                 p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
                 p { code { (token.reveal()) } }
+                @if let Some(until) = until { p { (text(say::VALID_UNTIL)) " " (until) "." } }
                 @if *is_own {
                     p { (text(say::SAVE_OWN_TOKEN)) " " (sheet.frame.absolute("/share").unwrap_or_default()) }
                 } @else {
@@ -170,7 +186,7 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
         }
         @if matches!(view.user, Actor::Link(_)) { (own_token_form(sheet, view.has_sign_on)) }
         section {
-            h2 { (text(words("Nycklar", "Tokens"))) }
+            h2 { (text(say::TOKENS)) }
             @if tokens.is_empty() {
                 p { (text(words("Det finns inga nycklar utöver operatörens.", "There are no tokens apart from the operator's."))) }
             } @else { (table_of_tokens(sheet, &tokens, view.tokens)) }
@@ -184,7 +200,8 @@ fn show(sheet: &FormPage<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Mark
                 }
             }
         }
-        (form(sheet, matches!(view.user, Actor::Person { .. })))
+        (form(sheet, view.tokens.latest_expiry(view.user, now()).as_deref()))
+        (users::section(sheet, &view.users, view.user, view.has_ended))
         (audit_log)
     };
     sheet.around(text(NAME), PATH, &main)
@@ -244,16 +261,23 @@ fn fault_text(fault: &str) -> Option<Words> {
             "Det finns för många nycklar. Ta bort någon.",
             "There are too many tokens. Revoke one first.",
         ),
+        "user" => say::UNKNOWN_USER,
         _ => return None,
     })
 }
 
-fn form(sheet: &FormPage<'_>, has_account: bool) -> Markup {
+/// Shows a time to the minute.
+fn moment(at: Timestamp) -> Markup {
+    let at = at.to_string();
+    html! { time datetime=(at) { (at.get(..16).unwrap_or_default().replace('T', " ")) " UTC" } }
+}
+
+/// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
+fn form(sheet: &FormPage<'_>, latest_expiry: Option<&str>) -> Markup {
     let text = |words| sheet.text(words);
     html! {
         section #add {
             h2 { (text(words("Gör en nyckel", "Create a token"))) }
-            @if has_account { p { (text(say::OUTLIVES_ACCOUNT)) } }
             form method="post" action=(sheet.path(PATH)) {
                 (sheet.csrf_field())
                 div.field {
@@ -274,8 +298,15 @@ fn form(sheet: &FormPage<'_>, has_account: bool) -> Markup {
                     }
                 }
                 div.field {
-                    label for="until" { (text(words("Till och med (kan vara tomt)", "Valid until (optional)"))) }
-                    input #until type="date" name="until";
+                    @if let Some(latest) = latest_expiry {
+                        label for="until" { (text(say::VALID_UNTIL)) }
+                        p.hint #until-hint { (text(say::OUTLIVES_ACCOUNT)) " " (latest) "." }
+                        input #until type="date" name="until" required value=(latest) max=(latest)
+                            aria-describedby="until-hint";
+                    } @else {
+                        label for="until" { (text(words("Till och med (kan vara tomt)", "Valid until (optional)"))) }
+                        input #until type="date" name="until";
+                    }
                 }
                 p { button.button type="submit" { (text(words("Gör en nyckel", "Create a token"))) } }
             }
@@ -294,7 +325,7 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens)
                         th scope="col" { (text(words("För", "For"))) }
                         th scope="col" { (text(words("Roll", "Role"))) }
                         th scope="col" { (text(words("Gjord", "Created"))) }
-                        th scope="col" { (text(words("Till och med", "Valid until"))) }
+                        th scope="col" { (text(say::VALID_UNTIL)) }
                         th scope="col" { (revoke) }
                     }
                 }
@@ -310,7 +341,7 @@ fn table_of_tokens(sheet: &FormPage<'_>, tokens: &[NamedToken], stored: &Tokens)
                                 }
                             }
                             td {
-                                @if let Some(until) = &one.until { (until) }
+                                (one.until.as_deref().unwrap_or(text(say::NO_EXPIRY)))
                                 @if one.has_ended { " " (text(words("(har gått ut)", "(expired)"))) }
                             }
                             td {

@@ -4,7 +4,7 @@ use dela_core::identity::actor::Actor;
 use dela_core::identity::audit_log::AuditEntry;
 use maud::{Markup, html};
 
-use super::PATH;
+use super::{PATH, moment};
 use crate::access::audit_sentence::sentence;
 use crate::ui::admin::FormPage;
 use crate::ui::i18n::audit as say;
@@ -34,13 +34,12 @@ pub(super) fn section(
 }
 
 fn item(sheet: &FormPage<'_>, entry: &AuditEntry) -> Markup {
-    let at = entry.at.to_string();
     html! {
         p {
             (sentence(entry, sheet.language()))
             br;
             small.quiet {
-                time datetime=(at) { (at.get(..16).unwrap_or_default().replace('T', " ")) " UTC" }
+                (moment(entry.at))
                 @if let Actor::Person { subject, .. } = Actor::parse(&entry.who) {
                     " · " (sheet.text(say::ACCOUNT)) " " code { (subject) }
                 }
