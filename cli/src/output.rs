@@ -3,6 +3,7 @@
 //! Invariant: stdout holds only data, so that it can be piped. No information is conveyed by colour
 //! alone. A closed pipe ends the program successfully.
 
+mod findings;
 mod json;
 pub(crate) mod pages;
 mod table;
@@ -23,6 +24,7 @@ use serde::Serialize;
 use crate::args::{Color, Global};
 use crate::client::UnknownValueLog;
 
+pub(crate) use findings::DescribedBy;
 pub(crate) use table::{Column, Table};
 pub(crate) use terminal::Terminal;
 pub(crate) use text::{bytes, clean, count, moment, number, quota, shorten, title, width, wrap};

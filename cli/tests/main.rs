@@ -7,6 +7,7 @@ mod aliases;
 mod confirming;
 mod conformance;
 mod errors;
+mod findings;
 mod getting;
 mod leaving;
 mod node;

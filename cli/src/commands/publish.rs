@@ -13,7 +13,7 @@ use crate::client::PublishOptions;
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
-use crate::output::{Output, clean};
+use crate::output::{DescribedBy, Output, clean};
 use crate::source::{self, Source};
 use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
 
@@ -95,6 +95,7 @@ pub(crate) struct PublishArgs {
 impl PublishArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let options = PublishOptions { strict: self.strict, language: output.asked_language() };
+        let flags = self.file.is_none().then_some(DescribedBy::Publish);
         let answer = if let Some(file) = self.file.take() {
             let source = Source::read(&file)?;
             let client = global.writing_client(&self.token, output);
@@ -121,7 +122,7 @@ impl PublishArgs {
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show(&answer.value, output)?;
+        show_described(&answer.value, flags, output)?;
         super::status::warn_of_troubles(global, output);
         Ok(())
     }
@@ -175,6 +176,15 @@ const FINDINGS_SHOWN_MAX: usize = 3;
 
 /// Shows what publishing or withdrawing did.
 pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Error> {
+    show_described(report, None, output)
+}
+
+/// Like [`show`]. If a command's `flags` described the dataset, the findings have no RDF terms.
+pub(super) fn show_described(
+    report: &PublishReport,
+    flags: Option<DescribedBy>,
+    output: &mut Output,
+) -> Result<(), Error> {
     let title = clean(if report.title.is_empty() { &report.iri } else { &report.title });
     let unknown = output.unknown(report, "change").map(|change| format!("\"{title}\": {change}"));
     output.done(&unknown.unwrap_or_else(|| match report.change {
@@ -188,8 +198,11 @@ pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Er
     if !report.warnings.is_empty() {
         output.line("")?;
         output.heading("To fix")?;
-        source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?;
-        if report.warnings.iter().any(is_about_agency_type) {
+        match flags {
+            Some(command) => output.plain_findings(report, command, FINDINGS_SHOWN_MAX)?,
+            None => source::findings(output, "dataset", &report.warnings, FINDINGS_SHOWN_MAX)?,
+        }
+        if flags.is_none() && report.warnings.iter().any(is_about_agency_type) {
             output
                 .suggest("set your agency's type of organisation on the node's page /share/setup");
         }

@@ -24,7 +24,7 @@ use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client, ClientError, PutOptions, SentFile, TableNotices};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, bytes, clean, number};
+use crate::output::{DescribedBy, Output, bytes, clean, number};
 
 /// What to do after a dry run.
 const NOT_SHARED: &str = "nothing was shared; repeat the command without --dry-run to share the \
@@ -307,7 +307,7 @@ impl PutArgs {
         let (about_file, others): (Vec<_>, _) =
             core::mem::take(&mut answer.value.warnings).into_iter().partition(is_about_file);
         answer.value.warnings = others;
-        publish::show(&answer.value, output)?;
+        publish::show_described(&answer.value, Some(DescribedBy::Put), output)?;
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&about_file, output);
         Ok(())

@@ -20,6 +20,8 @@ use crate::rdf::{FINDINGS_MAX, Remark, decode, lines, shown};
 
 mod forms;
 mod nodes;
+#[doc(hidden)]
+pub mod plain;
 mod rules;
 mod shapes;
 mod words;

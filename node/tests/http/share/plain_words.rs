@@ -1,6 +1,10 @@
 //! The signed-in pages show no RDF term, route, status code or command outside folded details, and
 //! no English on a Swedish page.
 
+use dela_catalogue::check::plain::{Medium, PlainFinding};
+use dela_catalogue::language::Language;
+use dela_protocol::api::Finding;
+
 use super::{Browser, cycles, hidden_field};
 use crate::http::fixture::{Node, OTHER};
 use crate::http::short_form::unfolded;
@@ -160,5 +164,33 @@ async fn technical_text_is_folded_on_every_page_in_both_languages() {
         let path = format!("/share/import/do?lang={language}");
         let done = browser.post(&path, &[("keep", "yes")]).await;
         check(language, browser.follow(&done).await, &[["Klart", "Done"]]);
+    }
+}
+
+#[test]
+fn a_finding_keeps_its_plain_parts() {
+    let general = "a technical detail of the description needs attention";
+    for (text, on_page, at_terminal) in [
+        ("delar in efter typ: stat, region", None, None),
+        ("klockan 12:30, börja med https://", None, None),
+        ("run `delad backup FILE`", Some(general), None),
+        ("lägg till dcterms:identifier", Some(general), Some(general)),
+        ("the contact has no IRI", Some(general), Some(general)),
+        ("an odd publisher: urn:dela:agency:7", Some("an odd publisher"), Some("an odd publisher")),
+        ("an odd licence: https://a.example/", Some("an odd licence"), Some("an odd licence")),
+    ] {
+        let finding: Finding = serde_json::from_value(serde_json::json!({
+            "severity": "error", "rule": "", "subject": "", "path": "dcterms:license",
+            "message": text, "why": text, "remedy": text,
+        }))
+        .unwrap();
+        for (medium, reworded) in [(Medium::Page, on_page), (Medium::Terminal, at_terminal)] {
+            let plain = PlainFinding::new(&finding, Language::English, medium);
+            let rest = if reworded.is_some() { "" } else { text };
+            assert_eq!(
+                [plain.message, plain.why, plain.remedy],
+                [reworded.unwrap_or(text), rest, rest]
+            );
+        }
     }
 }

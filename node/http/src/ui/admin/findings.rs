@@ -3,6 +3,7 @@
 //! Invariant: problems that stop others from using the data are listed first, and every link points
 //! to a field that exists on the page.
 
+use dela_catalogue::check::plain::{Field, Medium, PlainFinding, rank};
 use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::language::Words;
 use dela_catalogue::quality::{Marks, Outcome, POINTS_MAX};
@@ -15,12 +16,10 @@ use maud::{Markup, html};
 
 use super::draft::Closed;
 use crate::ui::i18n::admin as say;
-use crate::ui::i18n::admin::{failures, form as field};
+use crate::ui::i18n::admin::form as field;
 use crate::ui::i18n::language::Language;
 
 pub(super) mod technical;
-
-use technical::is_technical;
 
 /// How many findings of a kind are shown: more than these are not mended in one
 /// go.
@@ -48,10 +47,10 @@ impl Form<'_> {
     /// Finds the field in which something can be mended: where it is, and what it is
     /// called.
     fn field(&self, language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
-        let (_, field, label) = FIELDS.get(place(rule_or_indicator)?)?;
+        let (field, label) = anchor(Field::of(rule_or_indicator)?);
         let is_in_a_language = field.ends_with('_');
         let field = format!("{field}{}", if is_in_a_language { language.tag() } else { "" });
-        (!self.closed.has(&field)).then_some((field, *label))
+        (!self.closed.has(&field)).then_some((field, label))
     }
 }
 
@@ -118,20 +117,17 @@ fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) ->
 /// takes the place of the remedy.
 pub(super) fn remark(language: Language, found: &Finding, link: Option<Markup>) -> Markup {
     let sentence = |text: &str| format!("{}.", capitalised(text.trim_end_matches('.')));
-    let is_plain = |text: &str| !text.is_empty() && !is_technical(text);
-    let remedy = if link.is_some() { "" } else { found.remedy.as_str() };
+    let plain = PlainFinding::new(found, language, Medium::Page);
+    let (remedy, plain_remedy) =
+        if link.is_some() { ("", "") } else { (found.remedy.as_str(), plain.remedy) };
     let parts = [found.message.as_str(), remedy, found.why.as_str()];
-    let has_details = parts.into_iter().any(is_technical);
+    let has_details = parts != [plain.message, plain_remedy, plain.why];
     html! {
-        strong {
-            @if is_plain(&found.message) { (sentence(&found.message)) } @else {
-                (failures::TECHNICAL_FINDING.text(language))
-            }
-        }
+        strong { (sentence(plain.message)) }
         @if let Some(link) = link { " " (link) }
-        @if is_plain(remedy) { " " (sentence(remedy)) }
+        @if !plain_remedy.is_empty() { " " (sentence(plain_remedy)) }
         @if let Some(line) = found.line { " " span.quiet { (say::LINE.text(language)) " " (line) } }
-        @if is_plain(&found.why) { br; span.quiet { (sentence(&found.why)) } }
+        @if !plain.why.is_empty() { br; span.quiet { (sentence(plain.why)) } }
         @if has_details {
             (technical::folded(language, &html! {
                 @for part in parts.into_iter().filter(|part| !part.is_empty()) { p { (sentence(part)) } }
@@ -153,74 +149,33 @@ fn mend(language: Language, form: &Form<'_>, (anchor, label): &(String, Words)) 
     }
 }
 
-/// Which rules and indicators lead to which field, what keeps others from using the
-/// data first, and last what few have. A name that ends in `_` goes on with the
+/// Returns a field's id on the form, and its label. An id that ends in `_` continues with the
 /// language of the page.
-const FIELDS: &[(&[&str], &str, Words)] = &[
-    (
-        &["distribution-licence", "distribution-licence-form", "licence", "licence_vocabulary"],
-        "licence",
-        field::LICENCE,
-    ),
-    (
-        &[
-            "dataset-contact",
-            "contact_point",
-            "contact-email",
-            "contact-email-form",
-            "contact-name",
-        ],
-        "contact_email",
-        field::CONTACT_EMAIL,
-    ),
-    // Which of the distributions, the finding tells by an IRI that says nothing to
-    // people.
-    (&["distribution-access-url", "distribution-access-url-form"], "where", field::ACCESS_URL),
-    (&["download_url"], "where", field::DOWNLOAD_URL),
-    (
-        &["distribution-format", "format", "machine_readable", "non_proprietary"],
-        "where",
-        field::FORMAT,
-    ),
-    (&["dataset-title"], "title_", field::TITLE),
-    (&["dataset-description"], "description_", field::DESCRIPTION),
-    (&["dataset-publisher", "publisher-name"], "publisher_name", field::PUBLISHER_NAME),
-    (&["publisher-type", "publisher-type-vocabulary"], "publisher_type", field::PUBLISHER_TYPE),
-    (
-        &["dataset-access-rights", "access_rights", "access_rights_vocabulary"],
-        "access_rights",
-        field::ACCESS,
-    ),
-    (&["dataset-theme", "categories"], "themes", field::THEMES),
-    (&["dataset-keyword", "keyword_usage"], "keywords_", field::KEYWORDS),
-    (&["modified"], "modified", field::MODIFIED),
-    (&["dataset-issued", "issued"], "issued", field::ISSUED),
-    (&["dataset-temporal", "time_based_search"], "period_start", field::PERIOD),
-    (&["dataset-spatial", "geo_search"], "place_other", field::PLACES),
-    (&["distribution-description"], "where", field::D_DESCRIPTION),
-    (&["distribution-availability"], "where", field::AVAILABILITY),
-    (
-        &["publisher-identifier", "dataset-publisher-iri"],
-        "publisher_number",
-        field::PUBLISHER_NUMBER,
-    ),
-    (&["contact-telephone"], "contact_telephone", field::CONTACT_TELEPHONE),
-    (&["dataset-hvd-category"], "high_value", field::HIGH_VALUE),
-    (&["dataset-conforms-to"], "conforms_to", field::CONFORMS_TO),
-];
-
-/// Returns which of [`FIELDS`] a rule or indicator leads to.
-fn place(rule_or_indicator: &str) -> Option<usize> {
-    FIELDS.iter().position(|(names, ..)| names.contains(&rule_or_indicator))
-}
-
-/// Returns how far down a finding belongs. What no field can mend comes before the
-/// last field.
-fn rank(rule: &str) -> usize {
-    match place(rule) {
-        Some(last) if last + 1 == FIELDS.len() => FIELDS.len(),
-        Some(place) => place,
-        None => FIELDS.len() - 1,
+const fn anchor(of: Field) -> (&'static str, Words) {
+    match of {
+        Field::Licence => ("licence", field::LICENCE),
+        Field::Contact => ("contact_email", field::CONTACT_EMAIL),
+        // A finding names its distribution only by an IRI, so these lead to all of them.
+        Field::AccessUrl => ("where", field::ACCESS_URL),
+        Field::DownloadUrl => ("where", field::DOWNLOAD_URL),
+        Field::Format => ("where", field::FORMAT),
+        Field::DistributionDescription => ("where", field::D_DESCRIPTION),
+        Field::Availability => ("where", field::AVAILABILITY),
+        Field::Title => ("title_", field::TITLE),
+        Field::Description => ("description_", field::DESCRIPTION),
+        Field::PublisherName => ("publisher_name", field::PUBLISHER_NAME),
+        Field::PublisherType => ("publisher_type", field::PUBLISHER_TYPE),
+        Field::PublisherNumber => ("publisher_number", field::PUBLISHER_NUMBER),
+        Field::AccessRights => ("access_rights", field::ACCESS),
+        Field::Themes => ("themes", field::THEMES),
+        Field::Keywords => ("keywords_", field::KEYWORDS),
+        Field::Modified => ("modified", field::MODIFIED),
+        Field::Issued => ("issued", field::ISSUED),
+        Field::Period => ("period_start", field::PERIOD),
+        Field::Places => ("place_other", field::PLACES),
+        Field::ContactTelephone => ("contact_telephone", field::CONTACT_TELEPHONE),
+        Field::HighValue => ("high_value", field::HIGH_VALUE),
+        Field::ConformsTo => ("conforms_to", field::CONFORMS_TO),
     }
 }
 
@@ -280,9 +235,9 @@ mod tests {
 
     #[test]
     fn what_leads_to_a_field_is_a_rule_or_an_indicator() {
-        let led = INDICATORS.iter().filter(|indicator| place(indicator.name).is_some());
+        let led = INDICATORS.iter().filter(|indicator| Field::of(indicator.name).is_some());
         assert_eq!(led.count(), 15);
-        assert!(place("dcat_ap_compliance").is_none());
+        assert!(Field::of("dcat_ap_compliance").is_none());
         assert_eq!(capitalised("åtgärda det"), "Åtgärda det");
         assert_eq!(capitalised(""), "");
     }

@@ -9,20 +9,6 @@ use maud::{Markup, html};
 
 use crate::ui::i18n::admin::failures as say;
 
-/// The marks of a command, a setting, a flag or an RDF term in a message.
-const MARKS: [&str; 7] = ["`", "IRI", "<http", "http://", " --", "RDF", "xml:lang"];
-
-/// Returns whether a message has a command, a setting or an RDF term.
-pub(in crate::ui::admin) fn is_technical(text: &str) -> bool {
-    let is_prefixed_name = |word: &str| {
-        word.split_once(':').is_some_and(|(prefix, name)| {
-            prefix.ends_with(|c: char| c.is_ascii_lowercase())
-                && name.starts_with(|c: char| c.is_ascii_alphabetic())
-        })
-    };
-    MARKS.iter().any(|mark| text.contains(mark)) || text.split(' ').any(is_prefixed_name)
-}
-
 /// Returns the start of a message, up to the sentence or clause with its first command.
 pub(in crate::ui::admin) fn before_commands(text: &str) -> &str {
     let Some((start, _)) = text.split_once('`') else { return text };
@@ -87,13 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn terms_and_commands_are_technical_and_ordinary_sentences_are_not() {
-        for text in ["lägg till dcterms:identifier", "har ingen IRI", "Kör `delad backup FIL`."] {
-            assert!(is_technical(text), "{text}");
-        }
-        for text in ["delar in efter typ: stat, region", "klockan 12:30", "börja med https://"] {
-            assert!(!is_technical(text), "{text}");
-        }
+    fn a_message_is_cut_before_its_first_command() {
         assert_eq!(
             before_commands("Två saknas. Det gick inte: `no space`."),
             "Två saknas. Det gick inte"

@@ -9,10 +9,6 @@ pub(crate) const ASK_IT: Words = words(
     "This is a task for your IT department or whoever runs the server. Send them the \
      technical details.",
 );
-pub(crate) const TECHNICAL_FINDING: Words = words(
-    "En teknisk detalj i beskrivningen behöver ses över.",
-    "A technical detail of the description needs attention.",
-);
 pub(crate) const NOT_A_CATALOGUE: Words = words(
     "Innehållet är skadat eller är inte en katalog i ett känt format. Exportera katalogen \
      igen, eller skicka de tekniska uppgifterna till den som sköter den.",
