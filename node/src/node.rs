@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
+use dela_catalogue::language::Language;
 use dela_core::config::{Config, ConfigError, FullConfig, LogFormat};
 use dela_core::control::command::Command;
 use dela_core::control::status::DriverStatus;
@@ -26,8 +27,8 @@ use dela_core::links::Links;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
 use dela_core::oidc::Provider;
 use dela_core::ops::health::DataFolder;
-use dela_core::ops::webhook;
 use dela_core::ops::webhook::Dispatcher;
+use dela_core::ops::{problems, webhook};
 use dela_core::publish::inbox::Inbox;
 use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::hidden::Hidden;
@@ -365,18 +366,22 @@ fn complete(
     Ok(app)
 }
 
-/// Begins to tell the operator's webhook of what waits, where there is one.
+/// Starts looking for problems, and notifying the operator's webhook if there is one.
 fn tell(
     config: &Config,
     outbound: &Outbound,
     app: &App,
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
-    let Some(webhook) = config.webhook()? else { return Ok(()) };
-    let (app, language) = (app.clone(), webhook.language());
+    let app = app.clone();
+    let Some(webhook) = config.webhook()? else {
+        tokio::spawn(problems::poll(move || drop(app.waiting(Language::English)), stop.clone()));
+        return Ok(());
+    };
+    let language = webhook.language();
     let teller =
         Dispatcher::open(webhook.with_outbound(outbound.clone()), &config.data, stop.clone());
-    tokio::spawn(webhook::follow(teller, move || app.waiting(language).ok()));
+    tokio::spawn(webhook::follow_notifications(teller, move || app.notifications(language).ok()));
     Ok(())
 }
 

@@ -59,7 +59,10 @@ pub use events::{Event, EventDetails, EventKind, EventList};
 pub use extended::Extended;
 pub use federation::{AgencyStates, FederationReport};
 pub use files::{DatasetFiles, EditionReport, ImportFiles, SourceFiles, UploadNotices};
-pub use health::{HealthCheck, HealthChecks, HealthPart, HealthReport, HealthState, PartHealth};
+pub use health::{
+    HealthCheck, HealthChecks, HealthPart, HealthReport, HealthState, NodeProblem, NodeProblemList,
+    PartHealth,
+};
 pub use hidden::{HiddenEntry, HiddenList, NewHidden};
 pub use imports::{Change, ChangeKind, ImportReport, NotCarried, PublishReport};
 pub use insight::{

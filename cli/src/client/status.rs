@@ -1,6 +1,6 @@
 //! Client methods that read the node's status, health and peers, and the path of its token file.
 
-use dela_protocol::api::{HealthReport, NodeList, PeerList, Status, TokenFile};
+use dela_protocol::api::{HealthReport, NodeList, NodeProblemList, PeerList, Status, TokenFile};
 use ureq::http::Method;
 
 use super::{Answer, Client, ClientError};
@@ -14,6 +14,11 @@ impl Client {
     /// `GET /api/v1/health`: returns the results of the health checks. It needs a token.
     pub fn health(&self, language: &str) -> Result<Answer<HealthReport>, ClientError> {
         self.with_the_token(Method::GET, &["health"], &[("language", language)], None::<&()>)
+    }
+
+    /// `GET /api/v1/problems`: lists everything that needs a person. It needs a token.
+    pub fn problems(&self, language: &str) -> Result<Answer<NodeProblemList>, ClientError> {
+        self.with_the_token(Method::GET, &["problems"], &[("language", language)], None::<&()>)
     }
 
     /// `GET /api/v1/peers`: lists the connected peers.

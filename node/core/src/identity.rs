@@ -28,6 +28,7 @@ use crate::identity::key_file::{KeyFileError, Passphrase};
 
 pub mod actor;
 pub mod audit_log;
+pub mod key_check;
 pub mod key_file;
 pub mod sign_in_links;
 pub mod tokens;

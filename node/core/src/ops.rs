@@ -1,5 +1,7 @@
-//! Operations: health checks, alerts and webhook notifications.
+//! Operations: health checks, the list of problems, alerts and webhook notifications.
 
 pub mod alerts;
+pub mod backup;
 pub mod health;
+pub mod problems;
 pub mod webhook;

@@ -4,6 +4,7 @@
 //! untrusted input cannot increase the cardinality of metric labels.
 
 use core::time::Duration;
+use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,10 +27,12 @@ use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 pub mod combined;
 mod log_filter;
 mod moved_modules;
+mod problems;
 pub mod replicas;
 mod samples;
 
 use combined::{CombinedFigures, CombinedMetrics};
+use problems::ProblemMetrics;
 use replicas::{ReplicaFigures, ReplicaMetrics};
 
 /// The media type of [`Metrics::encode`].
@@ -191,6 +194,7 @@ pub struct Metrics {
     sources: SourceGauges,
     replicas: ReplicaMetrics,
     combined: CombinedMetrics,
+    problems: ProblemMetrics,
 }
 
 /// Which source; there are at most [`crate::harvest::source::SOURCES_MAX`].
@@ -271,6 +275,32 @@ struct Gauges {
     health: Family<Part, Gauge>,
 }
 
+impl Gauges {
+    fn register(&self, registry: &mut Registry) {
+        for (name, help, gauge) in [
+            ("ready", "1 if the node holds every record that has been announced", &self.ready),
+            ("recovering", "1 if the node is recovering its own catalogue", &self.recovering),
+            ("agencies", "Agencies in the index", &self.agencies),
+            ("datasets", "Datasets in the index, excluding withdrawn ones", &self.datasets),
+            ("records", "Records of all kinds in the index, excluding withdrawals", &self.records),
+            ("peers", "Connected peers", &self.peers),
+            ("behind", "Agencies with announced records that are not fetched yet", &self.behind),
+            (
+                "search_behind",
+                "Changes waiting to be added to the search index",
+                &self.search_behind,
+            ),
+            ("own_sequence", "Sequence number of this agency's catalogue", &self.sequence),
+        ] {
+            registry.register(name, help, gauge.clone());
+        }
+        let help = "1 while an alert of this kind is active";
+        registry.register("trouble", help, self.trouble.clone());
+        let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
+        registry.register("health", help, self.health.clone());
+    }
+}
+
 impl Default for Metrics {
     fn default() -> Self {
         Self::new()
@@ -300,31 +330,7 @@ impl Metrics {
             uses.clone(),
         );
         let gauges = Gauges::default();
-        for (name, help, gauge) in [
-            ("ready", "1 if the node holds every record that has been announced", &gauges.ready),
-            ("recovering", "1 if the node is recovering its own catalogue", &gauges.recovering),
-            ("agencies", "Agencies in the index", &gauges.agencies),
-            ("datasets", "Datasets in the index, excluding withdrawn ones", &gauges.datasets),
-            (
-                "records",
-                "Records of all kinds in the index, excluding withdrawals",
-                &gauges.records,
-            ),
-            ("peers", "Connected peers", &gauges.peers),
-            ("behind", "Agencies with announced records that are not fetched yet", &gauges.behind),
-            (
-                "search_behind",
-                "Changes waiting to be added to the search index",
-                &gauges.search_behind,
-            ),
-            ("own_sequence", "Sequence number of this agency's catalogue", &gauges.sequence),
-        ] {
-            registry.register(name, help, gauge.clone());
-        }
-        let help = "1 while an alert of this kind is active";
-        registry.register("trouble", help, gauges.trouble.clone());
-        let help = "Result of each health check: 0 good, 1 unknown, 2 warning, 3 bad";
-        registry.register("health", help, gauges.health.clone());
+        gauges.register(&mut registry);
         let counters = Counts::default().all().map(|(name, help, _)| {
             let counter = Counter::default();
             registry.register(name, help, counter.clone());
@@ -335,8 +341,26 @@ impl Metrics {
         sources.register(&mut registry);
         let replicas = ReplicaMetrics::register(&mut registry);
         let combined = CombinedMetrics::register(&mut registry);
+        let problems = ProblemMetrics::register(&mut registry);
         let registry = Arc::new(Mutex::new(registry));
-        Self { registry, requests, seconds, uses, gauges, counters, sources, replicas, combined }
+        Self {
+            registry,
+            requests,
+            seconds,
+            uses,
+            gauges,
+            counters,
+            sources,
+            replicas,
+            combined,
+            problems,
+        }
+    }
+
+    /// Sets the number of problems by kind and state. Each of `kinds` is exported even at zero.
+    #[doc(hidden)]
+    pub fn set_problems(&self, kinds: &[&str], counts: &BTreeMap<(String, HealthState), u64>) {
+        self.problems.set(kinds, counts);
     }
 
     /// Sets the metrics of combined tables.

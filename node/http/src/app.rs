@@ -13,7 +13,8 @@ use dela_core::harvest::source::Scheduler;
 use dela_core::links::Links;
 use dela_core::oidc::Provider;
 use dela_core::ops::health::DataFolder;
-use dela_core::ops::webhook::Notice;
+use dela_core::ops::problems::ProblemTracker;
+use dela_core::ops::webhook::{Notice, Notifications};
 use dela_core::publish::edition_files::EditionFiles;
 use dela_core::publish::inbox::Inbox;
 use dela_core::publish::{Publisher, Withdrawals};
@@ -83,6 +84,7 @@ pub struct AppState {
     pub(crate) own_details: Option<OwnDetails>,
     pub(crate) oidc: Option<Arc<Provider>>,
     pub(crate) folder: DataFolder,
+    pub(crate) problems: ProblemTracker,
     pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
 }
 
@@ -120,6 +122,7 @@ impl App {
             own_details: None,
             oidc: None,
             folder: DataFolder::default(),
+            problems: ProblemTracker::default(),
             inbound_peers: None,
         }))
     }
@@ -174,7 +177,9 @@ impl App {
     /// Includes the data folder in the health checks.
     #[must_use]
     pub fn with_data_folder(self, folder: DataFolder) -> Self {
-        self.changed(|state| state.folder = folder)
+        self.changed(|state| {
+            (state.problems, state.folder) = (ProblemTracker::open(&folder), folder);
+        })
     }
 
     /// Accepts WebSocket connections from peers and passes them to the network.
@@ -244,13 +249,19 @@ impl App {
         self.changed(|state| state.withdrawals = Some(withdrawals))
     }
 
-    /// Returns all notifications: urgent health alerts, then motions and applications.
+    /// Returns all notifications: problems, motions and applications.
     ///
     /// # Errors
     ///
     /// Fails if the node's status cannot be read.
     pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
-        self.reporter().waiting(language)
+        Ok(self.notifications(language)?.notices)
+    }
+
+    /// Like [`Self::waiting`], with the problems that cannot be confirmed at the moment.
+    #[doc(hidden)]
+    pub fn notifications(&self, language: Language) -> Result<Notifications, IndexError> {
+        self.reporter().notifications(language)
     }
 
     /// Returns the services that report the node's status and health.
@@ -259,6 +270,7 @@ impl App {
             index: &self.index,
             publisher: &self.publisher,
             folder: &self.folder,
+            tracker: &self.problems,
             scheduler: self.scheduler.as_ref(),
             council: self.council.as_ref(),
             inbox: self.inbox.as_ref(),

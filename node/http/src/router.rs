@@ -55,6 +55,7 @@ fn api_routes() -> OpenApiRouter<App> {
     let quick = OpenApiRouter::new()
         .routes(routes!(status::status))
         .routes(routes!(health::health))
+        .routes(routes!(health::problems))
         .routes(routes!(datasets::search))
         .routes(routes!(dataset_table::table))
         .routes(routes!(datasets::dataset, publish::withdraw))

@@ -1,8 +1,9 @@
-//! API types for a node's health checks.
+//! API types for a node's health checks and problems.
 
 use serde::{Deserialize, Serialize};
 
 use super::Extended;
+use crate::id::EntityId;
 use crate::time::Timestamp;
 
 /// `GET /api/v1/health`: the results of the node's health checks.
@@ -31,11 +32,65 @@ pub struct HealthChecks {
     /// more.
     #[serde(default)]
     pub checks: Vec<HealthCheck>,
+    /// The node's problems, as in `GET /api/v1/problems`.
+    #[serde(default)]
+    pub problems: Vec<NodeProblem>,
 }
 
 impl From<Vec<HealthCheck>> for HealthChecks {
     fn from(checks: Vec<HealthCheck>) -> Self {
-        Self { checks }
+        Self { checks, problems: Vec::new() }
+    }
+}
+
+/// `GET /api/v1/problems`: everything at a node that needs a person.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct NodeProblemList {
+    /// The problems: urgent ones first, and then the oldest. At most 100 of one kind are listed,
+    /// and one more entry counts the rest.
+    pub problems: Vec<NodeProblem>,
+}
+
+impl From<Vec<NodeProblem>> for NodeProblemList {
+    fn from(problems: Vec<NodeProblem>) -> Self {
+        Self { problems }
+    }
+}
+
+/// A condition at a node that needs a person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct NodeProblem {
+    /// The id, which stays the same for as long as the problem lasts.
+    pub id: String,
+    /// The kind, such as `link`, `source`, `overdue`, `backup`, `key`, `membership` or `health`.
+    /// Later versions may add more.
+    pub kind: String,
+    /// `bad` if the problem is urgent, and otherwise `warning`.
+    pub state: HealthState,
+    /// A description of the problem.
+    pub cause: String,
+    /// The recommended action.
+    pub remedy: String,
+    /// When the problem began.
+    pub since: Timestamp,
+    /// The dataset that the problem concerns, if any.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub dataset: Option<EntityId>,
+    /// The underlying error message, in English, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub detail: Option<String>,
+}
+
+impl NodeProblem {
+    /// Returns a problem that is not urgent.
+    #[doc(hidden)]
+    pub fn new(id: String, kind: &str, cause: String, remedy: String, since: Timestamp) -> Self {
+        let (kind, state) = (kind.to_owned(), HealthState::Warning);
+        Self { id, kind, state, cause, remedy, since, dataset: None, detail: None }
     }
 }
 

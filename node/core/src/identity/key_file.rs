@@ -30,7 +30,7 @@ mod passphrase;
 mod replacing;
 
 pub use passphrase::{Passphrase, is_at_a_terminal};
-pub use replacing::{COMING, FileSet, finish};
+pub use replacing::{COMING, FileSet, finish, is_replaced_key};
 
 /// Why a key cannot be read or written.
 #[derive(Debug, thiserror::Error)]
@@ -155,14 +155,31 @@ const LABEL_PLAIN: &str = "PRIVATE KEY";
 
 /// Reads a key; `passphrase` is used where it is encrypted.
 pub fn read(path: &Path, passphrase: Option<&Passphrase>) -> Result<SecretKey, KeyFileError> {
-    let text = read_secret(path)?;
+    parse(&read_secret(path)?, path, passphrase)
+}
+
+/// Returns the key in a file if it is not encrypted, even if other users can read the file.
+pub fn read_plain(path: &Path) -> Option<SecretKey> {
+    parse(read_text(path, |_| false).ok()?.trim(), path, None).ok()
+}
+
+/// Returns whether a file holds an encrypted key, even if other users can read the file.
+pub fn is_locked(path: &Path) -> bool {
+    read_text(path, |_| false).is_ok_and(|text| text.contains(BEGIN_ENCRYPTED))
+}
+
+fn parse(
+    text: &str,
+    path: &Path,
+    passphrase: Option<&Passphrase>,
+) -> Result<SecretKey, KeyFileError> {
     let no_key = || KeyFileError::Content { path: path.to_owned(), what: WHAT };
     if !text.contains("-----BEGIN ") {
         let bytes = HEX.decode(text.as_bytes()).map(Zeroizing::new).ok();
         let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes.as_slice()).ok());
         return bytes.map(Zeroizing::new).map(|it| SecretKey::from_bytes(&it)).ok_or_else(no_key);
     }
-    let (label, document) = SecretDocument::from_pem(&text).map_err(|_| no_key())?;
+    let (label, document) = SecretDocument::from_pem(text).map_err(|_| no_key())?;
     match label {
         LABEL_PLAIN => from_pkcs8(document.as_bytes()).ok_or_else(no_key),
         LABEL_ENCRYPTED => {

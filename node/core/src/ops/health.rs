@@ -10,21 +10,19 @@ use std::path::{Path, PathBuf};
 
 use dela_catalogue::language::Language;
 use dela_os::{data_folder, disk};
+use dela_protocol::agency::Agency;
 use dela_protocol::api::{
     HealthPart, HealthReport, HealthState, NodeState, PartHealth, Peer, Status, TroubleKind,
 };
 use dela_protocol::time::Timestamp;
 
-use crate::identity;
-use crate::identity::key_file;
+use super::backup;
+use super::problems::{self, Problem};
+use crate::identity::{self, key_check, key_file};
 
 pub mod files;
 pub(crate) mod links;
 pub mod replicas;
-
-/// After so long, what was changed since the last backup would be missed: sources, files,
-/// settings. Keys seldom change.
-const BACKUP_AGE_MAX: Duration = Duration::from_secs(30 * DAY);
 
 const DAY: u64 = 24 * 60 * 60;
 
@@ -49,8 +47,31 @@ impl DataFolder {
 
     /// Returns when it was last backed up, if it was.
     pub fn backed_up_at(&self) -> Option<Timestamp> {
-        let text = fs::read_to_string(self.0.join(data_folder::BACKED_UP)).ok()?;
-        Timestamp::parse_rfc3339(text.trim())
+        backup::made_at(self.path()?)
+    }
+
+    /// Returns the folder, unless the node has none.
+    pub(crate) fn path(&self) -> Option<&Path> {
+        Some(self.0.as_path()).filter(|path| !path.as_os_str().is_empty())
+    }
+
+    /// Returns whether the node runs with old settings because a reload failed.
+    pub(crate) fn has_failed_reload(&self) -> bool {
+        self.0.join(data_folder::RELOAD_FAILED).exists()
+    }
+
+    /// Returns the problems with the keys and the backup. `known` has the agency's key statements
+    /// as they are in the store.
+    pub(crate) fn problems(
+        &self,
+        known: Option<&Agency>,
+        now: Timestamp,
+        say: Localiser,
+    ) -> Vec<Problem> {
+        let Some(folder) = self.path() else { return Vec::new() };
+        let mut found = problems::keys::find(folder, known, say);
+        found.extend(problems::backup::find(folder, known, now, say));
+        found
     }
 
     /// Records whether the settings were loaded, so that a failed reload shows in the report.
@@ -69,9 +90,8 @@ impl DataFolder {
 
     /// Returns whether all keys of the agency are encrypted.
     fn has_encrypted_keys(&self) -> bool {
-        let names = key_file::names(&self.0).unwrap_or_default();
-        let mut of_agency = names.iter().filter(|name| *name != identity::NODE_KEY);
-        of_agency.all(|name| key_file::is_encrypted(&self.0.join(name)).unwrap_or(false))
+        key_check::key_files(&self.0)
+            .is_ok_and(|names| names.iter().all(|name| key_file::is_locked(&self.0.join(name))))
     }
 
     /// Returns whether the agency could be recovered without its keys.
@@ -106,6 +126,16 @@ impl Examined<'_> {
     /// Returns how all parts are, in a language.
     pub fn report(&self, now: Timestamp, language: Language) -> HealthReport {
         let say = Localiser(language);
+        self.report_with(&self.folder.problems(None, now, say), now, say)
+    }
+
+    /// Returns the report, in which the checks of the keys and the backup summarise `found`.
+    pub(crate) fn report_with(
+        &self,
+        found: &[Problem],
+        now: Timestamp,
+        say: Localiser,
+    ) -> HealthReport {
         let parts = HealthPart::ALL.map(|part| {
             let (state, message, hint) = match part {
                 HealthPart::Service => self.service(say),
@@ -115,8 +145,12 @@ impl Examined<'_> {
                 HealthPart::Reach => self.reach(say),
                 HealthPart::Copies => self.copies(say, now),
                 HealthPart::Sources => self.sources(say),
-                HealthPart::Keys => self.keys(say),
-                HealthPart::Backup => self.backup(say, now),
+                HealthPart::Keys => {
+                    summary(found, problems::keys::KIND).unwrap_or_else(|| self.keys(say))
+                }
+                HealthPart::Backup => {
+                    summary(found, problems::backup::KIND).unwrap_or_else(|| self.backup(say, now))
+                }
                 HealthPart::Version => self.version(say),
                 HealthPart::Council => self.council(say),
                 HealthPart::Questions => self.questions(say, now),
@@ -160,7 +194,7 @@ impl Examined<'_> {
             ),
         };
         let reason = self.status.reason.clone();
-        if !self.folder.0.join(data_folder::RELOAD_FAILED).exists() {
+        if !self.folder.has_failed_reload() {
             return (state, text, reason);
         }
         let failed = say.of(
@@ -399,30 +433,15 @@ impl Examined<'_> {
     }
 
     fn backup(&self, say: Localiser, now: Timestamp) -> PartStatus {
-        let hint = || {
-            let text = say.of(
-                "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
-                "Run `delad backup FILE`, preferably every night, and keep the file on another \
-                 machine.",
-            );
-            Some(text)
-        };
         let Some(at) = self.status.backed_up_at else {
-            let text = say.of(
-                "Datamappen har aldrig säkerhetskopierats.",
-                "The data folder has never been backed up.",
-            );
-            return (HealthState::Warning, text, hint());
+            let hint = problems::backup::remedy(say);
+            return (HealthState::Warning, problems::backup::never(say), Some(hint));
         };
-        let age = now.since(at);
-        let ago = say.ago(age);
+        let ago = say.ago(now.since(at));
         let text = say.of(
             format!("Datamappen säkerhetskopierades för {ago} sedan."),
             format!("The data folder was backed up {ago} ago."),
         );
-        if age > BACKUP_AGE_MAX {
-            return (HealthState::Warning, text, hint());
-        }
         (HealthState::Good, text, None)
     }
 
@@ -510,18 +529,26 @@ impl Examined<'_> {
     }
 }
 
+/// Returns the result of a check that has problems of this kind, with the worst one first.
+fn summary(found: &[Problem], kind: &str) -> Option<PartStatus> {
+    let mut found: Vec<_> = found.iter().map(Problem::view).filter(|it| it.kind == kind).collect();
+    found.sort_by_key(|problem| core::cmp::Reverse(problem.state));
+    let causes: Vec<&str> = found.iter().map(|problem| problem.cause.as_str()).collect();
+    found.first().map(|worst| (worst.state, causes.join(" "), Some(worst.remedy.clone())))
+}
+
 /// Returns the numbers of a version, to be compared: `0.2.0 (…)` comes after `0.1.9`.
 fn number(version: &str) -> Vec<u64> {
     let numbers = version.split(|c: char| !c.is_ascii_digit() && c != '.').next();
     numbers.unwrap_or_default().split('.').filter_map(|number| number.parse().ok()).collect()
 }
 
-/// Speaks one language.
+/// Chooses texts in one language.
 #[derive(Debug, Clone, Copy)]
-struct Localiser(Language);
+pub(crate) struct Localiser(pub(crate) Language);
 
 impl Localiser {
-    fn of(self, swedish: impl Into<String>, english: impl Into<String>) -> String {
+    pub(crate) fn of(self, swedish: impl Into<String>, english: impl Into<String>) -> String {
         match self.0 {
             Language::Swedish => swedish.into(),
             Language::English => english.into(),
@@ -529,7 +556,7 @@ impl Localiser {
     }
 
     /// Says how long something took, in its largest unit.
-    fn ago(self, time: Duration) -> String {
+    pub(crate) fn ago(self, time: Duration) -> String {
         let seconds = time.as_secs();
         let (count, swedish, english) = match seconds {
             0..60 => (seconds, ("sekund", "sekunder"), "second"),

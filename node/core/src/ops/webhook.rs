@@ -1,24 +1,26 @@
 //! The webhook: notifies the operator's own service of pending votes, membership applications and
-//! urgent health problems.
+//! the node's problems.
 //!
 //! Messages are signed according to [Standard Webhooks](https://www.standardwebhooks.com).
 //!
 //! Invariants:
 //! - A delivered message is not sent again. A failed delivery is retried with the same id and
 //!   exponential backoff.
+//! - An announced problem is announced once more when it ends. If it returns within an hour, its
+//!   next end is announced only after an hour without it, so a flapping problem sends few messages.
 //! - Anyone can apply for membership any number of times, so messages have an hourly rate limit.
 //! - Names chosen by untrusted applicants cannot produce chat mentions or disguised links.
 //! - The URL may contain a secret, so it is never logged.
 
 use core::time::Duration;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use data_encoding::BASE64;
 use dela_catalogue::fetch::FetchError;
-use dela_catalogue::language::Language;
+use dela_catalogue::language::{Language, Words, words};
 use dela_os::clock::now;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::bucket::Bucket;
@@ -33,6 +35,15 @@ use zeroize::Zeroizing;
 use crate::fetch::{Limits, Networks, Outbound, ParseNetworkError, Web, check_address};
 use crate::identity::key_file;
 use crate::identity::key_file::KeyFileError;
+
+/// The type of a message about a failing health check.
+pub(crate) const HEALTH: &str = "health";
+/// The type of a message about any other problem.
+pub(crate) const PROBLEM: &str = "problem";
+/// The type of a message about the end of a problem.
+const RESOLVED: &str = "resolved";
+
+const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
 
 /// How often it is looked whether there is something new: people vote in days.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
@@ -113,7 +124,7 @@ pub struct Webhook {
 pub struct Notice {
     /// Names it, as long as it waits.
     pub id: String,
-    /// What it is: `motion`, `application` or `health`.
+    /// What it is: `motion`, `application`, `health` or `problem`.
     pub kind: &'static str,
     /// What it is, in a line.
     pub title: String,
@@ -123,6 +134,16 @@ pub struct Notice {
     pub since: Timestamp,
     /// What the API tells of it.
     pub data: Value,
+}
+
+/// Everything that the webhook may have to announce.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Notifications {
+    /// The pending motions, applications and problems.
+    pub notices: Vec<Notice>,
+    /// The ids of problems that cannot be confirmed now, and must not be announced as ended.
+    pub(crate) unconfirmed: Vec<String>,
 }
 
 impl Webhook {
@@ -212,7 +233,7 @@ fn signature(secret: &[u8], id: &str, seconds: u64, body: &str) -> String {
 }
 
 /// What is remembered of something that waits, or did.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct DeliveryState {
     /// When it was first seen: with its id this names the message.
     at: Timestamp,
@@ -220,6 +241,45 @@ struct DeliveryState {
     /// Since when it does not wait any more.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     gone_at: Option<Timestamp>,
+    /// The data of the message that announced a problem, until its end is announced too.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    announced: Option<Value>,
+    /// Whether the end was announced.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    is_resolved: bool,
+    /// Whether the problem began within [`NEWS_AFTER`] of its previous end.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    is_flapping: bool,
+}
+
+impl DeliveryState {
+    const fn new(at: Timestamp, is_flapping: bool) -> Self {
+        Self { at, is_sent: false, gone_at: None, announced: None, is_resolved: false, is_flapping }
+    }
+
+    /// Records that the notice is pending.
+    fn observe(&mut self, notice: &Notice, now: Timestamp) {
+        let gone_at = self.gone_at.take();
+        let is_urgent = |data: &Value| data["state"] == "bad";
+        if self.is_resolved {
+            *self = Self::new(now, gone_at.is_some_and(|at| now.since(at) < NEWS_AFTER));
+        } else if self.is_sent && notice.kind == HEALTH && is_urgent(&notice.data) {
+            // A check that becomes urgent is announced even if its warning was.
+            if self.announced.as_ref().is_some_and(|data| !is_urgent(data)) {
+                (self.at, self.is_sent) = (now, false);
+            }
+        }
+    }
+
+    /// Returns the message about the end of a problem, if it is due.
+    fn resolution(&self, id: &str, language: Language, now: Timestamp) -> Option<Notice> {
+        let since = self.gone_at.filter(|at| !self.is_flapping || now.since(*at) >= NEWS_AFTER)?;
+        let data = self.announced.clone()?;
+        let cause = data["cause"].as_str().unwrap_or(id);
+        let title = format!("{}: {cause}", IS_OVER.text(language));
+        let id = format!("{id}-{RESOLVED}");
+        Some(Notice { id, kind: RESOLVED, title, text: String::new(), since, data })
+    }
 }
 
 /// Tells what is new.
@@ -251,66 +311,84 @@ impl Dispatcher {
     ///
     /// When it cannot be kept what was told: nothing more is sent then.
     pub fn tell(&mut self, notices: &[Notice], now: Timestamp) -> io::Result<()> {
-        if self.note(notices, now) {
+        self.dispatch(&Notifications { notices: notices.to_vec(), unconfirmed: Vec::new() }, now)
+    }
+
+    /// Like [`Self::tell`], for notifications that include unconfirmed problems.
+    #[doc(hidden)]
+    pub fn dispatch(&mut self, pending: &Notifications, now: Timestamp) -> io::Result<()> {
+        if self.note(pending, now) {
             self.keep()?;
         }
-        for notice in notices {
-            let Some(known) = self.known.get(&notice.id).filter(|known| !known.is_sent) else {
+        let language = self.webhook.language;
+        let resolution = |(id, known): (&String, &DeliveryState)| {
+            Some((id.clone(), known.resolution(id, language, now)?))
+        };
+        let ended: Vec<(String, Notice)> = self.known.iter().filter_map(resolution).collect();
+        let ends = ended.iter().map(|(id, notice)| (id, notice));
+        for (id, notice) in ends.chain(pending.notices.iter().map(|it| (&it.id, it))) {
+            let is_end = notice.kind == RESOLVED;
+            let Some(at) = self.known.get(id).filter(|it| is_end || !it.is_sent).map(|it| it.at)
+            else {
                 continue;
             };
-            if now < self.next_try || !self.budget.take(1, now) {
+            if !self.deliver(notice, at, now) {
                 break;
             }
-            let id = format!("{}-{}", notice.id, known.at.as_millis());
-            if let Err(error) = self.webhook.send(&id, notice, now, &self.stop) {
-                self.failures = self.failures.saturating_add(1);
-                let doubled = 2_u32.saturating_pow(self.failures.min(16) - 1);
-                let pause = LOOK_EVERY.saturating_mul(doubled).min(PAUSE_MAX);
-                self.next_try = now.after(pause);
-                let (seconds, reason) = (pause.as_secs(), why(&error));
-                tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
-                break;
-            }
-            self.failures = 0;
-            if let Some(known) = self.known.get_mut(&notice.id) {
-                known.is_sent = true;
+            if let Some(known) = self.known.get_mut(id) {
+                (known.is_sent, known.is_resolved) = (true, is_end);
+                let is_problem = [HEALTH, PROBLEM].contains(&notice.kind);
+                known.announced = is_problem.then(|| notice.data.clone());
             }
             self.keep()?;
         }
         Ok(())
     }
 
-    /// Notes what waits now and what does not any more; returns whether anything is different.
-    fn note(&mut self, notices: &[Notice], now: Timestamp) -> bool {
-        let before = self.known.len();
-        let mut is_changed = false;
+    /// Sends a message unless the backoff or the rate limit forbids it. Returns whether it arrived.
+    fn deliver(&mut self, notice: &Notice, first_seen: Timestamp, now: Timestamp) -> bool {
+        if now < self.next_try || !self.budget.take(1, now) {
+            return false;
+        }
+        let id = format!("{}-{}", notice.id, first_seen.as_millis());
+        let Err(error) = self.webhook.send(&id, notice, now, &self.stop) else {
+            self.failures = 0;
+            return true;
+        };
+        self.failures = self.failures.saturating_add(1);
+        let doubled = 2_u32.saturating_pow(self.failures.min(16) - 1);
+        let pause = LOOK_EVERY.saturating_mul(doubled).min(PAUSE_MAX);
+        self.next_try = now.after(pause);
+        let (seconds, reason) = (pause.as_secs(), why(&error));
+        tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
+        false
+    }
+
+    /// Records which notices are pending and which are gone. Returns whether anything changed.
+    fn note(&mut self, pending: &Notifications, now: Timestamp) -> bool {
+        let (before, Notifications { notices, unconfirmed }) = (self.known.clone(), pending);
         for notice in notices {
-            let known = self.known.entry(notice.id.clone()).or_insert_with(|| {
-                is_changed = true;
-                DeliveryState { at: now, is_sent: false, gone_at: None }
-            });
-            is_changed |= known.gone_at.take().is_some();
+            let known = self.known.entry(notice.id.clone());
+            known.or_insert(DeliveryState::new(now, false)).observe(notice, now);
         }
-        let waiting: std::collections::BTreeSet<&str> =
-            notices.iter().map(|notice| notice.id.as_str()).collect();
-        for (id, known) in &mut self.known {
-            if !waiting.contains(id.as_str()) && known.gone_at.is_none() {
-                known.gone_at = Some(now);
-                is_changed = true;
-            }
+        let waiting: BTreeSet<&String> =
+            notices.iter().map(|it| &it.id).chain(unconfirmed).collect();
+        for (_, known) in self.known.iter_mut().filter(|(id, _)| !waiting.contains(id)) {
+            known.gone_at.get_or_insert(now);
         }
-        let is_news = |gone: Timestamp| now.since(gone) >= NEWS_AFTER;
-        self.known.retain(|_, known| !known.gone_at.is_some_and(is_news));
+        // An entry stays for as long as the end of its problem has to be announced.
+        let finished = |known: &DeliveryState| known.gone_at.filter(|_| known.announced.is_none());
+        self.known.retain(|_, known| finished(known).is_none_or(|at| now.since(at) < NEWS_AFTER));
         while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {
-            let gone = self.known.iter().filter_map(|(id, known)| Some((known.gone_at?, id)));
+            let gone = self.known.iter().filter_map(|(id, known)| Some((finished(known)?, id)));
             let Some(oldest) = gone.min().map(|(_, id)| id.clone()) else { break };
             self.known.remove(&oldest);
         }
-        is_changed || self.known.len() != before
+        self.known != before
     }
 
     fn keep(&self) -> io::Result<()> {
-        atomic_file::replace(&self.file, &serde_json::to_vec(&self.known)?)
+        atomic_file::replace_private(&self.file, &serde_json::to_vec(&self.known)?)
     }
 }
 
@@ -327,14 +405,23 @@ fn why(error: &FetchError) -> String {
 
 /// Tells what is new until the node stops. `look` says what waits, where that can be known.
 pub async fn follow(
-    mut teller: Dispatcher,
+    teller: Dispatcher,
     look: impl Fn() -> Option<Vec<Notice>> + Clone + Send + 'static,
+) {
+    let look = move || Some(Notifications { notices: look()?, unconfirmed: Vec::new() });
+    follow_notifications(teller, look).await;
+}
+
+/// Like [`follow`], for notifications that include unconfirmed problems.
+pub async fn follow_notifications(
+    mut teller: Dispatcher,
+    look: impl Fn() -> Option<Notifications> + Clone + Send + 'static,
 ) {
     let stop = teller.stop.clone();
     loop {
         let look = look.clone();
         let told = tokio::task::spawn_blocking(move || {
-            let told = look().map_or(Ok(()), |notices| teller.tell(&notices, now()));
+            let told = look().map_or(Ok(()), |pending| teller.dispatch(&pending, now()));
             (teller, told)
         });
         let Ok((back, told)) = told.await else { return };

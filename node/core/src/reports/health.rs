@@ -1,16 +1,18 @@
-//! The node's status and its full health report, gathered from all services.
+//! The node's status, its health report and its problems, gathered from all services.
 
 use dela_catalogue::language::{Language, Words, words};
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Extended, HealthChecks, HealthPart, HealthReport, HealthState, Role, SourcesStatus, Status,
+    Extended, HealthChecks, HealthPart, HealthReport, HealthState, NodeState, Role, SourcesStatus,
+    Status,
 };
 use dela_protocol::time::Timestamp;
 
 use super::replicas::figures;
 use crate::federation::council::Council;
 use crate::harvest::source::Scheduler;
-use crate::ops::health::{DataFolder, Examined, files, links, replicas};
+use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas};
+use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
 use crate::publish::Publisher;
 use crate::publish::inbox::{Inbox, Received};
 use crate::publish::own_files::Depth;
@@ -30,6 +32,10 @@ const OVERDUE: Words = words(
     "A question has waited a week or more for an answer.",
 );
 
+/// The reason in the status of a node whose key is no longer the agency's.
+const KEY_REPLACED: &str = "the agency has replaced the key that this node signs with: restore a \
+                            backup from after the key change, or use `delad recovery`";
+
 /// The lowest role that sees unpublished submissions from the public.
 pub const SEES_SUBMISSIONS: Role = Role::Publish;
 
@@ -42,6 +48,8 @@ pub struct HealthReporter<'a> {
     pub publisher: &'a Publisher,
     /// The data folder.
     pub folder: &'a DataFolder,
+    /// The start times of the problems.
+    pub tracker: &'a ProblemTracker,
     /// The harvest scheduler, if the node has one.
     pub scheduler: Option<&'a Scheduler>,
     /// The council, if the node is part of a federation.
@@ -58,6 +66,15 @@ impl HealthReporter<'_> {
         let mut status = self.index.status()?;
         status.sources = self.sources_status();
         status.backed_up_at = self.folder.backed_up_at();
+        let own = self.index.reader().catalogue(&self.index.own());
+        let keys = self.folder.path().zip(own);
+        if keys.is_some_and(|(folder, own)| problems::keys::is_replaced(folder, &own.agency)) {
+            // Responses are incomplete while the node is recovering, so that state must show.
+            if status.state != NodeState::Recovering {
+                status.state = NodeState::Impaired;
+            }
+            status.reason = Some(KEY_REPLACED.to_owned());
+        }
         Ok(status)
     }
 
@@ -86,7 +103,7 @@ impl HealthReporter<'_> {
 
     /// Examines the node for a person, which includes a fresh check of its files.
     fn health(&self, language: Language) -> Result<FullHealth, IndexError> {
-        Ok(self.examine(&self.status()?, language, Depth::Thorough))
+        Ok(self.examine(&self.status()?, language, Depth::Thorough).0)
     }
 
     /// Returns the times of the questions that await the agency's answer, oldest first.
@@ -102,8 +119,17 @@ impl HealthReporter<'_> {
     }
 
     /// Examines the node for metrics and notifications, which are requested often.
-    pub fn health_with(&self, status: &Status, language: Language) -> FullHealth {
+    pub fn health_with(
+        &self,
+        status: &Status,
+        language: Language,
+    ) -> (FullHealth, CurrentProblems) {
         self.examine(status, language, Depth::Quick)
+    }
+
+    /// Returns the node's problems, using a recent check of its files.
+    pub fn problems(&self, language: Language) -> Result<CurrentProblems, IndexError> {
+        Ok(self.health_with(&self.status()?, language).1)
     }
 
     /// Returns the state of replicas in numbers, if the node has a replica service.
@@ -111,7 +137,44 @@ impl HealthReporter<'_> {
         self.replicas.map(|service| figures(service, &self.index.own(), now()))
     }
 
-    fn examine(&self, status: &Status, language: Language, depth: Depth) -> FullHealth {
+    fn examine(
+        &self,
+        status: &Status,
+        language: Language,
+        depth: Depth,
+    ) -> (FullHealth, CurrentProblems) {
+        let (say, own) = (Localiser(language), self.index.reader().catalogue(&self.index.own()));
+        let of_folder = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
+        let mut health = self.run_checks(status, &of_folder, say, depth);
+        let at = health.examined_at;
+        let mut survey = problems::checks::survey(health.all(), status, self.folder, at, say);
+        survey.found.extend(of_folder);
+        self.survey(&mut survey, at, say);
+        let current = self.tracker.update(survey, at, say);
+        health.more.problems.clone_from(&current.list);
+        (health, current)
+    }
+
+    /// Adds the problems of the services. A new source of problems is one more line here.
+    fn survey(&self, survey: &mut Survey, now: Timestamp, say: Localiser) {
+        let sources = self.scheduler.map(|it| it.sources().list()).unwrap_or_default();
+        survey.found.extend(problems::sources::find(&sources, now, say));
+        survey.found.extend(problems::links::find(self.index.links(), say));
+        survey.found.extend(problems::membership::find(self.index, say));
+        match problems::overdue::find(self.index, &self.tracker.deadlines, now, say) {
+            Ok(overdue) => survey.found.extend(overdue),
+            Err(_) => survey.unchecked.push(problems::overdue::KIND.to_owned()),
+        }
+    }
+
+    fn run_checks(
+        &self,
+        status: &Status,
+        of_folder: &[Problem],
+        say: Localiser,
+        depth: Depth,
+    ) -> FullHealth {
+        let language = say.0;
         let head = self.index.head_of(&self.index.own());
         let examined = Examined {
             folder: self.folder,
@@ -132,6 +195,6 @@ impl HealthReporter<'_> {
             checks.extend(replicas::checks(&figures, is_listed, language));
         }
         checks.extend(links::check(self.index.links(), language));
-        Extended { base: examined.report(now(), language), more: checks.into() }
+        Extended { base: examined.report_with(of_folder, now(), say), more: checks.into() }
     }
 }

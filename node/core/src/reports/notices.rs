@@ -1,14 +1,16 @@
-//! Notifications: open motions and applications, which anyone can follow, and urgent health alerts
+//! Notifications: open motions and applications, which anyone can follow, and the node's problems
 //! for the operator.
 
 use dela_catalogue::language::{Language, Words, words};
-use dela_protocol::api::{HealthState, MotionKind, MotionProgress};
+use dela_protocol::api::{
+    Extended, HealthCheck, HealthState, MotionKind, MotionProgress, NodeProblem,
+};
 use serde::Serialize;
 use serde_json::Value;
 
 use super::health::HealthReporter;
-use crate::ops::health::links;
-use crate::ops::webhook::Notice;
+use crate::ops::problems::checks;
+use crate::ops::webhook::{self, Notice, Notifications};
 use crate::query::IndexError;
 
 const TO_VOTE_ON: Words = words("Att rösta om", "To vote on");
@@ -69,28 +71,36 @@ impl HealthReporter<'_> {
         all
     }
 
-    /// Returns all notifications: urgent health alerts, then motions and applications.
+    /// Returns all notifications in the order of their delivery: urgent problems, motions and
+    /// applications, and other problems.
     ///
     /// # Errors
     ///
     /// Fails if the node's status cannot be read.
-    pub fn waiting(&self, language: Language) -> Result<Vec<Notice>, IndexError> {
-        let health = self.health_with(&self.status()?, language);
-        // Closed links are not urgent for the node, but only the publisher can replace them.
-        let bad =
-            health.all().filter(|part| part.state == HealthState::Bad || part.part == links::NAME);
-        let of_node = bad.map(|part| Notice {
-            id: format!("health-{}", part.part),
-            kind: "health",
-            title: format!("{}: {}", CANNOT_WAIT.text(language), part.message),
-            text: part.hint.clone().unwrap_or_default(),
-            since: health.examined_at,
-            data: to_json(&part),
-        });
-        let mut all: Vec<Notice> = of_node.collect();
-        all.extend(self.waiting_for_council(language));
-        Ok(all)
+    pub fn notifications(&self, language: Language) -> Result<Notifications, IndexError> {
+        let current = self.problems(language)?;
+        let (urgent, others): (Vec<_>, Vec<_>) =
+            current.list.into_iter().partition(|problem| problem.state == HealthState::Bad);
+        let mut notices: Vec<Notice> = urgent.into_iter().map(|it| notice(it, language)).collect();
+        notices.extend(self.waiting_for_council(language));
+        notices.extend(others.into_iter().map(|it| notice(it, language)));
+        Ok(Notifications { notices, unconfirmed: current.unconfirmed })
     }
+}
+
+fn notice(mut problem: NodeProblem, language: Language) -> Notice {
+    problem.detail = None;
+    let NodeProblem { id, state, cause, remedy, since, .. } = problem.clone();
+    let title = format!("{}: {cause}", CANNOT_WAIT.text(language));
+    let (kind, data) = match checks::name_in(&id) {
+        // A message about a health check also has the fields of that check.
+        Some(name) => {
+            let check = HealthCheck::new(name, state, cause, Some(remedy.clone()));
+            (webhook::HEALTH, to_json(&Extended { base: check, more: problem }))
+        }
+        None => (webhook::PROBLEM, to_json(&problem)),
+    };
+    Notice { id, kind, title, text: remedy, since, data }
 }
 
 fn to_json(of: &impl Serialize) -> Value {

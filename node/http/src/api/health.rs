@@ -1,10 +1,10 @@
-//! The API endpoint for the node's health checks.
+//! The API endpoints for the node's health checks and problems.
 
 use axum::Json;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use dela_core::reports::health::FullHealth;
-use dela_protocol::api::HealthReport;
+use dela_protocol::api::{HealthReport, NodeProblemList};
 
 use super::check::language_of;
 use crate::app::App;
@@ -37,4 +37,32 @@ pub(crate) async fn health(
     parameters.finish()?;
     let role = app.access.who(&headers)?.role;
     blocking(move || app.reporter().health_for(role, language)).await.map(Json)
+}
+
+/// List the node's problems
+///
+/// Returns everything that needs a person, such as broken links, failing sources, overdue datasets
+/// and a useless backup. Each problem has a cause, a remedy and a start time.
+#[utoipa::path(
+    get,
+    path = "/api/v1/problems",
+    operation_id = "problems",
+    tag = "node",
+    security(("token" = ["read"])),
+    params(
+        ("language" = Option<String>, Query,
+            description = "The language of messages: sv or en (default: from Accept-Language, \
+            otherwise English)"),
+    ),
+    responses((status = 200, body = NodeProblemList, description = "The problems"), Problems)
+)]
+pub(crate) async fn problems(
+    State(app): State<App>,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Json<NodeProblemList>, ApiError> {
+    let language = language_of(&mut parameters, &headers)?;
+    parameters.finish()?;
+    let current = blocking(move || app.reporter().problems(language)).await?;
+    Ok(Json(current.list.into()))
 }

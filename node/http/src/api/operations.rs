@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
+use dela_core::ops::problems::KINDS;
 use dela_core::telemetry::METRICS_MEDIA_TYPE;
 use dela_protocol::api::Problem;
 
@@ -63,7 +64,8 @@ pub(crate) async fn metrics(State(app): State<App>) -> Result<Response, ApiError
         let status = app.reporter().status()?;
         let sources = app.scheduler.as_ref().map(|keeper| keeper.sources().list());
         let sources = sources.unwrap_or_default();
-        let health = app.reporter().health_with(&status, Language::English);
+        let (health, problems) = app.reporter().health_with(&status, Language::English);
+        app.metrics.set_problems(&KINDS, &problems.counts);
         if !health.more.checks.iter().any(|check| check.part == "links") {
             app.metrics.remove_health("links");
         }

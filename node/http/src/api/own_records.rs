@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::ops::backup;
 use dela_core::publish::own_records;
 use tokio_util::io::ReaderStream;
 
@@ -43,10 +44,11 @@ pub(crate) async fn export_records(
     }
     let export = move || {
         // A catalogue may be larger than the memory that a request is allowed.
-        let mut file = tempfile::tempfile_in(app.publisher.files().folder())
-            .or_else(|_| tempfile::tempfile())?;
+        let folders = backup::scratch_folders([app.publisher.files().folder()]);
         let (reader, federation) = (app.index.reader(), live.council.id());
-        own_records::export(reader, app.index.own(), federation, BufWriter::new(&mut file))?;
+        let mut file = backup::spool(&folders, |file| {
+            own_records::export(reader, app.index.own(), federation, BufWriter::new(file))
+        })?;
         let bytes = file.stream_position()?;
         file.rewind()?;
         Ok::<_, io::Error>((file, bytes))

@@ -20,6 +20,12 @@ const PARTIAL: &str = "keys-coming.partial";
 /// What the files that are replaced are kept as, where they are kept.
 const REPLACED: &str = "replaced";
 
+/// Returns whether a file is a replaced key. Earlier releases kept those after a recovery, although
+/// a key and its successor can fork the agency's key statements.
+pub fn is_replaced_key(name: &str) -> bool {
+    name.strip_suffix(REPLACED).is_some_and(|start| start.ends_with(".key."))
+}
+
 /// Files that change together.
 #[derive(Debug, Default)]
 pub struct FileSet {
@@ -43,15 +49,17 @@ impl FileSet {
         self.files.push((name.to_owned(), Vec::new().into(), 0o600));
     }
 
-    /// Keeps what the files in `folder` hold now under another name, where they are
-    /// there and hold something else.
+    /// Keeps the files in `folder` that the set changes, under another name. Keys are not kept.
     pub fn keeping_what_they_replace(mut self, folder: &Path) -> Result<Self, KeyFileError> {
         let mut kept = Vec::new();
         for (name, content, _) in &self.files {
-            let path = folder.join(name);
+            let (path, copy) = (folder.join(name), format!("{name}.{REPLACED}"));
+            if is_replaced_key(&copy) {
+                continue;
+            }
             match fs::read(&path).map(zeroize::Zeroizing::new) {
                 Ok(before) if before != *content && !before.is_empty() => {
-                    kept.push((format!("{name}.{REPLACED}"), before, 0o600));
+                    kept.push((copy, before, 0o600));
                 }
                 Ok(_) => {}
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -89,9 +97,18 @@ impl FileSet {
     }
 }
 
-/// Puts files in their places that are complete, and were not put there before the
-/// power went; and removes what was not.
+/// Completes or discards a replacement that a crash interrupted, and deletes replaced keys.
 pub fn finish(folder: &Path) -> Result<(), KeyFileError> {
+    move_into_place(folder)?;
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        if entry.file_name().to_str().is_some_and(is_replaced_key) {
+            fs::remove_file(entry.path()).map_err(at(&entry.path()))?;
+        }
+    }
+    Ok(())
+}
+
+fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     let (partial, coming) = (folder.join(PARTIAL), folder.join(COMING));
     if partial.exists() {
         fs::remove_dir_all(&partial).map_err(at(&partial))?;
@@ -145,7 +162,7 @@ mod tests {
         assert_eq!(text(folder, "one.key").as_deref(), Some("new one"));
         assert_eq!(text(folder, "two.cose").as_deref(), Some("new two"));
         assert_eq!(text(folder, "three.cose"), None);
-        assert_eq!(text(folder, "one.key.replaced").as_deref(), Some("old one"));
+        assert_eq!(text(folder, "one.key.replaced"), None);
         assert_eq!(text(folder, "three.cose.replaced").as_deref(), Some("old three"));
         assert!(!folder.join(COMING).exists() && !folder.join(PARTIAL).exists());
     }

@@ -1,4 +1,4 @@
-//! The node health page, which shows signed-in users the result of each health check.
+//! The node health page, which shows signed-in users the problems and each health check.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -15,10 +15,13 @@ use crate::ui::i18n::admin::{self as say, failures};
 use crate::ui::i18n::notes::desk;
 use crate::ui::i18n::{council, links, replicas};
 
+pub(super) mod problems;
+
+pub(super) const PATH: &str = "/share/health";
 pub(super) const NAME: Words = words("Driftstatus", "Node health");
 pub(super) const TEXT: Words = words(
-    "Se om klocka, disk, kopior, nycklar eller säkerhetskopior behöver åtgärdas.",
-    "Check whether the clock, disk, replication, keys or backups need attention.",
+    "Se alla problem, och om klocka, disk, nycklar eller säkerhetskopior behöver åtgärdas.",
+    "See all problems, and whether the clock, disk, keys or backups need attention.",
 );
 
 const ELSEWHERE: Words = words(
@@ -29,6 +32,7 @@ const UPLOAD_AGAIN: Words = words(
     "Om en fil inte återställs av sig själv kan du ladda upp den igen under",
     "If a file is not recovered automatically, you can upload it again under",
 );
+const CHECKS: Words = words("Kontroller", "Checks");
 const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
 
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
@@ -45,6 +49,8 @@ fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
     let main = html! {
         h1 { (sheet.text(NAME)) }
+        (problems::all(sheet, &report.more.problems))
+        h2 { (sheet.text(CHECKS)) }
         dl.health {
             @for part in parts {
                 dt { (title(sheet, &part.part)) " " span class=(class(part.state)) { (sheet.text(state(part.state))) } }
@@ -53,7 +59,7 @@ fn show(sheet: &FormPage<'_>, report: &FullHealth) -> Markup {
         }
         (technical::folded(sheet.language(), &technical::with_code(sheet.text(ELSEWHERE))))
     };
-    sheet.around(sheet.text(NAME), "/share/health", &main)
+    sheet.around(sheet.text(NAME), PATH, &main)
 }
 
 /// Shows the result of a check and who can act on it. The hints are written for `dela doctor`, so

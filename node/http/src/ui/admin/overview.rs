@@ -1,4 +1,5 @@
-//! The overview at `/share`: pending decisions, the first steps of a new node, and all tasks.
+//! The overview at `/share`: problems, pending decisions, the first steps of a new node, and all
+//! tasks.
 
 use axum::extract::State;
 use axum::response::Response;
@@ -40,6 +41,7 @@ fn overview(app: &App, sheet: &FormPage<'_>, done: &str) -> Markup {
     let steps = details.and_then(|it| it.first_steps(app.reporter().sources_status().total > 0));
     let asked = app.reporter().unanswered_since(sheet.holder.role).len();
     let file = chooser(sheet.frame, sheet.csrf_token, Chosen::Draft(""), done == "none");
+    let problems = app.reporter().problems(sheet.language());
     let main = html! {
         h1 { (sheet.text(say::NAME)) }
         (tokens::reminder(sheet))
@@ -48,6 +50,7 @@ fn overview(app: &App, sheet: &FormPage<'_>, done: &str) -> Markup {
         @if asked > 0 && sheet.opens(notes::PATH) {
             p.warning { a href=(sheet.path(notes::PATH)) { (sheet.text(desk::ASKED)) ": " (asked) } }
         }
+        (health::problems::first(sheet, problems.as_ref().ok().map(|it| it.list.as_slice())))
         @if let Some((details, steps)) = details.zip(steps) {
             (first_steps::guide(sheet, details, steps, &file))
         }
@@ -110,7 +113,7 @@ fn tasks(sheet: &FormPage<'_>) -> Markup {
         (notes::PATH, desk::NAME, desk::NAME_TEXT),
         (govern::PATH, council::GOVERN, council::GOVERN_TASK),
         (setup::PATH, steps::TITLE, steps::TASK),
-        ("/share/health", health::NAME, health::TEXT),
+        (health::PATH, health::NAME, health::TEXT),
         (tokens::PATH, tokens::NAME, tokens::TEXT),
     ];
     html! {

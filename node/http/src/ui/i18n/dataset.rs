@@ -12,6 +12,7 @@ pub(crate) const PUBLISHERS_NOTE: Words = words(
 
 pub(crate) const UPDATED: Words = words("Ändrad", "Updated");
 pub(crate) const ISSUED: Words = words("Publicerad", "Published");
+pub(crate) const OVERDUE: Words = words("Uppdatering försenad sedan", "Update overdue since");
 pub(crate) const NO_DATE: Words = words("Datum saknas", "No date given");
 
 pub(crate) const OPEN_TABLE: Words = words("Öppna tabellen hos", "Open the table at");

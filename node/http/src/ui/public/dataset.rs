@@ -3,7 +3,9 @@
 use dela_catalogue::language::Words;
 use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary::{self, OTHER, Permission};
+use dela_core::ops::problems::overdue::UpdateDeadline;
 use dela_core::query::UsageTotals;
+use dela_os::clock::now;
 use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_search::Term;
@@ -62,6 +64,7 @@ pub(crate) fn page(
                     span.tag.verified { "✓ " (words.verified) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
+                    (overdue(frame, view))
                 }
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (words.stale) } ". " (words.stale_long) }
@@ -119,6 +122,18 @@ fn dated(frame: &Frame, resource: &Resource) -> Markup {
     match (vocabulary::changed(resource), issued) {
         (None, Some(issued)) => html! { (frame.text(say::ISSUED)) " " (date(issued)) },
         (changed, _) => updated(frame, changed.unwrap_or_default()),
+    }
+}
+
+/// Marks a dataset that has not been updated as often as its description states.
+fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
+    let deadline = UpdateDeadline::of(&view.resource, &view.files);
+    let missed =
+        deadline.filter(|it| view.summary.kind == DatasetKind::Dataset && it.is_missed(now()));
+    html! {
+        @if let Some(deadline) = missed {
+            span.tag.stale #overdue { (frame.text(say::OVERDUE)) " " (date(&deadline.expected_at.to_string())) }
+        }
     }
 }
 

@@ -1,0 +1,74 @@
+//! Finds all copies of the agency's keys in a data folder, and checks that the current ones work.
+
+use std::fs;
+use std::path::Path;
+
+use dela_protocol::key::PublicKey;
+
+use super::key_file::{self, KeyFileError, Passphrase};
+use super::{AGENCY_KEY, COMING_KEY, COUNCIL_KEY, IdentityError, NEXT_KEY, NODE_KEY, stated};
+
+/// The folder, in the data folder, with the new keys of an unfinished recovery.
+pub const RECOVERY: &str = "recovery";
+
+/// Returns the paths, relative to the data folder, of all files that hold a key of the agency.
+/// They include the keys of an unfinished change, and copies such as `agency.key.old`.
+pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
+    let mut found = key_file::names(folder)?;
+    found.retain(|name| name != NODE_KEY);
+    for inside in ["", RECOVERY, key_file::COMING] {
+        let entries = fs::read_dir(folder.join(inside)).into_iter().flatten().flatten();
+        let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+        for name in names.filter(|name| name.contains(".key") && !name.starts_with(NODE_KEY)) {
+            let name = if inside.is_empty() { name } else { format!("{inside}/{name}") };
+            let path = folder.join(&name);
+            let is_key = || key_file::is_locked(&path) || key_file::read_plain(&path).is_some();
+            if !found.contains(&name) && is_key() {
+                found.push(name);
+            }
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+/// Checks that the key files are those that the agency's statements name. Without the passphrase,
+/// only the form of an encrypted key can be checked.
+pub fn verify(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), IdentityError> {
+    // The first check may see the files of both sides of a rotation.
+    verify_once(folder, passphrase).or_else(|_| verify_once(folder, passphrase))
+}
+
+fn verify_once(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), IdentityError> {
+    // The next start completes this change of keys, whose files are all there.
+    if folder.join(key_file::COMING).exists() {
+        return Ok(());
+    }
+    let agency = stated(folder)?;
+    let keys = agency.current();
+    let check = |name: &str, is_right: &dyn Fn(PublicKey) -> bool| {
+        let path = folder.join(name);
+        match key_file::read(&path, passphrase) {
+            Ok(key) if is_right(key.public()) => Ok(()),
+            Ok(_) => {
+                Err(IdentityError::Content { path, what: "the key that the agency has stated" })
+            }
+            Err(KeyFileError::Locked { .. }) => Ok(()),
+            Err(_) if !path.exists() => Err(IdentityError::Incomplete { missing: path }),
+            Err(error) => Err(error.into()),
+        }
+    };
+    let is_current = |key: PublicKey| key == keys.key;
+    let is_next = |key: PublicKey| key.commitment() == keys.next_key_commitment;
+    // During a rotation, each key may still have the name of its successor.
+    let is_rotating = folder.join(COMING_KEY).exists();
+    let either = |name, successor, is_right: &dyn Fn(PublicKey) -> bool| match check(name, is_right)
+    {
+        Err(_) if is_rotating && check(successor, is_right).is_ok() => Ok(()),
+        checked => checked,
+    };
+    either(AGENCY_KEY, NEXT_KEY, &is_current)?;
+    either(NEXT_KEY, COMING_KEY, &is_next)?;
+    // A folder that was restored from the keys alone gets its council key at the first start.
+    if folder.join(COUNCIL_KEY).exists() { check(COUNCIL_KEY, &|_| true) } else { Ok(()) }
+}

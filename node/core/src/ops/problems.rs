@@ -1,0 +1,304 @@
+//! The list of problems: everything at this node that needs a person.
+//!
+//! A source is a function that returns the [`Problem`]s that it finds now, and keeps no state.
+//! `HealthReporter::survey` calls all sources, and [`ProblemTracker`] adds the start times.
+//! `dela doctor`, the web UI, the webhook and the metrics are views of the result.
+//!
+//! Invariants:
+//! - A problem keeps its id and its start time for as long as it lasts, also across restarts.
+//! - A problem does not end merely because the node cannot check it at the moment.
+
+use core::cmp::Reverse;
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use dela_os::state_file::{self, StateFileError};
+use dela_protocol::api::{HealthState, NodeProblem};
+use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
+
+use super::health::{DataFolder, Localiser};
+
+pub(crate) mod backup;
+pub(crate) mod checks;
+pub(crate) mod keys;
+pub(crate) mod links;
+pub(crate) mod membership;
+pub mod overdue;
+pub(crate) mod sources;
+
+/// The kinds whose metrics are exported even at zero.
+pub const KINDS: [&str; 7] = [
+    backup::KIND,
+    checks::KIND,
+    keys::KIND,
+    links::KIND,
+    membership::KIND,
+    overdue::KIND,
+    sources::KIND,
+];
+
+/// The file in the data folder with the start times.
+const FILE_NAME: &str = "problems";
+const FORM: &str = "dela problems 1";
+
+/// The most problems of one kind that are listed and announced; one more entry counts the rest.
+/// When a server with thousands of links goes down, nobody reads more than this.
+const LISTED_PER_KIND_MAX: usize = 100;
+
+/// The longest subject that appears unhashed in an id.
+const SUBJECT_BYTES_MAX: usize = 40;
+
+/// The most characters of a title or a URL in a cause, which must fit in a chat message.
+const QUOTED_CHARS_MAX: usize = 200;
+
+/// How long a health check must pass before its problem ends. After a restart, clock skew and a
+/// duplicate node are detected only once peers have connected.
+const CHECK_PASSES_FOR: Duration = Duration::from_secs(5 * 60);
+
+/// How often a node without a webhook looks for problems, so that it knows when they began.
+const POLL_INTERVAL: Duration = Duration::from_secs(5 * 60);
+
+/// A problem as its source reports it, in one language.
+#[derive(Debug, Clone)]
+pub(crate) struct Problem(NodeProblem);
+
+impl Problem {
+    /// Returns a problem that needs attention soon. `subject` distinguishes it from the others of
+    /// its kind, and may be any text that stays the same while the problem lasts.
+    ///
+    /// The cause and the start of the remedy are in a clerk's words. Commands come last, between
+    /// backticks: the web UI folds the remedy from the sentence with the first one.
+    pub(crate) fn new(kind: &str, subject: &str, cause: String, remedy: String) -> Self {
+        // The id is sent in an HTTP header.
+        let is_plain = subject.len() <= SUBJECT_BYTES_MAX
+            && subject.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        let id = if is_plain {
+            format!("{kind}-{subject}")
+        } else {
+            format!("{kind}-{:.16}", blake3::hash(subject.as_bytes()).to_hex().as_str())
+        };
+        // The tracker replaces a start time in the future with the time of the first observation.
+        Self(NodeProblem::new(id, kind, cause, remedy, Timestamp::from_millis(u64::MAX)))
+    }
+
+    /// Marks the problem as urgent, so that `dela doctor` exits with 1.
+    pub(crate) fn urgent(self) -> Self {
+        self.urgent_if(true)
+    }
+
+    /// Marks the problem as urgent, or as a warning.
+    pub(crate) fn urgent_if(mut self, is_urgent: bool) -> Self {
+        self.0.state = if is_urgent { HealthState::Bad } else { HealthState::Warning };
+        self
+    }
+
+    /// Sets the start time, if the source knows it. The default is the first observation.
+    pub(crate) fn since(mut self, since: impl Into<Option<Timestamp>>) -> Self {
+        self.0.since = since.into().unwrap_or(self.0.since);
+        self
+    }
+
+    /// Names the dataset that the problem concerns.
+    pub(crate) fn about(mut self, dataset: EntityId) -> Self {
+        self.0.dataset = Some(dataset);
+        self
+    }
+
+    /// Adds an English error message. It may contain an internal URL, so the webhook omits it.
+    pub(crate) fn with_detail(mut self, detail: impl Into<Option<String>>) -> Self {
+        self.0.detail = detail.into();
+        self
+    }
+
+    /// Returns the problem in the form of the API, without a valid start time.
+    pub(super) const fn view(&self) -> &NodeProblem {
+        &self.0
+    }
+}
+
+/// Shortens a title, a file name or a URL for a cause, and removes the marks of a command.
+pub(crate) fn quoted(text: &str) -> String {
+    let mut plain = text.chars().map(|it| if it == '`' || it.is_control() { ' ' } else { it });
+    let start: String = plain.by_ref().take(QUOTED_CHARS_MAX).collect();
+    if plain.next().is_some() { start + "…" } else { start }
+}
+
+/// Returns the day of a timestamp, in UTC.
+pub(crate) fn day(at: Timestamp) -> String {
+    format!("{:.10}", at.to_string())
+}
+
+/// The findings of all sources at one moment.
+#[derive(Debug, Default)]
+pub(crate) struct Survey {
+    pub(crate) found: Vec<Problem>,
+    /// The prefixes of the ids of problems that cannot be checked now.
+    pub(crate) unchecked: Vec<String>,
+}
+
+/// The node's problems at one moment.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct CurrentProblems {
+    /// The problems: urgent ones first, and then the oldest.
+    pub list: Vec<NodeProblem>,
+    /// The number of problems by kind and state, including those that are not listed.
+    pub counts: BTreeMap<(String, HealthState), u64>,
+    /// The ids of earlier problems that are neither confirmed nor known to be over.
+    pub(crate) unconfirmed: Vec<String>,
+}
+
+/// Remembers when each problem began. Clones share their state.
+#[derive(Debug, Clone, Default)]
+pub struct ProblemTracker {
+    ledger: Arc<Mutex<Ledger>>,
+    pub(crate) deadlines: Arc<overdue::DeadlineCache>,
+}
+
+#[derive(Debug, Default)]
+struct Ledger {
+    file: Option<PathBuf>,
+    entries: BTreeMap<String, LedgerEntry>,
+    /// The entries in the file. They differ from the current ones after a failed write.
+    saved: BTreeMap<String, LedgerEntry>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct LedgerEntry {
+    since: Timestamp,
+    /// Since when the health check of this problem passes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    passing_since: Option<Timestamp>,
+}
+
+impl ProblemTracker {
+    /// Loads the start times from a data folder. If they are lost, they start again.
+    pub fn open(folder: &DataFolder) -> Self {
+        let file = folder.path().map(|folder| folder.join(FILE_NAME));
+        let entries = match file.as_deref().map(|file| state_file::read(file, FORM)) {
+            Some(Ok(entries)) => entries,
+            Some(Err(StateFileError::System(error))) if error.kind() == ErrorKind::NotFound => {
+                BTreeMap::new()
+            }
+            Some(Err(error)) => {
+                tracing::warn!(%error, "could not read the start times of the node's problems");
+                BTreeMap::new()
+            }
+            None => BTreeMap::new(),
+        };
+        let ledger = Ledger { file, saved: entries.clone(), entries };
+        Self { ledger: Arc::new(Mutex::new(ledger)), deadlines: Arc::default() }
+    }
+
+    /// Records which problems have begun and ended, and returns the current ones.
+    pub(crate) fn update(&self, survey: Survey, now: Timestamp, say: Localiser) -> CurrentProblems {
+        let Survey { found, unchecked } = survey;
+        let mut counts = BTreeMap::new();
+        for Problem(problem) in &found {
+            *counts.entry((problem.kind.clone(), problem.state)).or_default() += 1;
+        }
+        let mut ledger = self.ledger.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut list = ledger.select(found, say);
+        ledger.record(&mut list, now);
+        let unconfirmed = ledger.end_absent(&list, &unchecked, now);
+        ledger.save();
+        list.sort_by_key(|problem| (Reverse(problem.state), problem.since));
+        CurrentProblems { list, counts, unconfirmed }
+    }
+}
+
+impl Ledger {
+    /// Applies the limit for each kind. A listed problem keeps its place until it ends.
+    fn select(&self, mut found: Vec<Problem>, say: Localiser) -> Vec<NodeProblem> {
+        found.sort_by_cached_key(|Problem(it)| {
+            (!self.entries.contains_key(&it.id), Reverse(it.state), it.since, it.id.clone())
+        });
+        let mut kinds: BTreeMap<String, Vec<NodeProblem>> = BTreeMap::new();
+        for Problem(problem) in found {
+            kinds.entry(problem.kind.clone()).or_default().push(problem);
+        }
+        let mut list = Vec::new();
+        for (kind, mut problems) in kinds {
+            let rest = problems.split_off(problems.len().min(LISTED_PER_KIND_MAX));
+            list.append(&mut problems);
+            let Some(first) = rest.first() else { continue };
+            let (count, example) = (rest.len(), &first.cause);
+            let cause = say.of(
+                format!("Fler problem av samma slag: {count}. Ett av dem: {example}"),
+                format!("More problems of the same kind: {count}. One of them: {example}"),
+            );
+            let remedy = say.of(
+                "De visas allteftersom de andra åtgärdas.",
+                "They are listed as the others are resolved.",
+            );
+            let more = Problem::new(&kind, "more", cause, remedy).since(first.since);
+            list.push(more.urgent_if(first.state == HealthState::Bad).0);
+        }
+        list
+    }
+
+    /// Gives each problem the start time that it had when it was first listed.
+    fn record(&mut self, list: &mut [NodeProblem], now: Timestamp) {
+        for problem in list {
+            let entry = self.entries.entry(problem.id.clone()).or_insert_with(|| {
+                tracing::info!(problem = problem.id, "a problem began; see `dela doctor`");
+                LedgerEntry { since: problem.since.min(now), passing_since: None }
+            });
+            entry.passing_since = None;
+            problem.since = entry.since;
+        }
+    }
+
+    /// Forgets the problems that are over, and returns the ids of those that may not be.
+    fn end_absent(
+        &mut self,
+        list: &[NodeProblem],
+        unchecked: &[String],
+        now: Timestamp,
+    ) -> Vec<String> {
+        let present: BTreeSet<&str> = list.iter().map(|problem| problem.id.as_str()).collect();
+        let mut unconfirmed = Vec::new();
+        self.entries.retain(|id, entry| {
+            if present.contains(id.as_str()) {
+                return true;
+            }
+            let is_kept = unchecked.iter().any(|prefix| id.starts_with(prefix))
+                || checks::name_in(id).is_some()
+                    && now.since(*entry.passing_since.get_or_insert(now)) < CHECK_PASSES_FOR;
+            if is_kept {
+                unconfirmed.push(id.clone());
+            } else {
+                tracing::info!(problem = id, "a problem ended");
+            }
+            is_kept
+        });
+        unconfirmed
+    }
+
+    /// Writes the entries if they have changed. A full disk must not hide the problems, so a
+    /// failure is only logged, and the next update tries again.
+    fn save(&mut self) {
+        let Some(file) = self.file.as_deref().filter(|_| self.entries != self.saved) else {
+            return;
+        };
+        match state_file::write(file, FORM, &self.entries) {
+            Ok(()) => self.saved.clone_from(&self.entries),
+            Err(error) => tracing::warn!(%error, "could not save the start times of problems"),
+        }
+    }
+}
+
+/// Calls `examine` at intervals until the node stops. A node with a webhook does not need this.
+pub async fn poll(examine: impl Fn() + Clone + Send + 'static, stop: CancellationToken) {
+    while stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await.is_some() {
+        if tokio::task::spawn_blocking(examine.clone()).await.is_err() {
+            return;
+        }
+    }
+}

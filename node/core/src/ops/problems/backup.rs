@@ -1,0 +1,113 @@
+//! Problems with the latest backup.
+
+use core::time::Duration;
+use std::path::Path;
+
+use dela_protocol::agency::Agency;
+use dela_protocol::time::Timestamp;
+
+use super::{Problem, day};
+use crate::identity;
+use crate::membership::CurrentFederation;
+use crate::ops::backup::{self, BackupReceipt};
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "backup";
+
+/// The age at which a backup lacks too many changes to sources, files and settings.
+const AGE_MAX: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// The time that a new agency has to set up its backups.
+const FIRST_BACKUP_WITHIN: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Returns the usual remedy.
+pub(crate) fn remedy(say: Localiser) -> String {
+    say.of(
+        "Kör `delad backup FIL`, helst varje natt, och spara filen på en annan maskin.",
+        "Run `delad backup FILE`, preferably every night, and keep the file on another machine.",
+    )
+}
+
+/// Returns the message for a data folder without a backup.
+pub(crate) fn never(say: Localiser) -> String {
+    say.of("Datamappen har aldrig säkerhetskopierats.", "The data folder has never been backed up.")
+}
+
+/// Returns the reasons why the latest backup is useless or out of date. `known` has the key
+/// statements in the store, which may be newer than those in the data folder.
+pub(crate) fn find(
+    folder: &Path,
+    known: Option<&Agency>,
+    now: Timestamp,
+    say: Localiser,
+) -> Vec<Problem> {
+    let local = identity::stated(folder).ok();
+    let agency = local.iter().chain(known).max_by(|one, other| one.preferred(other));
+    let mut found: Vec<Problem> = failed(folder, say).into_iter().collect();
+    let Some(made_at) = backup::made_at(folder) else {
+        let founded = agency.and_then(|agency| Some(agency.history().next()?.0.issued_at));
+        let due = founded.map(|at| at.after(FIRST_BACKUP_WITHIN)).filter(|due| now > *due);
+        let problem = |due| Problem::new(KIND, "missing", never(say), remedy(say)).since(due);
+        found.extend(due.map(problem));
+        return found;
+    };
+    let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
+    found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
+    found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
+    if now.since(made_at) > AGE_MAX {
+        let ago = say.ago(now.since(made_at));
+        let cause = say.of(
+            format!("Den senaste säkerhetskopian gjordes för {ago} sedan."),
+            format!("The latest backup was made {ago} ago."),
+        );
+        found.push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(AGE_MAX)));
+    }
+    found
+}
+
+fn failed(folder: &Path, say: Localiser) -> Option<Problem> {
+    let (at, error) = backup::last_failure(folder)?;
+    let cause = say.of(
+        format!("Det senaste försöket att säkerhetskopiera misslyckades ({}).", day(at)),
+        format!("The latest attempt to make a backup failed ({}).", day(at)),
+    );
+    let remedy = say.of(
+        "Rätta felet och kör `delad backup` igen.",
+        "Fix the error and run `delad backup` again.",
+    );
+    Some(Problem::new(KIND, "failed", cause, remedy).since(at).with_detail(error))
+}
+
+fn old_keys(
+    agency: &Agency,
+    made_at: Timestamp,
+    receipt: Option<&BackupReceipt>,
+    say: Localiser,
+) -> Option<Problem> {
+    let keys = agency.current();
+    // Earlier releases recorded only the time of a backup.
+    let is_older = agency.key_index() > 0 && made_at < keys.issued_at;
+    if !receipt.map_or(is_older, |receipt| receipt.key != keys.key.to_string()) {
+        return None;
+    }
+    let cause = say.of(
+        "Den senaste säkerhetskopian gjordes före nyckelbytet. En nod som återställs från den kan \
+         inte publicera.",
+        "The latest backup was made before the key was replaced. A node that is restored from it \
+         cannot publish.",
+    );
+    let remedy = say.of(
+        "Kör `delad backup FIL` nu, på noden som har den nya nyckeln. Förstör sedan äldre kopior.",
+        "Run `delad backup FILE` now, on the node that has the new key. Then destroy older backups.",
+    );
+    Some(Problem::new(KIND, "old-keys", cause, remedy).urgent().since(keys.issued_at.max(made_at)))
+}
+
+fn other_federation(folder: &Path, receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
+    let current = CurrentFederation::of(folder).ok()??.federation.id();
+    let cause = say.of(
+        "Den senaste säkerhetskopian gjordes innan noden bytte federation.",
+        "The latest backup was made before the node moved to another federation.",
+    );
+    (receipt.federation? != current).then(|| Problem::new(KIND, "moved", cause, remedy(say)))
+}

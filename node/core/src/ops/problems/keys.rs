@@ -1,0 +1,83 @@
+//! Problems with the agency's keys.
+
+use std::fs;
+use std::path::Path;
+
+use dela_protocol::agency::Agency;
+
+use super::Problem;
+use crate::identity::{self, key_check, key_file};
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "key";
+
+/// Returns whether the agency has replaced the key in a data folder. `known` has the key statements
+/// in the store, which include those from peers.
+pub(crate) fn is_replaced(folder: &Path, known: &Agency) -> bool {
+    // The public status calls this, so the usual case verifies no signatures.
+    let Some((last, earlier @ [_, ..])) = known.statements().split_last() else { return false };
+    let file = folder.join(identity::rotation_name(earlier.len()));
+    if fs::read(file).is_ok_and(|statement| statement == *last) {
+        return false;
+    }
+    identity::stated(folder)
+        .is_ok_and(|local| local.id() == known.id() && known.preferred(&local).is_gt())
+}
+
+/// Returns the problems with the keys in a data folder.
+pub(crate) fn find(folder: &Path, known: Option<&Agency>, say: Localiser) -> Vec<Problem> {
+    let replaced = known.filter(|known| is_replaced(folder, known)).map(|it| replaced(it, say));
+    [replaced, unusable(folder, say), unencrypted(folder, say)].into_iter().flatten().collect()
+}
+
+fn replaced(known: &Agency, say: Localiser) -> Problem {
+    let cause = say.of(
+        "Organisationen har bytt nyckel, och den här noden har bara den gamla. Den kan varken \
+         publicera eller dra tillbaka något.",
+        "The agency has replaced its key, and this node has only the old one. It can neither \
+         publish nor withdraw anything.",
+    );
+    let remedy = say.of(
+        "Det hjälper inte att vänta. Återställ en säkerhetskopia från efter nyckelbytet. Om ingen \
+         finns, eller om ni inte själva bytte nyckel: använd återställningsnycklarna med `delad \
+         recovery`.",
+        "Waiting does not help. Restore a backup from after the key change. If there is none, or \
+         if you did not change the key: use the recovery keys with `delad recovery`.",
+    );
+    Problem::new(KIND, "replaced", cause, remedy).urgent().since(known.current().issued_at)
+}
+
+fn unusable(folder: &Path, say: Localiser) -> Option<Problem> {
+    let error = key_check::verify(folder, None).err()?;
+    let cause = say.of(
+        "En av organisationens nyckelfiler saknas, är skadad eller kan läsas av andra.",
+        "One of the agency's key files is missing, damaged or readable by others.",
+    );
+    let remedy = say.of(
+        "Starta inte om noden förrän filen är lagad eller hämtad från en säkerhetskopia. Se \
+         `delad keys`.",
+        "Do not restart the node until the file is repaired or copied from a backup. See `delad \
+         keys`.",
+    );
+    Some(Problem::new(KIND, "unusable", cause, remedy).urgent().with_detail(error.to_string()))
+}
+
+/// Encryption is optional, but one unencrypted key defeats the encryption of the others.
+fn unencrypted(folder: &Path, say: Localiser) -> Option<Problem> {
+    let names = key_check::key_files(folder).ok()?;
+    let (encrypted, plain): (Vec<_>, Vec<_>) =
+        names.into_iter().partition(|name| key_file::is_locked(&folder.join(name)));
+    if encrypted.is_empty() || plain.is_empty() {
+        return None;
+    }
+    let names = plain.join(", ");
+    let cause = say.of(
+        format!("Några av organisationens nycklar är inte krypterade: {names}."),
+        format!("Some of the agency's keys are not encrypted: {names}."),
+    );
+    let remedy = say.of(
+        "Stoppa noden och kör `delad keys encrypt`, eller radera kopior som inte behövs.",
+        "Stop the node and run `delad keys encrypt`, or delete any copies that are not needed.",
+    );
+    Some(Problem::new(KIND, "unencrypted", cause, remedy))
+}

@@ -1,0 +1,65 @@
+//! Problems with the links in the agency's datasets.
+
+use dela_protocol::api::{Link, LinkState};
+
+use super::{Problem, quoted};
+use crate::links::Links;
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "link";
+
+/// Returns the broken links, and those whose files can no longer be shared. A link that has failed
+/// for less than two days is not reported, because most outages end by themselves.
+pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
+    let list = links.list();
+    let checked = list.links.iter().filter(|_| list.is_on);
+    checked.filter_map(|link| problem(link, say)).collect()
+}
+
+fn problem(link: &Link, say: Localiser) -> Option<Problem> {
+    let names = || (quoted(&link.address), quoted(&link.title));
+    let was_shared = link.shared_at.is_some();
+    let (cause, remedy) = match link.state {
+        LinkState::Gone => broken(names(), say),
+        LinkState::NoRoom => {
+            let remedy = say.of(
+                "Utrymmet för hämtade filer är slut. Höj `link_bytes` i inställningarna.",
+                "The space for fetched files is used up. Raise `link_bytes` in the settings.",
+            );
+            (not_fetched(names(), say), remedy)
+        }
+        LinkState::TooLarge | LinkState::Refused if was_shared => {
+            let remedy = say.of(
+                "Läsarna får en äldre utgåva. Orsaken står på sidan Länkar. Se även `dela links`.",
+                "Readers get an older edition. The Links page has the reason. See also `dela \
+                 links`.",
+            );
+            (not_fetched(names(), say), remedy)
+        }
+        _ => return None,
+    };
+    let problem = Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
+    let problem = problem.urgent_if(link.state == LinkState::Gone).since(link.failing_since);
+    Some(problem.about(link.dataset).with_detail(link.reason.clone()))
+}
+
+fn broken((address, title): (String, String), say: Localiser) -> (String, String) {
+    let cause = say.of(
+        format!("Länken {address} i ”{title}” är trasig."),
+        format!("The link {address} in \"{title}\" is broken."),
+    );
+    let remedy = say.of(
+        "Rätta adressen i datamängden, eller be den som sköter servern laga den. Kontrollera \
+         sedan länkarna igen. Kommandot är `dela links on`.",
+        "Correct the address in the dataset, or ask whoever runs the server to repair it. Then \
+         check the links again. The command is `dela links on`.",
+    );
+    (cause, remedy)
+}
+
+fn not_fetched((address, title): (String, String), say: Localiser) -> String {
+    say.of(
+        format!("Filen på länken {address} i ”{title}” kan inte hämtas."),
+        format!("The file at the link {address} in \"{title}\" cannot be fetched."),
+    )
+}

@@ -1,0 +1,90 @@
+//! Problems with harvest sources.
+//!
+//! Invariant: a cause names only the host of a source, because its URL may contain an API key.
+
+use core::time::Duration;
+
+use dela_protocol::api::{Source, SourceError};
+use dela_protocol::time::Timestamp;
+
+use super::{Problem, quoted};
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "source";
+
+/// A source is retried with backoff, so a short outage is not urgent. It becomes urgent after this
+/// many failures in a row, or after [`URGENT_AFTER`].
+const URGENT_FAILURES: u32 = 3;
+const URGENT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Returns the sources that fail or wait for a decision. A paused source is not expected to work.
+pub(crate) fn find(sources: &[Source], now: Timestamp, say: Localiser) -> Vec<Problem> {
+    let mut found = Vec::new();
+    for source in sources {
+        let error = source.error.as_ref().filter(|_| !source.paused);
+        found.extend(error.map(|error| failing(source, error, now, say)));
+        found.extend(suspicious(source, say));
+    }
+    found
+}
+
+fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser) -> Problem {
+    let (id, name) = (&source.id, name(source));
+    let is_refused = !error.findings.is_empty();
+    let cause = if is_refused {
+        say.of(
+            format!("Katalogen från källan {name} har fel, så dess ändringar publiceras inte."),
+            format!(
+                "The catalogue from the source {name} has errors, so its changes are not published."
+            ),
+        )
+    } else {
+        say.of(
+            format!("Källan {name} går inte att läsa, så dess ändringar publiceras inte."),
+            format!("The source {name} cannot be read, so its changes are not published."),
+        )
+    };
+    let remedy = say.of(
+        format!(
+            "Sidan Källor visar felet. Rätta det, eller pausa källan. Se även `dela sources show \
+             {id}`."
+        ),
+        format!(
+            "The Sources page shows the error. Correct it, or pause the source. See also `dela \
+             sources show {id}`."
+        ),
+    );
+    let failed = source.runs.iter().take_while(|run| run.error.is_some());
+    let since = failed.last().map(|run| run.started_at);
+    let is_lasting = source.failures >= URGENT_FAILURES
+        || since.is_some_and(|since| now.since(since) >= URGENT_AFTER);
+    let problem = Problem::new(KIND, id, cause, remedy).urgent_if(is_refused || is_lasting);
+    problem.since(since).with_detail(error.reason.clone())
+}
+
+fn suspicious(source: &Source, say: Localiser) -> Option<Problem> {
+    let waiting = source.waiting.as_ref().filter(|waiting| waiting.suspicion.is_some())?;
+    let (id, name, count) = (&source.id, name(source), waiting.datasets);
+    let cause = say.of(
+        format!("Ovanligt många datamängder har försvunnit från källan {name}: {count}."),
+        format!("Unusually many datasets have disappeared from the source {name}: {count}."),
+    );
+    let remedy = say.of(
+        format!(
+            "De är fortfarande publicerade. Rätta källan, eller godkänn på sidan Källor att de \
+             dras tillbaka. Kommandot är `dela sources accept {id}`."
+        ),
+        format!(
+            "They are still published. Repair the source, or approve their withdrawal on the \
+             Sources page. The command is `dela sources accept {id}`."
+        ),
+    );
+    Some(Problem::new(KIND, &format!("{id}-shrunk"), cause, remedy).urgent().since(waiting.since))
+}
+
+/// Returns the id and the host of a source.
+fn name(source: &Source) -> String {
+    let place = source.address.split_once("://").map_or("", |(_, place)| place);
+    let authority = place.split(['/', '?', '#']).next().unwrap_or_default();
+    format!("{} ({})", source.id, quoted(authority.rsplit('@').next().unwrap_or_default()))
+}
