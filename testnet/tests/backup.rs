@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use dela_cli::{Client, PublishOptions, RestoreOptions, Upload};
-use dela_protocol::api::{HealthChecks, HealthState, NewDataset, NewNote, NodeState};
+use dela_protocol::api::{HealthChecks, HealthState, NewDataset, NewKey, NewNote, NodeState};
 use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::{sample, up};
@@ -108,6 +108,20 @@ impl Scene {
         download(&self.client, dataset, name)
     }
 
+    /// Returns the exit code of `dela doctor` and its output, with single spaces between words.
+    fn doctor(&self) -> (Option<i32>, String) {
+        let mut command = Command::new(PROGRAM);
+        command.args(["client", "--", "--node", &self.cluster.members[0].http, "doctor", "--data"]);
+        let output = command.arg(&self.data).env("LC_ALL", "en_GB.UTF-8").output().unwrap();
+        let printed = String::from_utf8(output.stdout).unwrap();
+        (output.status.code(), printed.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    fn assert_doctor(&self, code: i32, texts: &[&str]) {
+        let (found, printed) = self.doctor();
+        assert!(found == Some(code) && texts.iter().all(|it| printed.contains(it)), "{printed}");
+    }
+
     /// Waits until the trash has so many files.
     fn wait_for_trash(&mut self, count: usize) {
         let client = self.client.clone();
@@ -166,6 +180,43 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
     scene.publish("Skolor");
     let epoch = scene.client.status().unwrap().value.position.unwrap().epoch;
     assert!(epoch > 0, "positions after the backup may have been used");
+}
+
+#[test]
+fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
+    let mut scene = Scene::with_a_peer();
+    let dataset = scene.publish("Badvatten");
+    scene.back_up();
+    scene.assert_doctor(0, &["backup ✓"]);
+    scene.client.change_key(&NewKey::default()).unwrap();
+    scene
+        .assert_doctor(1, &["backup ✗", "before the key was replaced", "remedy Run `delad backup"]);
+    // Earlier releases left no receipt.
+    fs::remove_file(scene.data.join("backup-receipt")).unwrap();
+    scene.assert_doctor(1, &["backup ✗"]);
+
+    let newer = scene.tar.with_extension("newer");
+    fs::write(&newer, "a letter").unwrap();
+    assert!(!scene.delad("backup", &newer).status.success());
+    scene.assert_doctor(1, &["attempt to make a backup failed", "is not a Dela backup"]);
+    fs::remove_file(&newer).unwrap();
+    assert!(scene.delad("backup", &newer).status.success());
+    scene.assert_doctor(0, &["backup ✓"]);
+    fs::write(scene.data.join("agency-next.key"), "damaged").unwrap();
+    scene.assert_doctor(1, &["keys ✗", "agency-next.key"]);
+    scene.publish("Skolor");
+    scene.cluster.wait_for_agreement(2).unwrap();
+
+    scene.restore();
+    scene.start(NodeState::Impaired);
+    scene.assert_doctor(1, &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"]);
+    let refused = scene.client.withdraw(&dataset, "Fel").unwrap_err();
+    assert!(format!("{refused:?}").contains("waiting does not help"), "{refused:?}");
+    scene.tar = newer;
+    scene.restore();
+    scene.start_ready();
+    scene.assert_doctor(0, &["backup ✓"]);
+    scene.publish("Lekplatser");
 }
 
 #[test]

@@ -556,6 +556,10 @@ impl From<PublishRefused> for ApiError {
     fn from(refused: PublishRefused) -> Self {
         let detail = refused.to_string();
         match &refused {
+            PublishRefused::Recovering { reason } if reason.contains("replaced the key") => {
+                let hint = "waiting does not help: `dela doctor` shows the remedy";
+                Self::new(Kind::Recovering, reason.clone(), hint)
+            }
             PublishRefused::Recovering { .. } => {
                 Self::new(Kind::Recovering, detail, HINT_RECOVERING)
             }

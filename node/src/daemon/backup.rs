@@ -1,7 +1,8 @@
 //! `delad backup`: writes the agency's part of a data folder to one tar archive.
 //!
 //! Invariants: a backup is written completely or not at all; its keys are consistent even during a
-//! key rotation; and it never replaces a backup that contains records or files which it lacks.
+//! key rotation; and it never replaces another agency's backup, or one that contains keys, records
+//! or files which it lacks.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -12,23 +13,27 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use dela_core::config::Config;
 use dela_core::identity::key_file::{KeyFileError, Passphrase};
-use dela_core::identity::{Identity, IdentityError, key_file};
+use dela_core::identity::{Identity, IdentityError, key_check, key_file};
+use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_core::publish::own_records::BackupRecords;
 use dela_core::{config, identity};
 use dela_files::has_hash;
 use dela_os::clock::now;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
+use dela_protocol::agency::Agency;
 use dela_protocol::id::{AgencyId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
-use tar::{Archive, Builder, Header};
+use tar::{Builder, Header};
 use zeroize::Zeroizing;
 
+mod earlier;
 mod legacy;
 mod records;
 mod restore;
 
+use earlier::RescuedEdition;
 pub(super) use records::address_of;
 pub(super) use restore::{RestoreArgs, restore};
 
@@ -48,7 +53,7 @@ const CATALOGUE: &str = "catalogue.ttl";
 const RESTORING: &str = "restoring";
 
 /// Data that peers return, that is rebuilt, or that would be outdated after a restore.
-const LEFT_OUT: [&str; 18] = [
+const LEFT_OUT: [&str; 19] = [
     data_folder::RELOAD_FAILED,
     data_folder::HTTP_ADDRESS,
     data_folder::STORE,
@@ -66,6 +71,7 @@ const LEFT_OUT: [&str; 18] = [
     data_folder::TOKENS,
     identity::sign_in_links::FOLDER,
     data_folder::BACKED_UP,
+    receipts::FAILURE,
     RESTORING,
     // What a restore has left is older than what the node tells.
     CATALOGUE,
@@ -85,7 +91,8 @@ const TRIES_MAX: usize = 100;
 /// fetched from peers again after a restore.
 #[derive(Debug, Args)]
 pub(super) struct BackupArgs {
-    /// The archive to write, or `-` for stdout; an earlier backup with this name is replaced
+    /// The archive to write, or `-` for stdout; this agency's earlier backup with this name
+    /// is replaced
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Encrypt the keys in the backup with the passphrase in this file, unless they are already
@@ -118,6 +125,46 @@ pub(super) enum BackupError {
     /// A file that would be lost.
     #[error("{0} already exists and is not a Dela backup: choose another name")]
     Taken(PathBuf),
+    /// The file is a backup of another agency.
+    #[error(
+        "{path} is a backup of agency {owner}, but the data folder contains agency {own}; the file \
+         was not changed. If the data folder was lost and created again, restore the backup with \
+         `delad restore`. Otherwise choose another name"
+    )]
+    OtherAgency {
+        /// The earlier backup.
+        path: PathBuf,
+        /// Its agency.
+        owner: AgencyId,
+        /// The agency in the data folder.
+        own: AgencyId,
+    },
+    /// The file is a backup whose label is damaged.
+    #[error(
+        "{0} is a damaged backup that may belong to another agency; it was not changed. Move it \
+         away, or choose another name"
+    )]
+    UnknownOwner(PathBuf),
+    /// The file is a backup from after a key change that the data folder lacks.
+    #[error(
+        "{0} has newer keys than the data folder, and was not changed. Restore it with `delad \
+         restore`, or choose another name"
+    )]
+    NewerKeys(PathBuf),
+    /// The keys are unusable, and an earlier backup would be replaced.
+    #[error(
+        "the agency's keys are unusable: {why}. {path} was not changed; to save the records and \
+         files now, choose another file name"
+    )]
+    WouldLoseKeys {
+        /// The earlier backup.
+        path: PathBuf,
+        /// The fault of the keys.
+        why: String,
+    },
+    /// The backup was written with unusable keys.
+    #[error("the backup was written, but its keys are unusable: {0}")]
+    WithoutKeys(String),
     /// The records are unavailable, and an earlier backup would be replaced.
     #[error(
         "cannot read the agency's records: {why}. {path} was not changed; to save the keys and \
@@ -171,44 +218,91 @@ pub(super) fn backup(
     if !Identity::exists(data) {
         return Err(BackupError::NoAgency(data.clone()));
     }
+    let made = make(program, config, settings, args);
+    if let Err(error) = &made {
+        // The first error is the one to report.
+        drop(receipts::save_failure(data, now(), &error.to_string()));
+    }
+    made
+}
+
+fn make(
+    program: Option<Program>,
+    config: &Config,
+    settings: Option<&Path>,
+    args: &BackupArgs,
+) -> Result<String, BackupError> {
+    let data = &config.data;
     let new = args.new_passphrase_file.as_deref().map(Passphrase::read).transpose()?;
-    let agency = identity::stated(data)?;
-    let software = dela_os::VERSION.to_owned();
+    // A service's passphrase file may exist only for the service.
+    let current = config.passphrase_file.as_deref().and_then(|file| Passphrase::read(file).ok());
+    let keys = Keys::read(data, current.as_ref(), new.as_ref())?;
+    let (agency, software) = (&keys.agency, dela_os::VERSION.to_owned());
     let label = BackupMetadata { version: VERSION, agency: agency.id(), made_at: now(), software };
-    let keys = Keys::read(data, new.as_ref())?;
-    let is_stdout = args.file == Path::new("-");
-    let earlier = Some(args.file.as_path()).filter(|file| !is_stdout && is_backup(file));
-    let exported = records::export(program, config, agency.id());
+    let target = Some(args.file.as_path()).filter(|file| *file != Path::new("-"));
+    let replaces = target.map_or(Ok(false), |file| earlier::check(file, agency))?;
+    let earlier = target.filter(|_| replaces);
+    if let (Some(why), Some(path)) = (&keys.fault, earlier) {
+        return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
+    }
+    let preferred = [data.as_path()].into_iter().chain(target.map(atomic_file::folder_of));
+    let exported =
+        records::export(program, config, agency.id(), &receipts::scratch_folders(preferred));
     if let (Err(why), Some(path)) = (&exported.records, earlier) {
         return Err(BackupError::WouldLoseRecords { path: path.to_owned(), why: why.clone() });
     }
     let records = exported.records.as_ref().ok();
-    let read = records.map(|file| BackupRecords::read(file, &agency)).transpose();
+    let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
     let mut lost = unusable_editions(data, &read.map_err(at(data))?.unwrap_or_default());
-    let rescued = earlier.map(|earlier| rescue(earlier, data, &mut lost)).unwrap_or_default();
-    let catalogue = exported.catalogue.as_ref();
+    let rescued = earlier.map(|earlier| earlier::rescue(earlier, &mut lost)).transpose();
+    let rescued = rescued.map_err(at(&args.file))?.unwrap_or_default();
+    let receipt = BackupReceipt::new(data, agency, label.made_at);
     let parts = BackupContents {
         data,
         settings,
         label: &label,
+        receipt: &receipt,
         keys: &keys,
         records,
-        catalogue,
+        catalogue: exported.catalogue.as_ref(),
         rescued: &rescued,
     };
-    if is_stdout {
-        parts.write(io::stdout().lock()).map(drop).map_err(at(&args.file))?;
-    } else {
-        parts.write_file(&args.file)?;
+    match target {
+        Some(file) => parts.write_file(file)?,
+        None => parts.write(io::stdout().lock()).map(drop).map_err(at(&args.file))?,
     }
     exported.records.map_err(BackupError::WithoutRecords)?;
-    let noted =
-        atomic_file::replace(&data.join(data_folder::BACKED_UP), format!("{}\n", now()).as_bytes());
-    noted.map_err(at(&data.join(data_folder::BACKED_UP)))?;
-    let warnings = file_warnings(&rescued, &lost);
+    if let Some(why) = &keys.fault {
+        return Err(BackupError::WithoutKeys(why.clone()));
+    }
+    let mut warnings = file_warnings(&rescued, &lost) + &passphrase_warnings(config, args);
+    if let Err(error) = receipt.save(data) {
+        let _ = writeln!(
+            warnings,
+            "warning: the backup is complete, but `dela doctor` will not know of it, because {} \
+             cannot be written: {error}",
+            data.display()
+        );
+    }
     // Without a stderr there is nobody to warn; `dela doctor` reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
-    Ok(if is_stdout { String::new() } else { summary(&args.file, &keys) })
+    Ok(target.map(|file| summary(file, &keys)).unwrap_or_default())
+}
+
+/// Warns of a passphrase that is backed up with the keys. Leaving it out could lose its only copy.
+fn passphrase_warnings(config: &Config, args: &BackupArgs) -> String {
+    let files = config.passphrase_file.iter().chain(&args.new_passphrase_file);
+    let data = config.data.canonicalize().unwrap_or_else(|_| config.data.clone());
+    let inside = files.filter(|file| file.canonicalize().is_ok_and(|it| it.starts_with(&data)));
+    inside.fold(String::new(), |mut text, file| {
+        let _ = writeln!(
+            text,
+            "warning: the passphrase file {} is in the data folder, so the backup contains it; \
+             move it elsewhere",
+            file.display()
+        );
+        text
+    })
 }
 
 fn summary(file: &Path, keys: &Keys) -> String {
@@ -242,46 +336,28 @@ fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, S
     editions
 }
 
-/// An intact edition from the backup that is being replaced.
-struct RescuedEdition {
-    hash: FileId,
-    name: String,
-    bytes: tempfile::NamedTempFile,
-}
-
-/// Takes the `lost` editions out of an earlier backup, as far as that can be read.
-fn rescue(earlier: &Path, data: &Path, lost: &mut BTreeMap<FileId, String>) -> Vec<RescuedEdition> {
-    let mut rescued = Vec::new();
-    let Some(file) = File::open(earlier).ok().filter(|_| !lost.is_empty()) else { return rescued };
-    let mut archive = Archive::new(file);
-    for mut entry in archive.entries_with_seek().into_iter().flatten().map_while(Result::ok) {
-        let path = entry.path().ok();
-        let hash = path.and_then(|path| path.file_name()?.to_str()?.parse::<FileId>().ok());
-        let Some(hash) = hash.filter(|hash| lost.contains_key(hash)) else { continue };
-        let draft = tempfile::Builder::new().suffix(".draft").tempfile_in(data);
-        let Ok(mut bytes) = draft else { continue };
-        if io::copy(&mut entry, &mut bytes).is_ok() && has_hash(bytes.path(), &hash) {
-            rescued.extend(lost.remove(&hash).map(|name| RescuedEdition { hash, name, bytes }));
-        }
-    }
-    rescued
-}
-
 /// Files by name.
 type Files = Vec<(String, Zeroizing<Vec<u8>>)>;
 
 /// The files that say who the agency is, as they were at one moment.
 struct Keys {
+    agency: Agency,
     files: Files,
     are_plain: bool,
+    /// Why a node could not start with them, if that is so.
+    fault: Option<String>,
 }
 
 impl Keys {
-    /// Reads them, and encrypts with `new` those that are not yet.
-    fn read(data: &Path, new: Option<&Passphrase>) -> Result<Self, BackupError> {
+    /// Reads them, checks them with `current`, and encrypts with `new` those that are not yet.
+    fn read(
+        data: &Path,
+        current: Option<&Passphrase>,
+        new: Option<&Passphrase>,
+    ) -> Result<Self, BackupError> {
         for _ in 0..TRIES_MAX {
             let files = read_identity(data)?;
-            let keys = Self::protected(data, files.clone(), new);
+            let keys = Self::protected(data, files.clone(), current, new);
             // What went wrong while they were being replaced did not go wrong.
             if read_identity(data)? == files {
                 return keys;
@@ -293,24 +369,30 @@ impl Keys {
     fn protected(
         data: &Path,
         mut files: Files,
+        current: Option<&Passphrase>,
         new: Option<&Passphrase>,
     ) -> Result<Self, BackupError> {
-        let mut are_plain = false;
-        for (name, content) in &mut files {
+        let (mut are_plain, of_agency) = (false, key_check::key_files(data)?);
+        for (name, content) in files.iter_mut().filter(|(name, _)| of_agency.contains(name)) {
             let path = data.join(&*name);
-            if !is_key(name) || name == identity::NODE_KEY || key_file::is_encrypted(&path)? {
-                continue;
-            }
-            match new {
-                Some(new) => {
-                    let key = key_file::read(&path, None)?;
-                    let text = key_file::to_text(&key, Some(new))?;
-                    *content = text.as_bytes().to_vec().into();
+            match (key_file::read_plain(&path), new) {
+                (Some(key), Some(new)) => {
+                    *content = key_file::to_text(&key, Some(new))?.as_bytes().to_vec().into();
                 }
-                None => are_plain = true,
+                // A damaged key may be readable for the most part.
+                (None, Some(_)) if !key_file::is_locked(&path) => {
+                    return Err(KeyFileError::Content { path, what: "a key" }.into());
+                }
+                (Some(_), None) => are_plain = true,
+                (None, _) => {}
             }
         }
-        Ok(Self { files, are_plain })
+        let fault = key_check::verify(data, current).err().map(|error| error.to_string());
+        Ok(Self { agency: identity::stated(data)?, files, are_plain, fault })
+    }
+
+    fn contains(&self, name: &Path) -> bool {
+        self.files.iter().any(|(known, _)| Path::new(known) == name)
     }
 }
 
@@ -322,9 +404,13 @@ fn is_of_identity(name: &str) -> bool {
     is_key(name) || Path::new(name).extension().is_some_and(|it| it == "cose")
 }
 
+/// Reads the keys and the key statements, followed by any further copies of keys.
 fn read_identity(data: &Path) -> Result<Files, BackupError> {
-    let mut files = Vec::new();
-    for name in names(data).map_err(at(data))?.into_iter().filter(|name| is_of_identity(name)) {
+    let (mut all, mut files) = (names(data).map_err(at(data))?, Vec::new());
+    all.retain(|name| is_of_identity(name));
+    let mut copies = key_check::key_files(data)?;
+    copies.retain(|name| !all.contains(name) && !is_left_out(name));
+    for name in all.into_iter().chain(copies) {
         let path = data.join(&name);
         match fs::read(&path) {
             Ok(content) => files.push((name, content.into())),
@@ -349,6 +435,7 @@ struct BackupContents<'a> {
     data: &'a Path,
     settings: Option<&'a Path>,
     label: &'a BackupMetadata,
+    receipt: &'a BackupReceipt,
     keys: &'a Keys,
     records: Option<&'a File>,
     catalogue: Option<&'a File>,
@@ -358,25 +445,23 @@ struct BackupContents<'a> {
 impl BackupContents<'_> {
     /// Writes a file that only its owner can read, whole or not at all.
     fn write_file(&self, file: &Path) -> Result<(), BackupError> {
-        if file.exists() && !is_backup(file) {
-            return Err(BackupError::Taken(file.to_owned()));
-        }
         let mut draft = file.as_os_str().to_owned();
-        draft.push(".new");
+        // Another agency may be writing to the same name, or have a backup called `FILE.new`.
+        draft.push(format!(".{}.new", self.label.agency.short()));
         let draft = PathBuf::from(draft);
         let mut options = fs::OpenOptions::new();
         options.write(true).create(true).truncate(true);
         atomic_file::set_mode(&mut options, 0o600);
         let write = || {
-            self.write(options.open(&draft)?)?.sync_all()?;
-            fs::rename(&draft, file)?;
-            atomic_file::sync_folder(atomic_file::folder_of(file))
+            let written = options.open(&draft).and_then(|out| self.write(out)?.sync_all());
+            written.map_err(at(file))?;
+            // Writing may have taken hours.
+            earlier::check(file, &self.keys.agency)?;
+            fs::rename(&draft, file).map_err(at(file))?;
+            atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))
         };
-        write().map_err(|source| {
-            // Half of it is nothing to keep, and may have keys in it.
-            drop(fs::remove_file(&draft));
-            BackupError::File { path: file.to_owned(), source }
-        })
+        // Half of it is nothing to keep, and may have keys in it.
+        write().inspect_err(|_| drop(fs::remove_file(&draft)))
     }
 
     fn write<W: Write>(&self, out: W) -> io::Result<W> {
@@ -390,8 +475,9 @@ impl BackupContents<'_> {
         };
         add(&mut archive, LABEL, &serde_json::to_vec(self.label)?, 0o644)?;
         for (name, content) in &self.keys.files {
-            add(&mut archive, name, content, if is_key(name) { 0o600 } else { 0o644 })?;
+            add(&mut archive, name, content, if name.contains(".key") { 0o600 } else { 0o644 })?;
         }
+        add(&mut archive, receipts::RECEIPT, &serde_json::to_vec(self.receipt)?, 0o644)?;
         if let Some(settings) = self.settings {
             // Wherever it is: a restored folder has it where it is looked for first.
             add(&mut archive, config::FILE_NAME, &fs::read(settings)?, 0o644)?;
@@ -405,12 +491,13 @@ impl BackupContents<'_> {
             }
         }
         for name in names(self.data)? {
-            let has_other = self.settings.is_some() && name == config::FILE_NAME
+            let has_other = name == receipts::RECEIPT
+                || self.settings.is_some() && name == config::FILE_NAME
                 || self.records.is_some() && name == data_folder::RESTORED_RECORDS;
             // Backups that were put here would be in each other, twice as long every night.
             let is_older = is_backup(&self.data.join(&name));
             if !(is_of_identity(&name) || has_other || is_left_out(&name) || is_older) {
-                append(&mut archive, self.data, Path::new(&name))?;
+                append(&mut archive, self.data, self.keys, Path::new(&name))?;
             }
         }
         // These come last, so that they replace damaged files of the same name.
@@ -426,15 +513,26 @@ impl BackupContents<'_> {
 /// Returns whether something in the data folder is not backed up.
 fn is_left_out(name: &str) -> bool {
     let is_set_aside = name.starts_with(&format!("{}.", data_folder::STORE));
-    is_set_aside || LEFT_OUT.contains(&name) || is_unfinished(Path::new(name))
+    is_set_aside
+        || key_file::is_replaced_key(name)
+        || LEFT_OUT.contains(&name)
+        || is_unfinished(Path::new(name))
 }
 
 fn is_unfinished(path: &Path) -> bool {
     path.extension().is_some_and(|end| UNFINISHED.iter().any(|unfinished| end == *unfinished))
 }
 
-/// Adds a file, or a folder with all that is in it.
-fn append<W: Write>(archive: &mut Builder<W>, data: &Path, name: &Path) -> io::Result<()> {
+/// Adds a file, or a folder with all that is in it, except the keys that were added already.
+fn append<W: Write>(
+    archive: &mut Builder<W>,
+    data: &Path,
+    keys: &Keys,
+    name: &Path,
+) -> io::Result<()> {
+    if keys.contains(name) {
+        return Ok(());
+    }
     let path = data.join(name);
     // The folders at the top may be links to another disk. Deeper links are not followed.
     let is_top = name.components().count() == 1;
@@ -446,7 +544,7 @@ fn append<W: Write>(archive: &mut Builder<W>, data: &Path, name: &Path) -> io::R
         archive.append_dir(name, &path)?;
         for inside in names(&path)? {
             if !is_unfinished(Path::new(&inside)) {
-                append(archive, data, &name.join(inside))?;
+                append(archive, data, keys, &name.join(inside))?;
             }
         }
     } else if kind.is_file() {
@@ -604,6 +702,89 @@ mod tests {
         let told = machine.restore("new").unwrap();
         assert!(told.contains("sources.restored"), "{told}");
         assert_eq!(fs::read_to_string(machine.path("new/sources")).unwrap(), "typed before");
+    }
+
+    #[test]
+    fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
+        let (machine, other) = (Machine::new(), Machine::new());
+        machine.back_up(None).unwrap();
+        machine.restore("old").unwrap();
+        let rotation = identity::Rotation::state(&machine.path("data"), None, None, now());
+        rotation.unwrap().complete().unwrap();
+        machine.back_up(None).unwrap();
+        let args = BackupArgs { file: machine.path("backup.tar"), new_passphrase_file: None };
+        let mut good = fs::read(&args.file).unwrap();
+        let refusal = |config: Config| backup(None, &config, None, &args).unwrap_err();
+        assert!(matches!(refusal(other.config("data")), BackupError::OtherAgency { .. }));
+        assert!(matches!(refusal(machine.config("old")), BackupError::NewerKeys(_)));
+        assert!(fs::read(&args.file).unwrap() == good);
+
+        // Nor does the temporary file take the place of one.
+        let beside = BackupArgs { file: machine.path("b"), new_passphrase_file: None };
+        fs::write(machine.path("b.new"), &good).unwrap();
+        backup(None, &other.config("data"), None, &beside).unwrap();
+        assert!(fs::read(machine.path("b.new")).unwrap() == good);
+
+        good[512] = b'?';
+        fs::write(&args.file, good).unwrap();
+        assert!(matches!(refusal(other.config("data")), BackupError::UnknownOwner(_)));
+    }
+
+    #[test]
+    fn a_backup_is_not_replaced_by_one_with_unusable_keys() {
+        let machine = Machine::new();
+        machine.back_up(None).unwrap();
+        let good = fs::read(machine.path("backup.tar")).unwrap();
+        let next = machine.path("data").join(identity::NEXT_KEY);
+        for content in [Some("ab".repeat(32)), Some("damaged".to_owned()), None] {
+            match content {
+                Some(content) => fs::write(&next, content).unwrap(),
+                None => fs::remove_file(&next).unwrap(),
+            }
+            assert!(matches!(machine.back_up(None), Err(BackupError::WouldLoseKeys { .. })));
+        }
+        assert!(fs::read(machine.path("backup.tar")).unwrap() == good);
+        fs::remove_file(machine.path("backup.tar")).unwrap();
+        assert!(matches!(machine.back_up(None), Err(BackupError::WithoutKeys(_))));
+    }
+
+    #[test]
+    fn no_copy_of_a_key_is_unencrypted_in_a_backup_with_a_passphrase() {
+        let machine = Machine::new();
+        let key = fs::read_to_string(machine.path("data/agency.key")).unwrap();
+        for copy in
+            ["agency.key.replaced", "agency.key.old", "agency.key.new", "recovery/agency.key"]
+        {
+            key_file::write(&machine.path("data").join(copy), key.as_bytes(), 0o600).unwrap();
+        }
+        key_file::write(&machine.path("passphrase"), b"hemlig\n", 0o600).unwrap();
+        machine.back_up(Some(machine.path("passphrase"))).unwrap();
+        let archive = fs::read(machine.path("backup.tar")).unwrap();
+        assert!(!String::from_utf8_lossy(&archive).contains(key.trim()));
+        machine.restore("new").unwrap();
+        assert!(key_file::is_encrypted(&machine.path("new/recovery/agency.key")).unwrap());
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_full_data_disk_does_not_stop_a_backup() {
+        let machine = Machine::new();
+        // Every write to this device fails as on a full disk.
+        let draft = machine.path("data").join(format!("{}.new", receipts::RECEIPT));
+        std::os::unix::fs::symlink("/dev/full", draft).unwrap();
+        machine.back_up(None).unwrap();
+        machine.restore("new").unwrap();
+
+        let (folders, mut is_full) = (["data", "new"].map(|name| machine.path(name)), true);
+        let spooled = receipts::spool(&folders, |file| {
+            file.write_all(b"records")?;
+            if core::mem::take(&mut is_full) {
+                Err(io::ErrorKind::StorageFull.into())
+            } else {
+                Ok(())
+            }
+        });
+        assert_eq!(spooled.unwrap().metadata().unwrap().len(), 7);
     }
 
     #[test]

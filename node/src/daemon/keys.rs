@@ -3,6 +3,7 @@
 //! Invariants: secret keys are never printed. All key files are replaced atomically, so a folder
 //! never ends up with keys under two different passphrases.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -10,7 +11,7 @@ use clap::Subcommand;
 use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::key_file::{FileSet, KeyFileError, Passphrase};
-use dela_core::identity::{Identity, IdentityError, key_file};
+use dela_core::identity::{Identity, IdentityError, key_check, key_file};
 use dela_os::data_folder;
 use dela_protocol::agency::{Agency, Change};
 use dela_store::StoreError;
@@ -71,9 +72,10 @@ fn show(config: &Config) -> Result<String, KeysError> {
     let passphrase = config.passphrase_file.as_deref().map(Passphrase::read).transpose()?;
     let agency = identity::stated(folder)?;
     let mut text = format!("agency {}\n", agency.id());
-    for name in key_file::names(folder)? {
+    let node = Some(identity::NODE_KEY.to_owned()).filter(|name| folder.join(name).exists());
+    for name in key_check::key_files(folder)?.into_iter().chain(node) {
         let path = folder.join(&name);
-        let kept = if key_file::is_encrypted(&path)? { "encrypted" } else { "not encrypted" };
+        let kept = if key_file::is_locked(&path) { "encrypted" } else { "not encrypted" };
         let public = match key_file::read(&path, passphrase.as_ref()) {
             Ok(key) => key.public().to_string(),
             Err(KeyFileError::Locked { .. }) if name == identity::AGENCY_KEY => {
@@ -118,23 +120,13 @@ pub(super) fn statements(agency: &Agency) -> String {
     text
 }
 
-/// The keys that speak for the agency: all but the one that names the node.
-fn of_the_agency(folder: &Path) -> Result<Vec<String>, KeyFileError> {
-    let mut names = key_file::names(folder)?;
-    names.retain(|name| name != identity::NODE_KEY);
-    Ok(names)
-}
-
 fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError> {
     let folder = &config.data;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
-    let names = of_the_agency(folder)?;
-    let mut is_any_plain = false;
-    for name in &names {
-        is_any_plain |= !key_file::is_encrypted(&folder.join(name))?;
-    }
+    let names = key_check::key_files(folder)?;
+    let is_any_plain = names.iter().any(|name| !key_file::is_locked(&folder.join(name)));
     let after = match (new_file, &before) {
         (Some(file), _) => Passphrase::read(file)?,
         (None, Some(given)) if config.passphrase_file.is_some() && is_any_plain => given.clone(),
@@ -142,12 +134,11 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, KeysError
             Passphrase::ask_for_new("New passphrase for the keys: ")?.ok_or(KeyFileError::Empty)?
         }
     };
-    rewrite(folder, &names, before.as_ref(), Some(&after))?;
+    let count = rewrite(folder, &names, before.as_ref(), Some(&after))?;
     Ok(format!(
-        "Encrypted {} keys. They are unusable without the passphrase, so keep a copy of it away \
+        "Encrypted {count} keys. They are unusable without the passphrase, so keep a copy of it away \
          from this machine.\nEarlier copies of the data folder still contain the keys as they \
-         were.\n",
-        names.len()
+         were.\n"
     ))
 }
 
@@ -156,27 +147,41 @@ fn decrypt(config: &Config) -> Result<String, KeysError> {
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
-    let names = of_the_agency(folder)?;
-    rewrite(folder, &names, before.as_ref(), None)?;
+    let names = key_check::key_files(folder)?;
+    let count = rewrite(folder, &names, before.as_ref(), None)?;
     let is_set = config.passphrase_file.is_some();
     let new = "New keys will still be encrypted as long as `passphrase_file` is set.\n";
     let set = if is_set { new } else { "" };
-    Ok(format!("Decrypted {} keys.\n{set}", names.len()))
+    Ok(format!("Decrypted {count} keys.\n{set}"))
 }
 
-/// Writes all keys anew. Nothing is written unless all can be opened.
+/// Writes the keys again, and returns how many. Nothing is written unless all keys in use can be
+/// opened. A copy under another passphrase stays as it is.
 fn rewrite(
     folder: &Path,
     names: &[String],
     before: Option<&Passphrase>,
     after: Option<&Passphrase>,
-) -> Result<(), KeysError> {
-    let mut files = FileSet::default();
+) -> Result<usize, KeysError> {
+    let (mut sets, mut count) = (BTreeMap::<&str, FileSet>::new(), 0);
     for name in names {
-        let key = key_file::read(&folder.join(name), before)?;
-        files.add_secret(name, key_file::to_text(&key, after)?.as_bytes());
+        let path = folder.join(name);
+        let is_copy = path.extension().is_none_or(|extension| extension != "key");
+        let key =
+            match key_file::read_plain(&path).map_or_else(|| key_file::read(&path, before), Ok) {
+                Err(_) if is_copy => continue,
+                read => read?,
+            };
+        let (inside, name) = name.split_once('/').unwrap_or(("", name));
+        sets.entry(inside)
+            .or_default()
+            .add_secret(name, key_file::to_text(&key, after)?.as_bytes());
+        count += 1;
     }
-    Ok(files.put(folder)?)
+    for (inside, files) in sets {
+        files.put(&folder.join(inside))?;
+    }
+    Ok(count)
 }
 
 #[cfg(test)]
@@ -250,6 +255,22 @@ mod tests {
         assert_eq!(opened.council.public(), first.council.public());
         run(&machine.config(Some("two")), Some(&KeysCommand::Decrypt)).unwrap();
         assert_eq!(machine.open(None).unwrap().key.public(), first.key.public());
+    }
+
+    #[test]
+    fn no_copy_of_a_key_stays_unencrypted() {
+        let machine = Machine::new();
+        let key = std::fs::read(machine.data().join(identity::AGENCY_KEY)).unwrap();
+        let copies = ["agency.key.replaced", "agency.key.old", "recovery/agency.key"];
+        for copy in copies {
+            key_file::write(&machine.data().join(copy), &key, 0o600).unwrap();
+        }
+        let listed = run(&machine.config(None), None).unwrap();
+        assert!(copies.iter().all(|copy| listed.contains(copy)), "{listed}");
+        machine.encrypt(None, Some("one")).unwrap();
+        let [replaced, kept @ ..] = copies.map(|copy| machine.data().join(copy));
+        assert!(!replaced.exists());
+        assert!(kept.iter().all(|copy| key_file::is_encrypted(copy).unwrap()));
     }
 
     #[test]

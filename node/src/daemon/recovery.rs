@@ -7,7 +7,7 @@
 //!
 //! Invariants: secret keys never leave the machine that created them, and a draft contains only
 //! public data. The data folder changes atomically once there are enough signatures, and the
-//! replaced files are kept next to the new ones.
+//! replaced statements are kept next to the new ones. The replaced keys are deleted.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -17,6 +17,7 @@ use clap::Subcommand;
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE as HEX};
 use dela_core::config::{Config, Flags};
 use dela_core::identity;
+use dela_core::identity::key_check::RECOVERY as FOLDER;
 use dela_core::identity::key_file::{FileSet, KeyFileError, Passphrase, is_at_a_terminal};
 use dela_core::identity::{AGENCY_KEY, INCEPTION, Identity, IdentityError, NEXT_KEY, key_file};
 use dela_os::clock::now;
@@ -164,9 +165,6 @@ pub(super) enum RecoverError {
     #[error("the draft was not signed: type yes at the prompt, or pass --yes")]
     NotAgreed,
 }
-
-/// The folder, in the data folder, with the keys that are to come.
-const FOLDER: &str = "recovery";
 
 /// How a draft begins as text.
 const PREFIX: &str = "dela-recovery:";

@@ -19,7 +19,7 @@ pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     for inside in ["", RECOVERY, key_file::COMING] {
         let entries = fs::read_dir(folder.join(inside)).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-        for name in names.filter(|name| name.contains(".key") && !name.starts_with(NODE_KEY)) {
+        for name in names.filter(|name| is_copy(name)) {
             let name = if inside.is_empty() { name } else { format!("{inside}/{name}") };
             let path = folder.join(&name);
             let is_key = || key_file::is_locked(&path) || key_file::read_plain(&path).is_some();
@@ -30,6 +30,10 @@ pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     }
     found.sort();
     Ok(found)
+}
+
+fn is_copy(name: &str) -> bool {
+    name.contains(".key") && (name.starts_with("agency") || name.starts_with("council"))
 }
 
 /// Checks that the key files are those that the agency's statements name. Without the passphrase,

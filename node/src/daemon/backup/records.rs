@@ -5,16 +5,17 @@ use std::error::Error;
 use std::fs::{self, File};
 use std::io::{self, BufWriter};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use dela_core::config::Config;
 use dela_core::fetch::ask_own;
 use dela_core::identity::key_file;
 use dela_core::membership::CurrentFederation;
 use dela_core::membership::moving::Carry;
+use dela_core::ops::backup::spool;
 use dela_core::publish::own_records;
-use dela_os::data_folder;
 use dela_os::subprocess::Program;
+use dela_os::{data_folder, disk};
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
@@ -22,6 +23,9 @@ use dela_protocol::record::Position;
 use dela_store::{Options, SledStore, StoreError};
 
 type Failure = Box<dyn Error>;
+
+/// The space that opening a store takes beyond its size: as much as a node reserves for its start.
+const OPENING_BYTES: u64 = 16 * 1024 * 1024;
 
 /// The agency's catalogue, in temporary files.
 pub(super) struct ExportedCatalogue {
@@ -31,19 +35,20 @@ pub(super) struct ExportedCatalogue {
     pub(super) catalogue: Option<File>,
 }
 
-/// Exports the agency's catalogue.
+/// Exports the agency's catalogue, to the first of the `scratch` folders that has room.
 pub(super) fn export(
     program: Option<Program>,
     config: &Config,
     agency: AgencyId,
+    scratch: &[PathBuf],
 ) -> ExportedCatalogue {
     let data = &config.data;
     let (records, catalogue) = match dela_store::hold(&data.join(data_folder::STORE)) {
-        Ok(hold) => (from_store(program, data, agency, hold), None),
+        Ok(hold) => (from_store(program, data, agency, hold, scratch), None),
         Err(StoreError::InUse { .. }) => {
             let address = address_of(config);
             let turtle = format!("/api/v1/agencies/{agency}/catalogue?format=turtle");
-            (from_node(data, address), download(data, address, &turtle, None).ok())
+            (from_node(data, address, scratch), download(scratch, address, &turtle, None).ok())
         }
         Err(error) => (Err(error.into()), None),
     };
@@ -66,21 +71,26 @@ pub(in crate::daemon) fn address_of(config: &Config) -> SocketAddr {
     address
 }
 
-fn from_node(data: &Path, address: SocketAddr) -> Result<File, Failure> {
+fn from_node(data: &Path, address: SocketAddr, scratch: &[PathBuf]) -> Result<File, Failure> {
     if !data.join(data_folder::HTTP_ADDRESS).exists() {
         return Err("the running node is an earlier version; stop it or restart it".into());
     }
     let token = key_file::read_secret(&data.join(data_folder::TOKEN))?;
-    download(data, address, "/api/v1/backup/records", Some(&token))
+    download(scratch, address, "/api/v1/backup/records", Some(&token))
         .map_err(|error| format!("the node at {address} did not return them ({error})").into())
 }
 
-fn download(data: &Path, address: SocketAddr, path: &str, token: Option<&str>) -> io::Result<File> {
-    // Turtle takes more room than the signed records.
-    let mut response = ask_own(address, path, token, 4 * BYTES_PER_AGENCY_MAX)?;
-    let mut file = tempfile::tempfile_in(data).or_else(|_| tempfile::tempfile())?;
-    io::copy(&mut response, &mut file)?;
-    Ok(file)
+fn download(
+    scratch: &[PathBuf],
+    address: SocketAddr,
+    path: &str,
+    token: Option<&str>,
+) -> io::Result<File> {
+    spool(scratch, |file| {
+        // Turtle takes more room than the signed records.
+        let mut response = ask_own(address, path, token, 4 * BYTES_PER_AGENCY_MAX)?;
+        io::copy(&mut response, file).map(drop)
+    })
 }
 
 fn from_store(
@@ -88,11 +98,12 @@ fn from_store(
     data: &Path,
     agency: AgencyId,
     hold: dela_store::Hold,
+    scratch: &[PathBuf],
 ) -> Result<File, Failure> {
     if Carry::pending(data)?.is_some() {
         return Err("the node is moving to another federation; start it first".into());
     }
-    let copy = tempfile::Builder::new().suffix(".draft").tempdir_in(data)?;
+    let copy = folder_for_copy(&data.join(data_folder::STORE), scratch)?;
     let (store, mark) =
         (copy.path().join(data_folder::STORE), copy.path().join(data_folder::HIGH_WATER));
     copy_folder(&data.join(data_folder::STORE), &store)?;
@@ -112,9 +123,35 @@ fn from_store(
                     wait until it is ready"
             .into());
     }
-    let mut file = tempfile::tempfile_in(data).or_else(|_| tempfile::tempfile())?;
-    own_records::export(&reader, agency, federation, BufWriter::new(&mut file))?;
-    Ok(file)
+    Ok(spool(scratch, |file| {
+        own_records::export(&reader, agency, federation, BufWriter::new(file))
+    })?)
+}
+
+/// Creates a private temporary folder on a disk with room to copy the store and open the copy.
+fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDir, Failure> {
+    let bytes = folder_bytes(store)?.saturating_add(OPENING_BYTES);
+    let mut builder = tempfile::Builder::new();
+    builder.suffix(".draft");
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    let is_full = |folder: &Path| disk::space(folder).is_ok_and(|(free, _)| free < bytes);
+    let mut with_room = scratch.iter().filter(|folder| !is_full(folder));
+    with_room.find_map(|folder| builder.tempdir_in(folder).ok()).ok_or_else(|| {
+        format!(
+            "no disk has {bytes} bytes free for a copy of the store; set TMPDIR to one that has"
+        )
+        .into()
+    })
+}
+
+fn folder_bytes(folder: &Path) -> io::Result<u64> {
+    let bytes = |entry: io::Result<fs::DirEntry>| {
+        let entry = entry?;
+        let found = entry.metadata()?;
+        if found.is_dir() { folder_bytes(&entry.path()) } else { Ok(found.len()) }
+    };
+    fs::read_dir(folder)?.map(bytes).sum()
 }
 
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {

@@ -113,6 +113,8 @@ fn a_thief_who_has_stated_another_key_is_passed_by() {
     assert!(after.agency.preferred(&thief).is_gt() && !after.agency.continues(&thief));
     let kept = fs::read(config.data.join("rotation-2.cose.replaced")).unwrap();
     assert_eq!(Some(&kept), thief.statements().last());
+    let keys = identity::key_check::key_files(&config.data).unwrap();
+    assert_eq!(keys, [NEXT_KEY, AGENCY_KEY, "council.key"], "no replaced key is kept");
 }
 
 #[test]

@@ -1,0 +1,109 @@
+//! The backup that a new one would replace: checks that nothing is lost with it.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, ErrorKind, Read as _};
+use std::path::Path;
+
+use dela_core::identity;
+use dela_files::has_hash;
+use dela_os::atomic_file;
+use dela_protocol::agency::Agency;
+use dela_protocol::id::{AgencyId, FileId};
+use serde::Deserialize;
+use tar::Archive;
+
+use super::{BackupError, LABEL, at, is_backup, is_of_identity};
+
+/// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
+const ENTRY_BYTES_MAX: u64 = 64 * 1024;
+
+/// The part of a label that all versions have.
+#[derive(Deserialize)]
+struct BackupOwner {
+    agency: AgencyId,
+}
+
+/// Returns whether there is an earlier backup at a path.
+///
+/// # Errors
+///
+/// Fails if the path holds anything but a backup of this agency with its current or earlier keys.
+pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
+    if !path.exists() {
+        return Ok(false);
+    }
+    if !is_backup(path) {
+        return Err(BackupError::Taken(path.to_owned()));
+    }
+    let mut entries = read_start(path).map_err(at(path))?;
+    let label = entries.get(LABEL).and_then(|label| serde_json::from_slice(label).ok());
+    let BackupOwner { agency: owner } =
+        label.ok_or_else(|| BackupError::UnknownOwner(path.to_owned()))?;
+    if owner != agency.id() {
+        return Err(BackupError::OtherAgency { path: path.to_owned(), owner, own: agency.id() });
+    }
+    let names = core::iter::once(identity::INCEPTION.to_owned());
+    let names = names.chain((1..usize::MAX).map(identity::rotation_name));
+    let stated = Agency::open(names.map_while(|name| entries.remove(&name)).collect());
+    if stated.is_ok_and(|stated| stated.preferred(agency).is_gt()) {
+        return Err(BackupError::NewerKeys(path.to_owned()));
+    }
+    Ok(true)
+}
+
+/// Reads the label and the key statements, with which a backup starts, as far as they are intact.
+fn read_start(path: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let (mut archive, mut found) = (Archive::new(File::open(path)?), BTreeMap::new());
+    for entry in archive.entries_with_seek()?.map_while(Result::ok) {
+        let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+        if name != LABEL && !is_of_identity(&name) {
+            break;
+        }
+        if !name.contains(".key") {
+            let mut content = Vec::new();
+            entry.take(ENTRY_BYTES_MAX).read_to_end(&mut content)?;
+            found.insert(name, content);
+        }
+    }
+    Ok(found)
+}
+
+/// An intact edition from the backup that is being replaced.
+pub(super) struct RescuedEdition {
+    pub(super) hash: FileId,
+    pub(super) name: String,
+    pub(super) bytes: tempfile::NamedTempFile,
+}
+
+/// Takes the `lost` editions out of an earlier backup, as far as that can be read. They wait next
+/// to it, because the data disk may be full.
+pub(super) fn rescue(
+    earlier: &Path,
+    lost: &mut BTreeMap<FileId, String>,
+) -> io::Result<Vec<RescuedEdition>> {
+    let mut rescued = Vec::new();
+    if lost.is_empty() {
+        return Ok(rescued);
+    }
+    let (mut archive, folder) =
+        (Archive::new(File::open(earlier)?), atomic_file::folder_of(earlier));
+    for mut entry in archive.entries_with_seek()?.map_while(Result::ok) {
+        let path = entry.path().ok();
+        let hash = path.and_then(|path| path.file_name()?.to_str()?.parse::<FileId>().ok());
+        let Some(hash) = hash.filter(|hash| lost.contains_key(hash)) else { continue };
+        let mut bytes = tempfile::Builder::new().suffix(".draft").tempfile_in(folder)?;
+        match io::copy(&mut entry, &mut bytes) {
+            Ok(_) if has_hash(bytes.path(), &hash) => {
+                rescued.extend(lost.remove(&hash).map(|name| RescuedEdition { hash, name, bytes }));
+            }
+            Err(error)
+                if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) =>
+            {
+                return Err(error);
+            }
+            _ => {}
+        }
+    }
+    Ok(rescued)
+}
