@@ -28,6 +28,15 @@ groups:
         annotations:
           summary: "The {{ $labels.part }} check has a warning on the Dela node {{ $labels.instance }}"
           description: "Run `dela doctor` on the node to see the cause and how to fix it."
+      - alert: DelaProblem
+        # The two rules above cover the kind "health".
+        expr: dela_problems{kind!="health"} > 0
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Problems of the kind {{ $labels.kind }} on the Dela node {{ $labels.instance }}: {{ $value }}"
+          description: "Run `dela doctor` on the node, or open Share data in the web UI, to see each cause and remedy."
       - alert: DelaSourceStale
         expr: dela_source_age_seconds > 3 * 24 * 60 * 60
         labels:

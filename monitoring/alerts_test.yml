@@ -57,3 +57,22 @@ tests:
             exp_annotations:
               summary: "Files with too few replicas on the Dela node short: 4 (no-room)"
               description: "Run `dela doctor` on the node to see the remedy, and `dela replicas shortfalls` to list the files."
+  - interval: 1m
+    input_series:
+      - series: 'dela_problems{instance="node", kind="link", state="bad"}'
+        values: "2x90"
+      - series: 'dela_problems{instance="node", kind="source", state="warning"}'
+        values: "1x20 0x69"
+      - series: 'dela_problems{instance="node", kind="health", state="bad"}'
+        values: "1x90"
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: DelaProblem
+        exp_alerts: []
+      - eval_time: 70m
+        alertname: DelaProblem
+        exp_alerts:
+          - exp_labels: { severity: ticket, instance: node, kind: link, state: bad }
+            exp_annotations:
+              summary: "Problems of the kind link on the Dela node node: 2"
+              description: "Run `dela doctor` on the node, or open Share data in the web UI, to see each cause and remedy."

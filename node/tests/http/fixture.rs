@@ -251,6 +251,11 @@ impl World {
         self.live.send_modify(|live| live.arrival = arrival);
     }
 
+    /// Sets the active alerts.
+    pub(crate) fn alert(&self, troubles: Vec<dela_protocol::api::Trouble>) {
+        self.live.send_modify(|live| live.troubles = troubles);
+    }
+
     /// Makes the node wait for its own catalogue.
     pub(crate) fn recover(&self) {
         self.live.send_modify(|live| {

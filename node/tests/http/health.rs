@@ -5,6 +5,8 @@ use dela_protocol::api::{HealthPart, HealthReport, HealthState};
 use super::fixture::node;
 use super::{get, write};
 
+mod problems;
+
 #[tokio::test]
 async fn each_part_is_told_with_what_to_do_and_measured() {
     let node = node();

@@ -4,6 +4,7 @@ use core::time::Duration;
 use std::collections::VecDeque;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::thread;
 
@@ -35,18 +36,18 @@ async fn open_votes_and_applications_are_a_feed() {
     assert_ne!(feed.header("etag"), empty.header("etag"));
     assert!(get(&node, "/feeds/council.atom").await.text().contains("Att rösta om: Anta Ekby"));
     let waiting = node.app.waiting(dela_catalogue::language::Language::English).unwrap();
-    assert_eq!(waiting.iter().filter(|one| one.kind != "health").count(), 2);
+    assert_eq!(waiting.iter().filter(|one| !["health", "problem"].contains(&one.kind)).count(), 2);
 }
 
 /// A program that takes messages, and answers as it is told; with 204 after that.
-struct Program {
+pub(super) struct Program {
     address: String,
     answers: Arc<Mutex<VecDeque<u16>>>,
     taken: Arc<Mutex<Vec<(String, String)>>>,
 }
 
 impl Program {
-    fn start(answers: &[u16]) -> Self {
+    pub(super) fn start(answers: &[u16]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("http://{}/hooks/hemlig", listener.local_addr().unwrap());
         let answers = Arc::new(Mutex::new(answers.iter().copied().collect::<VecDeque<u16>>()));
@@ -72,6 +73,24 @@ impl Program {
             }
         });
         Self { address, answers, taken }
+    }
+
+    /// Returns a dispatcher for this program, as after a start with this data folder.
+    pub(super) fn teller(&self, data: &Path) -> Teller {
+        let settings = WebhookSettings {
+            url: Some(self.address.clone()),
+            networks: vec!["127.0.0.1".to_owned()],
+            language: Some("en".to_owned()),
+            ..WebhookSettings::default()
+        };
+        let webhook = Webhook::read(&settings, data).unwrap().unwrap();
+        Teller::open(webhook, data, CancellationToken::new())
+    }
+
+    /// Returns the bodies of the messages so far.
+    pub(super) fn bodies(&self) -> Vec<Value> {
+        let taken = self.taken.lock().unwrap();
+        taken.iter().map(|(_, body)| serde_json::from_str(body).unwrap()).collect()
     }
 
     /// Returns the ids of the messages so far.
@@ -152,13 +171,7 @@ fn a_message_is_sent_until_it_is_taken_and_then_never_again() {
 fn who_applies_without_end_has_no_more_sent_than_an_hour_allows() {
     let folder = tempfile::tempdir().unwrap();
     let program = Program::start(&[]);
-    let settings = WebhookSettings {
-        url: Some(program.address.clone()),
-        networks: vec!["127.0.0.1".to_owned()],
-        ..WebhookSettings::default()
-    };
-    let webhook = Webhook::read(&settings, folder.path()).unwrap().unwrap();
-    let mut teller = Teller::open(webhook, folder.path(), CancellationToken::new());
+    let mut teller = program.teller(folder.path());
     for round in 0..20 {
         let many: Vec<Notice> =
             (0..256).map(|number| notice(&format!("application-{round}-{number}"))).collect();
@@ -167,4 +180,41 @@ fn who_applies_without_end_has_no_more_sent_than_an_hour_allows() {
     assert_eq!(program.ids().len(), 30);
     let kept = std::fs::metadata(folder.path().join("told")).unwrap().len();
     assert!(kept < 200_000, "{kept}");
+}
+
+#[test]
+fn a_problem_is_announced_at_its_start_when_it_worsens_and_at_its_end_but_not_while_it_flaps() {
+    let (folder, program) = (tempfile::tempdir().unwrap(), Program::start(&[204, 204, 500]));
+    for (minute, state, sent) in [
+        (0, Some("warning"), Some("health")),
+        (1, Some("warning"), None),
+        (2, Some("bad"), Some("health")),
+        (3, Some("bad"), None),
+        // The first delivery of the end fails, and the retry comes hours later.
+        (4, None, Some("resolved")),
+        (200, None, Some("resolved")),
+        (201, None, None),
+        (300, Some("bad"), Some("health")),
+        (301, None, Some("resolved")),
+        (302, Some("bad"), Some("health")),
+        (303, None, None),
+        (304, Some("bad"), None),
+        (305, None, None),
+        (364, None, None),
+        (365, None, Some("resolved")),
+        (366, None, None),
+    ] {
+        let data = |state| json!({ "state": state, "cause": "The disk is full." });
+        let disk =
+            state.map(|it| Notice { kind: "health", data: data(it), ..notice("health-disk") });
+        let before = program.ids().len();
+        // A new dispatcher each time, as after a restart.
+        program.teller(folder.path()).tell(disk.as_slice(), at(minute)).unwrap();
+        let kinds: Vec<_> =
+            program.bodies()[before..].iter().map(|it| it["type"].clone()).collect();
+        assert_eq!(kinds, sent.as_slice(), "minute {minute}");
+    }
+    let mut ids = program.ids();
+    assert_eq!(ids.remove(2), ids[2], "a retry has the same id");
+    assert_eq!(std::collections::BTreeSet::from_iter(&ids).len(), ids.len(), "{ids:?}");
 }

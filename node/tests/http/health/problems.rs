@@ -1,0 +1,257 @@
+//! The list of problems: its sources, and its views in the API, the pages, the metrics and the
+//! webhook.
+
+use core::time::Duration;
+
+use dela_catalogue::language::Language;
+use dela_core::ops::problems::overdue::UpdateDeadline;
+use dela_node::clock::now;
+use dela_node::health::DataFolder;
+use dela_node::http::router;
+use dela_node::live::Arrival;
+use dela_protocol::api::{
+    HealthChecks, HealthState, NodeProblem, NodeProblemList, Source, Trouble, TroubleKind,
+};
+use dela_protocol::dcat::{Distribution, Resource};
+use dela_protocol::federation::Act;
+use dela_protocol::federation::decision::Vote;
+use dela_protocol::time::Timestamp;
+use serde_json::json;
+
+use crate::http::council::{governed_by_two, post, told};
+use crate::http::fixture::{Node, council_key, empty_node};
+use crate::http::notices::Program;
+use crate::http::share::Browser;
+use crate::http::site::Site;
+use crate::http::{get, write};
+
+const JSON: &str = "application/json";
+const FREQUENCY: &str = "http://publications.europa.eu/resource/authority/frequency";
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
+async fn problems(node: &Node, kind: &str) -> Vec<NodeProblem> {
+    let list: NodeProblemList = write(node, "GET", "/api/v1/problems", JSON, "").await.json();
+    list.problems.into_iter().filter(|problem| problem.kind == kind).collect()
+}
+
+/// Imports one dataset for each string of Turtle properties.
+async fn import(node: &Node, datasets: &[String]) {
+    let described = datasets.iter().enumerate().map(|(number, properties)| {
+        format!(
+            "<https://provby.example/{number}> a dcat:Dataset ; dct:title \"Besök {number}\"@sv ; \
+             {properties} .\n"
+        )
+    });
+    let turtle = format!(
+        "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .\n{}",
+        described.collect::<Vec<_>>().concat()
+    );
+    let answer = write(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await;
+    assert_eq!(answer.status, 200, "{}", answer.text());
+}
+
+fn monthly(modified: &str) -> String {
+    format!("dct:accrualPeriodicity <{FREQUENCY}/MONTHLY> ; dct:modified \"{modified}\"")
+}
+
+/// Gives the node a new tracker, which knows only what is in the data folder.
+fn restart(node: &mut Node) {
+    node.app = node.app.clone().with_data_folder(DataFolder::new(node.dir.path()));
+    node.router = router(node.app.clone());
+}
+
+/// Runs a new webhook dispatcher once, and returns the texts of all messages that mention `word`.
+fn announced(node: &Node, program: &Program, word: &str) -> Vec<String> {
+    let pending = node.app.notifications(Language::English).unwrap();
+    program.teller(node.dir.path()).dispatch(&pending, now()).unwrap();
+    let texts = program.bodies().into_iter().map(|it| it["text"].as_str().unwrap().to_owned());
+    texts.filter(|text| text.contains(word)).collect()
+}
+
+#[tokio::test]
+async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
+    let (node, site, program) = (empty_node(), Site::start(), Program::start(&[]));
+    let address = site.address("/bad.csv");
+    import(&node, &[format!("dcat:distribution [ dcat:downloadURL <{address}> ]")]).await;
+    write(&node, "PUT", "/api/v1/links", JSON, r#"{"is_on": true}"#).await;
+    let begin = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
+    for (day, messages) in [(0, 0), (2, 0), (4, 1), (6, 1)] {
+        while node.link_reader.step(begin.after(DAY * day)).await.is_none() {}
+        assert_eq!(announced(&node, &program, &address).len(), messages, "day {day}");
+    }
+    let link = problems(&node, "link").await.remove(0);
+    assert_eq!((link.state, link.since), (HealthState::Bad, begin));
+    assert!(link.dataset.is_some() && link.detail.as_ref().unwrap().contains("404"), "{link:?}");
+    let health: HealthChecks = write(&node, "GET", "/api/v1/health", JSON, "").await.json();
+    assert!(health.problems.contains(&link));
+    assert_eq!(get(&node, "/api/v1/problems").await.status, 401);
+    let metrics = get(&node, "/metrics").await.text();
+    assert!(metrics.contains("dela_problems{kind=\"link\",state=\"bad\"} 1"), "{metrics}");
+    let page = Browser::sign_in(&node).await.get("/share?lang=sv").await.text();
+    assert!(page.contains("”Besök 0” är trasig") && page.contains("Rätta adressen"), "{page}");
+
+    site.serve("/bad.csv", "text/csv", "Bad;Besök\nÅviken;120\n");
+    while node.link_reader.step(begin.after(DAY * 8)).await.is_none() {}
+    announced(&node, &program, &address);
+    let texts = announced(&node, &program, &address);
+    assert!(texts.len() == 2 && texts[1].starts_with("No longer a problem: The link"), "{texts:?}");
+    let metrics = get(&node, "/metrics").await.text();
+    assert!(metrics.contains("dela_problems{kind=\"link\",state=\"bad\"} 0"), "{metrics}");
+}
+
+#[tokio::test]
+async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() {
+    let (node, site, program) = (empty_node(), Site::start(), Program::start(&[]));
+    let new = json!({ "address": site.address("/dcat?key=hemlig") }).to_string();
+    let id = write(&node, "POST", "/api/v1/sources", JSON, &new).await.json::<Source>().id;
+    let mut starts = Vec::new();
+    for state in [HealthState::Warning, HealthState::Warning, HealthState::Bad] {
+        node.keeper.run(&id, false).await.unwrap();
+        let source = problems(&node, "source").await.remove(0);
+        assert_eq!((source.id, source.state), (format!("source-{id}"), state));
+        assert_eq!(announced(&node, &program, &id).len(), 1);
+        starts.push(source.since);
+    }
+    assert_eq!(starts, [starts[0]; 3]);
+    assert!(program.bodies().iter().all(|body| !body.to_string().contains("hemlig")));
+    write(&node, "PATCH", &format!("/api/v1/sources/{id}"), JSON, r#"{"paused": true}"#).await;
+    assert_eq!(problems(&node, "source").await, []);
+}
+
+#[tokio::test]
+async fn an_overdue_dataset_is_marked_until_it_is_updated() {
+    let (node, program) = (empty_node(), Program::start(&[]));
+    import(&node, &[monthly("2023-01-15")]).await;
+    let overdue = problems(&node, "overdue").await.remove(0);
+    assert_eq!(overdue.state, HealthState::Warning);
+    let (browser, id) = (Browser::sign_in(&node).await, overdue.dataset.unwrap());
+    for path in ["/share", "/share/health"] {
+        let page = browser.get(&format!("{path}?lang=en")).await.text();
+        assert!(page.contains("is overdue: an update was expected by 2023-02-15"), "{page}");
+    }
+    let path = format!("/dataset/{id}?lang=en");
+    assert!(get(&node, &path).await.text().contains("Update overdue since"));
+    assert_eq!(announced(&node, &program, "overdue").len(), 1);
+
+    // Without its catalogue, the node does not know whether the dataset is still overdue.
+    node.world.lock().unwrap().arrive(Arrival::Waiting);
+    assert_eq!(announced(&node, &program, "overdue").len(), 1);
+    node.world.lock().unwrap().arrive(Arrival::Complete);
+    assert_eq!(announced(&node, &program, "overdue").len(), 1);
+
+    import(&node, &[monthly(&now().to_string())]).await;
+    assert!(!get(&node, &path).await.text().contains("Update overdue"));
+    assert_eq!(announced(&node, &program, "overdue").len(), 2);
+}
+
+#[test]
+fn a_dataset_is_overdue_only_by_its_stated_frequency_and_dates() {
+    let at = Timestamp::parse_rfc3339("2026-06-20T12:00:00Z").unwrap();
+    let is_missed =
+        |resource: &Resource| UpdateDeadline::of(resource, &[]).map(|it| it.is_missed(at));
+    let resource = |frequencies: &[&str], modified: &str| Resource {
+        accrual_periodicity: frequencies.iter().map(|it| format!("{FREQUENCY}/{it}")).collect(),
+        modified: Some(modified.to_owned()),
+        ..Resource::default()
+    };
+    for (frequencies, modified, expected) in [
+        (&["DAILY"][..], "2026-06-17", Some(false)),
+        (&["DAILY"], "2026-06-16", Some(true)),
+        (&["MONTHLY"], "2026-05-06", Some(false)),
+        (&["MONTHLY"], "2026-05-05", Some(true)),
+        (&["MONTHLY"], "2026-05", Some(false)),
+        (&["ANNUAL"], "2025", Some(false)),
+        (&["ANNUAL"], "2024", Some(true)),
+        (&["DAILY", "ANNUAL"], "2026-01-01", Some(false)),
+        (&["DAILY", "IRREG"], "2020-01-01", None),
+        (&["DAILY"], "i våras", None),
+        (&[], "2020-01-01", None),
+    ] {
+        assert_eq!(
+            is_missed(&resource(frequencies, modified)),
+            expected,
+            "{frequencies:?} {modified}"
+        );
+    }
+    let mut old = resource(&["DAILY"], "2020-01-01");
+    let modified = Some("2026-06-19".to_owned());
+    old.distribution.push(Distribution { modified, ..Distribution::default() });
+    assert_eq!(is_missed(&old), Some(false), "a distribution has changed");
+}
+
+#[tokio::test]
+async fn problems_beyond_the_limit_are_counted_and_displace_none() {
+    let node = empty_node();
+    let mut datasets = vec![monthly("2023-01-15"); 100];
+    import(&node, &datasets).await;
+    let listed = problems(&node, "overdue").await;
+    datasets.resize(103, monthly("2020-01-15"));
+    import(&node, &datasets).await;
+    let mut all = problems(&node, "overdue").await;
+    let more = all.remove(0);
+    assert!(more.cause.starts_with("More problems of the same kind: 3."), "{more:?}");
+    assert_eq!(all, listed);
+    let metrics = get(&node, "/metrics").await.text();
+    assert!(metrics.contains("dela_problems{kind=\"overdue\",state=\"warning\"} 103"), "{metrics}");
+}
+
+#[tokio::test]
+async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
+    let (mut node, program) = (empty_node(), Program::start(&[]));
+    node.make_keys();
+    restart(&mut node);
+    let (message, hint) = ("the clock is skewed".to_owned(), "set it".to_owned());
+    let skew = vec![Trouble { kind: TroubleKind::Clock, message, hint, since: now() }];
+    let clock = async |node: &Node| {
+        problems(node, "health").await.into_iter().find(|problem| problem.id == "health-clock")
+    };
+    node.world.lock().unwrap().alert(skew.clone());
+    let first = clock(&node).await.unwrap();
+    assert_eq!(announced(&node, &program, "skewed").len(), 1);
+    let body = program.bodies().into_iter().find(|it| it["data"]["id"] == "health-clock").unwrap();
+    assert_eq!((&body["type"], &body["data"]["part"]), (&json!("health"), &json!("clock")));
+    assert_eq!(body["data"]["hint"], "set it");
+
+    // After a restart, the node needs its peers to detect the skew again.
+    node.world.lock().unwrap().alert(Vec::new());
+    restart(&mut node);
+    assert_eq!(clock(&node).await, None);
+    assert_eq!(announced(&node, &program, "skewed").len(), 1);
+    node.world.lock().unwrap().alert(skew);
+    assert_eq!(clock(&node).await, Some(first));
+    assert_eq!(announced(&node, &program, "skewed").len(), 1);
+}
+
+#[tokio::test]
+async fn a_suspension_is_an_urgent_problem() {
+    let (node, id, other) = governed_by_two();
+    assert_eq!(problems(&node, "membership").await, []);
+    let motion = json!({ "kind": "suspend", "agency": node.own, "reason": "En läcka" });
+    let (status, answer) = post(&node, "/api/v1/federation/motions", &motion.to_string()).await;
+    assert_eq!(status, 201, "{}", answer.text());
+    let motion = told(&node).await.motions.into_iter().find(|it| it.reason == "En läcka").unwrap();
+    let mut federation = (*node.index.live_federation()).clone();
+    for key in [council_key(), other] {
+        let vote = Act::Vote(Vote::sign(&key, &id, motion.id, true, now()));
+        federation.take(&[vote.encode()]).unwrap();
+    }
+    node.govern(federation);
+    let found = problems(&node, "membership").await.remove(0);
+    assert_eq!((&*found.id, found.state), ("membership-suspended", HealthState::Bad));
+}
+
+#[tokio::test]
+async fn a_backup_is_missing_then_stale_and_then_good() {
+    let mut node = empty_node();
+    node.make_keys();
+    restart(&mut node);
+    let ids =
+        async || problems(&node, "backup").await.into_iter().map(|it| it.id).collect::<Vec<_>>();
+    assert_eq!(ids().await, ["backup-missing"]);
+    for (made_at, expected) in
+        [("2026-01-02T00:00:00Z".to_owned(), &["backup-stale"][..]), (now().to_string(), &[])]
+    {
+        std::fs::write(node.dir.path().join("backed-up"), made_at).unwrap();
+        assert_eq!(ids().await, expected);
+    }
+}
