@@ -16,10 +16,10 @@
 use dela_protocol::api::NotCarried;
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, DescriptionError};
-use dela_protocol::id::AgencyId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 
-use crate::rdf::{self, Annotations, FINDINGS_MAX, Graph, ParseError, Remark, TermId};
+use crate::rdf::{self, Annotations, FINDINGS_MAX, Graph, Notice, ParseError, Remark, TermId};
 
 mod canonical;
 mod form;
@@ -200,11 +200,33 @@ pub(crate) fn read_keeping<E>(
     keep: impl Fn(Entry) -> E,
 ) -> Result<(Imported<E>, Annotations), ImportError> {
     let (imported, mut annotations) = divide(reader::whole(bytes, options)?, agency, keep)?;
+    refuse_all_private(&imported)?;
     inspect::locate(&mut annotations, bytes);
     Ok((imported, annotations))
 }
 
-/// Divides a catalogue into entries.
+/// Fails if nothing is left to publish. Only a scheduled harvest can act on such a catalogue.
+fn refuse_all_private<E>(imported: &Imported<E>) -> Result<(), ImportError> {
+    if !imported.entries.is_empty() {
+        return Ok(());
+    }
+    Err(ImportError::Parse(ParseError::new(
+        None,
+        "nothing to publish: every package is private, a draft or deleted",
+        "make a dataset public in CKAN and export it again; `dela withdraw` withdraws one that is \
+         already published",
+    )))
+}
+
+/// Returns the ids of the entries that the source marks as not public.
+pub(crate) fn private_ids(
+    annotations: &Annotations,
+    agency: &AgencyId,
+) -> impl Iterator<Item = EntityId> {
+    annotations.private.iter().map(|it| EntityId::of(agency, &identity::of_private(it, agency)))
+}
+
+/// Divides a catalogue into entries. There are none only if all are marked as not public.
 fn divide<E>(
     page: reader::Page,
     agency: &AgencyId,
@@ -218,7 +240,8 @@ fn divide<E>(
     warnings.truncate(FINDINGS_MAX);
 
     let entities = split::Entities::find(&graph);
-    if entities.is_empty() {
+    let has_private = warnings.iter().any(|remark| remark.not_public_counts().is_some());
+    if entities.is_empty() && !has_private {
         return Err(ImportError::NoDatasets { found: split::found_instead(&graph) });
     }
     let parts = split::split(&graph, &entities)?;
@@ -226,8 +249,11 @@ fn divide<E>(
     not_carried.triples = not_carried.triples.saturating_add(left_out.triples);
     not_carried.subjects.extend(left_out.subjects);
     let mut entries = Vec::new();
+    let mut unclear = Vec::new();
     for part in &parts.entries {
-        entries.push((graph.iri(part.entity), keep(entry(&graph, part)?)));
+        let entry = entry(&graph, part)?;
+        unclear.extend(crate::access::notice(&entry.description));
+        entries.push((graph.iri(part.entity), keep(entry)));
     }
     entries.sort_by_key(|(iri, _)| *iri);
     let iris = entries.iter().filter_map(|(iri, _)| *iri);
@@ -241,6 +267,7 @@ fn divide<E>(
         warnings,
     };
     let notices = inspect::notices(&graph, &entities, &parts);
+    graph.annotations.extend(Notice::first_of_each_kind(unclear));
     graph.annotations.extend(notices);
     Ok((imported, graph.annotations))
 }

@@ -13,7 +13,7 @@
 
 use dela_protocol::api::{CheckReport, Severity};
 use dela_protocol::description::Description;
-use dela_protocol::id::AgencyId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Statement};
 
 use crate::check::{self, CheckOptions};
@@ -31,11 +31,13 @@ mod distributions;
 mod edit;
 mod graph;
 mod identity;
+mod marks;
 mod problems;
 mod row;
 mod sheet;
 mod values;
 
+pub(crate) use cells::yes_or_no;
 pub use columns::{INSTRUCTIONS_SHEET, LISTS_SHEET, TemplateColumn, template};
 pub(crate) use sheet::parse;
 
@@ -95,6 +97,7 @@ pub fn merge(
     let decode = |statement: &Statement| Description::decode(&statement.body).ok();
     let rows = Row::all(reading.statements.iter().map(decode))?;
     let merged = apply(&rows, published, Problems::default())?;
+    merged.refuse_empty(&reading.account)?;
     Ok(merged.into_reading(reading.account.clone(), options))
 }
 
@@ -113,6 +116,7 @@ pub(crate) fn check_alone(reading: &Reading, options: CheckOptions) -> Result<Re
     };
     let published = Published::new(AgencyId::from_bytes([0; 32]), Some(publisher), Vec::new());
     let merged = apply(&rows, &published, Problems::tolerating_exported_rows())?;
+    merged.refuse_empty(&reading.account)?;
     Ok(Reading { statements: Vec::new(), ..merged.into_reading(reading.account.clone(), options) })
 }
 
@@ -140,6 +144,7 @@ pub(crate) fn as_new(imported: Imported, agency: &AgencyId) -> Result<Imported, 
     }
     let rows = Row::all(imported.entries.into_iter().map(|entry| Some(entry.description)))?;
     let merged = apply(&rows, &Published::new(*agency, None, Vec::new()), Problems::default())?;
+    merged.refuse_empty(&Account::default())?;
     let (triples, distributions) = (merged.triples(), merged.distributions());
     let entries = merged.datasets.into_iter().map(|(_, entry)| entry).collect();
     Ok(Imported { triples, entries, distributions, ..imported })
@@ -171,6 +176,8 @@ pub fn to_csv(rows: &[Vec<String>], language: Language) -> String {
 struct Merged {
     /// Each with the number of its row, sorted by IRI.
     datasets: Vec<(usize, Entry)>,
+    /// The published datasets whose rows are marked as not public.
+    private: Vec<EntityId>,
     problems: Problems,
 }
 
@@ -186,7 +193,10 @@ fn apply_within(
 ) -> Result<Merged, ImportError> {
     let context = Context::new(published, budget);
     let mut datasets = Vec::new();
-    for (row, target) in identity::assign(rows, published, &mut problems) {
+    let identity::Assignment { targets, private } =
+        identity::assign(rows, published, &mut problems);
+    let private = private.iter().map(|(_, it)| EntityId::of(&published.agency, &it.iri)).collect();
+    for (row, target) in targets {
         if let Some(description) = Editor::apply(row, &target, &context, &mut problems) {
             context.budget.spend_growth(target.published, &description);
             datasets.push((row.number, Entry { kind: RecordKind::Dataset, description }));
@@ -195,10 +205,20 @@ fn apply_within(
     }
     problems.refuse()?;
     datasets.sort_by(|(_, one), (_, other)| one.description.iri().cmp(other.description.iri()));
-    Ok(Merged { datasets, problems })
+    Ok(Merged { datasets, private, problems })
 }
 
 impl Merged {
+    /// Fails if there is nothing to publish and nothing to withdraw.
+    fn refuse_empty(&self, account: &Account) -> Result<(), ImportError> {
+        if !self.datasets.is_empty() || !self.private.is_empty() {
+            return Ok(());
+        }
+        let rules = [problems::MARKED.rule, problems::UNCLEAR.rule];
+        let held = account.report.warnings.iter().find(|it| rules.contains(&it.rule.as_str()));
+        Err(sheet::no_rows(held.cloned()).into())
+    }
+
     fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.datasets.iter().map(|(_, entry)| entry)
     }
@@ -216,7 +236,9 @@ impl Merged {
     }
 
     fn into_reading(self, mut account: Account, options: CheckOptions) -> Reading {
+        account.add_private(self.private.iter().copied());
         let report = &mut account.report;
+        report.datasets = count(self.datasets.len());
         FORMAT.clone_into(&mut report.format);
         report.triples = self.triples();
         report.distributions = self.distributions();

@@ -34,6 +34,8 @@
 //!   requests go through [`fetch`].
 //! - Memory and time are limited for any input, and no input causes a panic.
 
+#[doc(hidden)]
+pub mod access;
 pub mod calendar;
 pub mod check;
 pub mod compose;

@@ -24,7 +24,7 @@ mod write;
 
 pub(crate) use builder::{Builder, MEDIA_TYPES, NamedGraphs, language_tag};
 pub use graph::Graph;
-pub(crate) use graph::{Annotations, TermId};
+pub(crate) use graph::{Annotations, PrivateEntry, TermId};
 pub(crate) use guard::geodata::refuse as refuse_geodata;
 pub(crate) use guard::{Checked, is_web_page, json_text, server_error};
 pub use iri::FALLBACK_BASE;

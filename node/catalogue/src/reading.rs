@@ -3,9 +3,11 @@
 //! The request and the result are serialisable, so this can run in a sandboxed process where a
 //! malicious file can do no harm.
 
-use dela_protocol::api::{CheckReport, Finding, ImportReport, Severity, SourceKind};
+use dela_protocol::api::{
+    Change, ChangeKind, CheckReport, DatasetKind, Finding, ImportReport, Severity, SourceKind,
+};
 use dela_protocol::dcat::Resource;
-use dela_protocol::id::AgencyId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Statement};
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +24,10 @@ use crate::rdf::Annotations;
 
 /// The most findings that are listed of one file; its counts are of all.
 const LISTED_MAX: usize = 1_000;
+
+/// The most names of private entries in one reading, which take 10 MB. A package has up to three.
+/// Further entries count as missing.
+const PRIVATE_MAX: usize = 100_000;
 
 /// The rule of the warning that the source did not deliver all its entries.
 pub(crate) const RULE_INCOMPLETE: &str = "source-incomplete";
@@ -78,7 +84,8 @@ pub struct Reading {
 /// What is said of a catalogue that was read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
-    /// What it was and how much; nothing yet of what it changes.
+    /// Its format and counts. The only changes listed are the withdrawals that the source itself
+    /// calls for, by marking entries as not public. They have ids but no names.
     pub report: ImportReport,
     /// What the check finds, where that was asked for.
     pub check: Option<CheckReport>,
@@ -91,6 +98,26 @@ impl Account {
     /// published, but nothing may be withdrawn because it is missing.
     pub fn is_incomplete(&self) -> bool {
         self.report.warnings.iter().any(|warning| warning.rule == RULE_INCOMPLETE)
+    }
+
+    /// Returns the entries that the source marks as not public. It may also have a public entry
+    /// with the same id.
+    #[doc(hidden)]
+    pub fn private(&self) -> impl Iterator<Item = EntityId> {
+        self.report.changes.iter().map(|change| change.id)
+    }
+
+    /// Adds entries that the source marks as not public.
+    #[doc(hidden)]
+    pub fn add_private(&mut self, ids: impl IntoIterator<Item = EntityId>) {
+        let room = PRIVATE_MAX.saturating_sub(self.report.changes.len());
+        self.report.changes.extend(ids.into_iter().take(room).map(|id| Change {
+            change: ChangeKind::Withdrawn,
+            kind: DatasetKind::Dataset,
+            id,
+            iri: String::new(),
+            title: String::new(),
+        }));
     }
 
     /// Returns what the check finds; nothing where none was asked for.
@@ -230,6 +257,7 @@ struct Kept {
 impl Task {
     /// Adds the format's name and the notices to the report and to the check.
     fn annotate(&self, mut reading: Reading, annotations: &Annotations) -> Reading {
+        reading.account.add_private(import::private_ids(annotations, &self.agency));
         let Account { report, check, .. } = &mut reading.account;
         let notices = || annotations.notices().iter().map(|notice| notice.finding(self.language));
         if let Some(format) = annotations.format {

@@ -22,6 +22,7 @@ mod formats;
 mod labels;
 mod licence_names;
 mod licences;
+pub(crate) mod marks;
 pub mod names;
 mod permission;
 mod places;

@@ -218,11 +218,11 @@ impl Links {
         let mut gone = Vec::new();
         for entry in state.entries.values_mut() {
             match wanted.get(&entry.id) {
-                Some(same) if same.file_name == entry.wanted.file_name => {
+                Some(same) if entry.continues_as(same) => {
                     entry.wanted = same.clone();
                     wanted.remove(&entry.id);
                 }
-                // It starts again under its new file name, so the old state needs another id.
+                // It starts again, so the old state needs another id.
                 Some(_) => {
                     let mut old = entry.clone();
                     old.id.push_str("-renamed");
@@ -261,10 +261,10 @@ impl Links {
         own.chain(former).filter(is_obsolete).collect()
     }
 
-    /// Returns the datasets and the file names of all links.
+    /// Returns the datasets and the file names of the links that are checked.
     pub(crate) fn file_names(&self) -> BTreeSet<(EntityId, String)> {
         let name = |entry: &Entry| (entry.wanted.dataset, entry.wanted.file_name.clone());
-        self.state().entries.values().map(name).collect()
+        self.state().entries.values().filter(|entry| entry.is_asked()).map(name).collect()
     }
 
     /// Forgets links, and the former files of the links that have delivered.

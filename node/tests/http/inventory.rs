@@ -106,3 +106,22 @@ async fn the_import_page_offers_the_template_and_the_export() {
     let template = browser.get("/share/import/inventory?file=template&lang=sv").await;
     assert_eq!(template.header("content-disposition"), "attachment; filename=\"mall.xlsx\"");
 }
+
+#[tokio::test]
+async fn marked_rows_are_left_out_and_renumbered_rows_are_refused() {
+    let node = empty_node();
+    let file = |rows: &str| format!("ID;Titel;Beskrivning;Status\n{rows}");
+    let rows = "1;Bad;Text;Publicerad\n2;Skolor;Text;Utkast\n3;Brunnar;Text;Sekretess\n\
+                4;Utegym;Text;Hos jurist\n";
+    let report: ImportReport = import(&node, "", file(rows)).await.json();
+    assert_eq!((report.datasets, report.created), (1, 1));
+    let held = report.warnings.iter().skip(1).map(|it| (it.rule.as_str(), it.line.unwrap()));
+    let expected =
+        [("inventory-marked", 3), ("inventory-marked", 4), ("inventory-unclear-status", 5)];
+    assert_eq!(held.collect::<Vec<_>>(), expected);
+
+    let shifted = import(&node, "", file("1;Avfall;Text;Klar\n2;Bad;Text;Klar\n")).await;
+    let detail = shifted.json::<Problem>().detail;
+    assert!(detail.contains("row 3, column B (Titel): \"Bad\" is published with the identifier 1"));
+    assert_eq!(node.world.lock().unwrap().commands, 1);
+}

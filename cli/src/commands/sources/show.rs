@@ -11,7 +11,10 @@ use crate::commands::import::show_files;
 use crate::output::{Column, Output, Table, clean, count, moment, number};
 
 /// The warnings that the report of a harvest shows. `dela check URL` lists all of them.
-const SHOWN_RULES: [&str; 5] = [
+const SHOWN_RULES: [&str; 8] = [
+    "access-unclear",
+    "inventory-marked",
+    "inventory-unclear-status",
     "personal-identity-number",
     "ckan-not-public",
     "source-incomplete",

@@ -93,7 +93,8 @@ pub fn harvest(
     let Some((harvest, annotations)) = read else { return Ok(Harvested::NotModified) };
     // The result has no place for the warning, so a part would be taken for the whole.
     csw::refuse_incomplete(address, &annotations)?;
-    let imported = crate::inventory::as_new(harvest.imported, agency)
+    let imported = super::refuse_all_private(&harvest.imported)
+        .and_then(|()| crate::inventory::as_new(harvest.imported, agency))
         .map_err(|error| HarvestError::Import { address: address.to_owned(), error })?;
     Ok(Harvested::Read(Box::new(Harvest { imported, ..harvest })))
 }

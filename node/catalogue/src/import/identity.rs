@@ -26,7 +26,7 @@ use dela_protocol::record::RecordKind;
 
 use super::split::Entities;
 use super::{ImportError, canonical};
-use crate::rdf::{Graph, Noticed, Remark, TermId};
+use crate::rdf::{Graph, Noticed, PrivateEntry, Remark, TermId};
 
 /// A kind of key: its name, and the properties whose values make it up.
 struct Key {
@@ -104,6 +104,14 @@ pub(super) fn name(
     }
     graph.name_blank_nodes(&names);
     Ok(remarks)
+}
+
+/// Returns the IRI that an entry had while it was public.
+pub(super) fn of_private(entry: &PrivateEntry, agency: &AgencyId) -> String {
+    match entry {
+        PrivateEntry::Iri(iri) => iri.clone(),
+        PrivateEntry::Identifier(identifier) => iri(agency, KEYS[0].name, identifier),
+    }
 }
 
 fn iri(agency: &AgencyId, from: &str, value: &str) -> String {

@@ -60,7 +60,7 @@ pub(super) fn is_none(text: &str) -> bool {
 }
 
 /// Reads yes or no.
-pub(super) fn yes_or_no(text: &str) -> Option<bool> {
+pub(crate) fn yes_or_no(text: &str) -> Option<bool> {
     match fold(text).as_str() {
         "ja" | "j" | "yes" | "y" | "x" | "1" | "true" | "sant" => Some(true),
         "nej" | "n" | "no" | "0" | "false" | "falskt" => Some(false),

@@ -135,8 +135,11 @@ const COLUMNS: [(Field, &str, Words, Words); 28] = [
 ];
 
 impl Field {
-    /// Returns its key, which is empty for the fields that only the reader uses.
+    /// Returns its key, which is empty for a field that no provisional statement has.
     pub(super) fn key(self) -> &'static str {
+        if self == Self::Publish {
+            return "publish";
+        }
         COLUMNS.iter().find(|(field, ..)| *field == self).map_or("", |(_, key, ..)| key)
     }
 

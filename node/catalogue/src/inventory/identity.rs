@@ -1,6 +1,7 @@
 //! Finds the dataset that each row describes: by its IRI, else by its identifier, else by its title.
 //!
-//! Invariant: no two rows get the same dataset, and the same file finds the same datasets again.
+//! Invariants: no two rows get the same dataset, and the same file finds the same datasets again.
+//! A title moves from one published dataset to another only by IRI.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -153,11 +154,20 @@ impl<'a> Register<'a> {
             }
         }
         let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
-        for (field, text) in identifier.into_iter().chain(title(row)) {
+        for (field, text) in identifier.into_iter().chain(title(row)).filter(|_| !row.is_private())
+        {
             self.seen.entry(key(field, text)).or_insert(row.number);
         }
         Ok(Target { iri, published: entry.map(|entry| &entry.description) })
     }
+}
+
+/// The datasets of an inventory's rows.
+pub(super) struct Assignment<'a> {
+    /// The rows to publish, each with its dataset.
+    pub(super) targets: Vec<(&'a Row, Target<'a>)>,
+    /// The rows that are marked as not public, each with its published dataset.
+    pub(super) private: Vec<(&'a Row, Target<'a>)>,
 }
 
 /// Returns the dataset of each row. A row without one is an error, and gets a stand-in so that its
@@ -166,13 +176,20 @@ pub(super) fn assign<'a>(
     rows: &'a [Row],
     published: &'a Published,
     problems: &mut Problems,
-) -> Vec<(&'a Row, Target<'a>)> {
+) -> Assignment<'a> {
     let mut register = Register::new(published);
     let mut ordered: Vec<_> = rows.iter().map(|row| (identity(row), row)).collect();
-    // The surest identities choose first.
-    ordered.sort_by_key(|(identity, _)| identity.map(|(field, _)| field.min(Field::Title)));
-    let mut targets = Vec::new();
+    // The surest identities choose first, and among equals the public rows.
+    ordered.sort_by_key(|(identity, row)| {
+        (identity.map(|(field, _)| field.min(Field::Title)), row.is_private())
+    });
+    let (mut targets, mut private) = (Vec::new(), Vec::new());
     for (identity, row) in ordered {
+        if row.is_private() {
+            let target = identity.and_then(|(field, text)| register.claim(row, field, text).ok());
+            private.extend(target.filter(|it| it.published.is_some()).map(|it| (row, it)));
+            continue;
+        }
         let claimed = identity.and_then(|(field, text)| {
             let report = |why| {
                 let message = format!("\"{}\" {why}", excerpt(text));
@@ -184,5 +201,57 @@ pub(super) fn assign<'a>(
         targets.push((row, claimed.unwrap_or_else(stand_in)));
     }
     targets.sort_by_key(|(row, _)| row.number);
-    targets
+    let assignment = Assignment { targets, private };
+    report_shifts(&assignment, published, problems);
+    assignment
+}
+
+fn texts<'a>(dataset: &'a Description, predicate: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    let objects = dataset.subjects().first().map(|it| it.objects(predicate));
+    objects.into_iter().flatten().filter_map(|object| object.text())
+}
+
+/// Returns whether a row leaves its dataset one of the titles that it is published with.
+fn keeps_title(row: &Row, dataset: &Description) -> bool {
+    let stated = [Field::Title, Field::TitleEn].map(|it| Some(key(it, row.value(it)?)));
+    let mut titles = texts(dataset, term::DCTERMS_TITLE);
+    title(row).is_none() || titles.any(|it| stated.contains(&Some(key(Field::Title, it))))
+}
+
+/// Reports each row that takes over the title of another published dataset. When rows are
+/// renumbered, files and addresses would otherwise stay with the numbers and get the wrong titles.
+fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &mut Problems) {
+    let all = || assignment.targets.iter().chain(&assignment.private);
+    let rows: BTreeMap<&str, &Row> = all().map(|(row, target)| (&*target.iri, *row)).collect();
+    // The titles that their datasets lose, and whether that is to a row with another title.
+    let mut lost = BTreeMap::new();
+    for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
+        let dataset = &entry.description;
+        let row = rows.get(dataset.iri());
+        if row.is_some_and(|row| row.value(Field::Iri).is_some() || keeps_title(row, dataset)) {
+            continue;
+        }
+        for text in texts(dataset, term::DCTERMS_TITLE) {
+            let known = lost.entry(key(Field::Title, text)).or_insert((dataset, false));
+            if row.is_some() {
+                *known = (dataset, true);
+            }
+        }
+    }
+    for (row, target) in all().filter(|(row, _)| row.value(Field::Iri).is_none()) {
+        let Some((field, text)) = title(row) else { continue };
+        let Some((owner, is_renamed)) = lost.get(&key(field, text)) else { continue };
+        if target.published.map_or(*is_renamed, |own| !keeps_title(row, own)) {
+            let shown = |identifier: Option<&str>| excerpt(identifier.unwrap_or("none"));
+            let message = format!(
+                "\"{}\" is published with the identifier {}, but this row has {}, so the identifiers \
+                 seem to have shifted; give each dataset its old one, or to really rename \
+                 datasets, edit an export, which has their IRIs",
+                excerpt(text),
+                shown(texts(owner, term::DCTERMS_IDENTIFIER).next()),
+                shown(row.value(Field::Identifier)),
+            );
+            problems.error(row.number, row.column(field), message);
+        }
+    }
 }

@@ -54,6 +54,33 @@ pub(super) const LEFT_OUT: NoticeKind = NoticeKind {
     remedy: words("Skriv ja i kolumnen för att publicera en rad.", "Write yes to publish a row."),
 };
 
+pub(super) const MARKED: NoticeKind = NoticeKind {
+    rule: "inventory-marked",
+    message: words(
+        "Raden publiceras inte, eftersom den är märkt som ej offentlig eller ej klar",
+        "The row is not published, because it is marked as not public or not ready",
+    ),
+    why: words("Dess datamängd dras tillbaka.", "Its dataset is withdrawn."),
+    remedy: words(
+        "Ändra värdet, eller sätt # före kolumnens namn om den gäller något annat.",
+        "Change the value, or put # before the column's name if it is about something else.",
+    ),
+};
+
+pub(super) const UNCLEAR: NoticeKind = NoticeKind {
+    rule: "inventory-unclear-status",
+    message: words(
+        "Raden publiceras inte, eftersom det är oklart om den får publiceras",
+        "The row is not published, because it is unclear whether it may be",
+    ),
+    why: words("Den räknas som borttagen ur filen.", "It counts as removed from the file."),
+    remedy: words(
+        "Skriv Publicerad i cellen, eller sätt # före kolumnens namn om den gäller något annat.",
+        "Write Published in the cell, or put # before the column's name if it is about something \
+         else.",
+    ),
+};
+
 pub(super) const NOT_PUBLIC: NoticeKind = NoticeKind {
     rule: "inventory-not-public",
     message: words(

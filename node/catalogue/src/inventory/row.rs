@@ -63,6 +63,17 @@ impl Row {
         self.cells.get(&field).map(|cell| cell.column.as_str())
     }
 
+    /// Reduces the row to the cells that find its dataset, which is to be withdrawn.
+    pub(super) fn make_private(&mut self) {
+        let naming = [Field::Iri, Field::Identifier, Field::Title, Field::TitleEn];
+        self.cells.retain(|field, _| naming.contains(field));
+        self.insert(Field::Publish, String::new(), "no".to_owned());
+    }
+
+    pub(super) fn is_private(&self) -> bool {
+        self.cells.contains_key(&Field::Publish)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.cells.values().all(|cell| is_none(&cell.text))
     }

@@ -1,20 +1,23 @@
 //! Parses a workbook or a CSV file, finds the header of the inventory, and returns its rows.
 //!
 //! Invariants: a table that was not read in full is rejected. Every column and sheet that is not
-//! imported is reported.
+//! imported is reported. Of a row that is marked as not public, only its name leaves the parser.
 
 use std::collections::BTreeMap;
 
+use dela_protocol::api::Finding;
 use dela_tables::{Hidden, Table, read_cells};
 
 use super::cells::{self, CELL_CHARS_MAX};
 use super::columns::{Field, Heading, INSTRUCTIONS_SHEET, LISTS_SHEET, TRANSLATED, recognise};
+use super::marks::MarkColumn;
 use super::problems::{self, Problems, excerpt};
 use super::row::Row;
 use super::{FORMAT, ROWS_MAX};
 use crate::import::count;
 use crate::language::Language;
 use crate::rdf::{Annotations, Builder, Graph, Notice, ParseError};
+use crate::vocabulary::marks::Mark;
 
 /// How many rows may stand above the header: a title, instructions and a legend.
 const HEAD_ROWS_MAX: usize = 40;
@@ -208,13 +211,42 @@ impl<'a> Sheet<'a> {
         }
     }
 
+    /// Returns the columns that are not imported, and how each may mark a row.
+    fn mark_columns(&self, fields: &BTreeMap<Field, usize>) -> Vec<(usize, MarkColumn)> {
+        let has_values = |row: &usize| fields.values().any(|at| !self.cell(*row, *at).is_empty());
+        let rows: Vec<usize> = self.rows().filter(has_values).collect();
+        let others = 0..self.table.columns().len();
+        let others = others.filter(|column| !fields.values().any(|known| known == column));
+        let judged = others.filter_map(|at| {
+            let cells = rows.iter().map(|row| self.cell(*row, at));
+            Some((at, MarkColumn::new(self.cell(self.header, at), cells)?))
+        });
+        judged.collect()
+    }
+
+    /// Returns the strictest mark that keeps a row from being published, with its column and value.
+    /// A yes in the column for publishing settles the values that are only unknown.
+    fn mark(
+        &self,
+        row: usize,
+        columns: &[(usize, MarkColumn)],
+        is_approved: bool,
+    ) -> Option<(Mark, String)> {
+        let marks = columns.iter().map(|(at, column)| (column.mark(self.cell(row, *at)), *at));
+        let (mark, at) = marks.max()?;
+        let is_settled = is_approved && mark == Mark::Unknown;
+        (mark.holds() && !is_settled)
+            .then(|| (mark, format!("{} = \"{}\"", self.name(at), excerpt(self.cell(row, at)))))
+    }
+
     fn read(&self, builder: &mut Builder) -> Result<(), ParseError> {
         let mut problems = Problems::default();
         let fields = self.fields(&mut problems);
         self.report_columns(&fields, &mut builder.annotations, &mut problems);
+        let marking = self.mark_columns(&fields);
         let columns: Vec<_> =
             fields.iter().map(|(field, at)| (*field, *at, self.name(*at))).collect();
-        let (mut imported, mut left_out) = (0, 0_usize);
+        let (mut written, mut left_out, mut held) = (0, 0_usize, Vec::new());
         for index in self.rows() {
             let mut row = Row::new(self.number(index));
             for (field, column, name) in &columns {
@@ -225,33 +257,42 @@ impl<'a> Sheet<'a> {
                 }
                 row.insert(*field, name.clone(), text);
             }
+            let answer = row.value(Field::Publish).and_then(cells::yes_or_no);
             let is_published = take_marks(&mut row, &mut problems);
             if row.is_empty() {
                 continue;
             }
+            let mark = self.mark(index, &marking, answer == Some(true));
+            let is_private = answer == Some(false) || matches!(mark, Some((Mark::Closed, _)));
+            let is_wanted = is_published && mark.is_none();
             if !is_published {
                 left_out += 1;
-            } else if imported == ROWS_MAX {
-                let message = format!("the inventory has more than the limit of {ROWS_MAX} rows");
-                return Err(ParseError::new(
-                    None,
-                    message,
-                    "import a catalogue of this size as RDF",
-                ));
-            } else {
-                imported += 1;
-                row.write(builder)?;
+            } else if let Some((_, detail)) = mark {
+                let kind = if is_private { &problems::MARKED } else { &problems::UNCLEAR };
+                held.push(Notice::new(kind, "").with(detail).at_line(count(row.number)));
             }
+            if is_private {
+                row.make_private();
+            } else if !is_wanted {
+                continue;
+            }
+            if written == ROWS_MAX {
+                let message = format!("the inventory has more than the limit of {ROWS_MAX} rows");
+                let hint = "import a catalogue of this size as RDF";
+                return Err(ParseError::new(None, message, hint));
+            }
+            written += 1;
+            row.write(builder)?;
         }
         problems.refuse()?;
+        if written == 0 {
+            return Err(no_rows(held.first().map(|notice| notice.finding(Language::English))));
+        }
         if left_out > 0 {
             let notice = Notice::new(&problems::LEFT_OUT, "").with(left_out.to_string());
             builder.annotations.notice(notice);
         }
-        if imported == 0 {
-            let message = "the inventory has no rows to publish";
-            return Err(ParseError::new(None, message, "add one row per dataset below the header"));
-        }
+        builder.annotations.extend(Notice::first_of_each_kind(held));
         Ok(())
     }
 
@@ -292,6 +333,15 @@ impl<'a> Sheet<'a> {
             annotations.notice(Notice::new(&problems::ENCODING, ""));
         }
     }
+}
+
+/// The error for an inventory with nothing to publish. `held` is the warning about a held row.
+pub(super) fn no_rows(held: Option<Finding>) -> ParseError {
+    let message = "the inventory has no rows to publish";
+    let Some(Finding { line, message: why, remedy, .. }) = held else {
+        return ParseError::new(None, message, "add one row per dataset below the header");
+    };
+    ParseError { line, message: format!("{message}. {why}"), hint: remedy }
 }
 
 /// Applies and removes the yes-or-no columns. Returns whether the row is to be published.

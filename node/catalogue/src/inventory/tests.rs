@@ -406,3 +406,59 @@ fn a_merge_stops_at_the_row_that_exceeds_its_budget() {
     assert!(merge(25, 100_000).contains("at row 3, the inventory exceeds the limit of 25 values"));
     assert!(merge(50, 18_000).contains("at row 2"));
 }
+
+/// Returns the titles that are published from rows A, B, C… with these cells in one more column.
+fn published_with(header: &str, cells: &[&str]) -> String {
+    let rows = ('A'..).zip(cells).map(|(title, cell)| format!("{title};Text;CC0;{cell}\n"));
+    let file = format!("Titel;Beskrivning;Licens;{header}\n{}", rows.collect::<Vec<_>>().concat());
+    let facts = facts(&entries(&import(file, &[]).unwrap()), "");
+    facts.iter().filter_map(|fact| fact.strip_prefix("title ")).collect()
+}
+
+#[test]
+fn a_column_that_is_not_imported_holds_rows_by_its_values() {
+    for (header, cells, expected) in [
+        ("Status", &["Publicerad", "Utkast", "Sekretess", "Vilande", ""][..], "A"),
+        ("Läge", &["Publicerad", "Hos jurist", "Publicerad"], "AC"),
+        ("Fas", &["Klar", "Utkast", "Pausad"], "A"),
+        ("Märkning", &["", "Intern", ""], "AC"),
+        ("Kommentar", &["Ring Bo", "Omfattas av sekretess", "Ingen sekretess"], "AC"),
+        ("Innehåller personuppgifter", &["Nej", "Ja", "", "Ja, namn"], "AC"),
+        ("Godkänd", &["Ja", "Nej", ""], "A"),
+        ("Informationsklass", &["Öppen", "K3", "0"], "AC"),
+        ("Sekretessprövad", &["Ja", "Nej"], "A"),
+        ("Enhet", &["Intern service", "Miljö", "Öppen förskola"], "ABC"),
+        ("Senast publicerad", &["2025-03-14", ""], "AB"),
+        ("Har API", &["Ja", "Nej"], "AB"),
+        ("Personuppgiftsansvarig", &["Miljönämnden", "Bo"], "AB"),
+        ("# Huvudman", &["Privat", "Kommunal"], "AB"),
+    ] {
+        assert_eq!(published_with(header, cells), expected, "{header}");
+    }
+    assert_eq!(published_with("Status;Publicera", &["Vilande;ja", "Utkast;ja"]), "A");
+    for status in ["Utkast", "Vilande"] {
+        let error = import(format!("Titel;Beskrivning;Licens;Status\nA;B;CC0;{status}\n"), &[]);
+        let Unreadable { message, hint, .. } = error.unwrap_err();
+        assert!(message.contains(status) && hint.contains('#'), "{message}");
+    }
+}
+
+#[test]
+fn shifted_identifiers_are_refused_and_real_renames_are_not() {
+    let file = |titles: &str| {
+        let rows = (1..).zip(titles.split(' ')).map(|(id, title)| format!("{id};{title};Text\n"));
+        format!("ID;Titel;Beskrivning\n{}", rows.collect::<Vec<_>>().concat())
+    };
+    let before = datasets(file("Bad Skolor Utegym"), &[]);
+    for titles in ["Avfall Bad Skolor Utegym", "Bad Skolor Ny Utegym", "Bad Utegym", "Skolor Bad"] {
+        let message = import(file(titles), &before).unwrap_err().message;
+        assert!(message.contains("seem to have shifted"), "{titles}: {message}");
+    }
+    for titles in ["Badplatser Skolor Utegym Avfall", "Bad Skolor Utegym Bad", "Bad Bad Utegym"] {
+        datasets(file(titles), &before);
+    }
+    let rows: Vec<_> = before.iter().map(|it| export(&it.description, Language::Swedish)).collect();
+    let export = to_csv(&rows, Language::Swedish);
+    let swapped = export.replace("\nBad;", "\n*;").replace("\nSkolor;", "\nBad;");
+    assert_ne!(datasets(swapped.replace("\n*;", "\nSkolor;"), &before), before);
+}

@@ -16,6 +16,16 @@ pub(crate) struct Annotations {
     /// The name of the file's format, if it is no [`Form`](crate::import::Form).
     pub(crate) format: Option<&'static str>,
     notices: Vec<Notice>,
+    /// The entries that were left out because the source marks them as not public.
+    pub(crate) private: Vec<PrivateEntry>,
+}
+
+/// The name of an entry that its source marks as not public. It is never shown.
+#[derive(Debug, Clone)]
+pub(crate) enum PrivateEntry {
+    Iri(String),
+    /// The identifier of an entry without an IRI.
+    Identifier(String),
 }
 
 impl Annotations {

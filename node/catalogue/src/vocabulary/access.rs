@@ -2,7 +2,7 @@
 //!
 //! Catalogues state this with terms of the EU, INSPIRE, COAR or Eprints, or in plain words.
 //! A value that is not recognised does not count as a restriction, and neither does a missing
-//! one: most open datasets state nothing.
+//! one: most open datasets state nothing. Links are held on weaker grounds, by [`crate::access`].
 
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object};
@@ -65,15 +65,18 @@ pub fn is_restricted(description: &Description) -> bool {
 }
 
 fn restricts(value: &Object) -> bool {
-    let text = match value {
-        Object::Iri(iri) => iri,
-        Object::Literal(literal) => &literal.text,
-        Object::Blank(_) => return false,
-    };
+    value.text().is_some_and(restricts_text)
+}
+
+/// Returns the last segment of an IRI or a prefixed name, and any other text whole.
+pub(super) fn last_segment(text: &str) -> &str {
     let text = text.trim().trim_end_matches('/');
     let is_address = !text.contains(' ');
-    let name = text.rsplit(['/', '#', ':']).next().filter(|_| is_address).unwrap_or(text);
-    let name = name.to_lowercase();
+    text.rsplit(['/', '#', ':']).next().filter(|_| is_address).unwrap_or(text)
+}
+
+pub(super) fn restricts_text(text: &str) -> bool {
+    let name = last_segment(text).to_lowercase();
     let words: Vec<&str> =
         name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
     let words = words.join(" ");

@@ -5,9 +5,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use dela_catalogue::access::{Hold, Marks};
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::links::{LeadsTo, links};
-use dela_catalogue::vocabulary::{is_restricted, web_address};
+use dela_catalogue::vocabulary::web_address;
 use dela_os::clock::now;
 use dela_protocol::api::LinkState;
 use dela_protocol::dcat::Resource;
@@ -312,24 +313,42 @@ impl LinkChecker {
 
 /// Returns the links of the agency's datasets, except those with restricted access.
 fn wanted(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
-    let mut all = Vec::new();
+    let mut above = Vec::new();
+    for record in index.reader().records(&index.own()) {
+        let record = record.map_err(IndexError::from)?;
+        if let RecordKind::Catalogue | RecordKind::DatasetSeries | RecordKind::DataService =
+            record.kind()
+        {
+            above.extend(Description::decode(record.body()).ok());
+        }
+    }
+    let (marks, mut all) = (Marks::new(above), Vec::new());
     for record in index.reader().records(&index.own()) {
         let record = record.map_err(IndexError::from)?;
         if record.kind() == RecordKind::Dataset
             && let Ok(description) = Description::decode(record.body())
-            && !is_restricted(&description)
         {
-            of_dataset(record.entity(), &Resource::of(&description), &mut all);
+            of_dataset(record.entity(), &description, &marks, &mut all);
         }
     }
     Ok(all)
 }
 
 /// Adds the links of a dataset, each once.
-fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<DeclaredLink>) {
+fn of_dataset(
+    dataset: EntityId,
+    description: &Description,
+    marks: &Marks,
+    all: &mut Vec<DeclaredLink>,
+) {
+    let (resource, held) = (&Resource::of(description), marks.held_links(description));
     let first = all.len();
     let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
     for link in links(resource) {
+        let hold = held.get(&link.address);
+        if hold.is_some_and(Hold::is_explicit) {
+            continue;
+        }
         let names = |raw: &[String]| {
             u64::from(raw.iter().any(|raw| web_address(raw).as_deref() == Some(&*link.address)))
         };
@@ -350,6 +369,8 @@ fn of_dataset(dataset: EntityId, resource: &Resource, all: &mut Vec<DeclaredLink
             access,
             download,
             identifiers: DeclaredLink::identifiers_of(resource),
+            held: hold.map(Hold::to_string),
+            is_beside_mark: !held.is_empty(),
         });
     }
 }

@@ -59,6 +59,13 @@ pub(crate) struct DeclaredLink {
     /// The dataset's identifiers. Statistics Sweden uses those of its tables in PxWeb version 2.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) identifiers: Vec<String>,
+    /// Why it is not fetched, if it has a mark that needs a review.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) held: Option<String>,
+    /// Whether a link of its dataset is marked as not public. It then serves no earlier link's file,
+    /// which may be the marked one.
+    #[serde(skip)]
+    pub(crate) is_beside_mark: bool,
 }
 
 /// A link, as it is written down.
@@ -154,12 +161,16 @@ impl DeclaredLink {
 impl Entry {
     /// Returns a link that is asked at once, if it is one that is asked.
     pub(super) fn new(id: String, wanted: DeclaredLink, now: Timestamp) -> Self {
-        let is_service = wanted.leads_to == LeadsTo::Service;
+        let (state, reason) = match &wanted.held {
+            _ if wanted.leads_to == LeadsTo::Service => (LinkState::Service, None),
+            Some(reason) => (LinkState::Sensitive, Some(reason.clone())),
+            None => (LinkState::New, None),
+        };
         Self {
             id,
             wanted,
-            state: if is_service { LinkState::Service } else { LinkState::New },
-            reason: None,
+            state,
+            reason,
             asked_at: None,
             next_at: now,
             failures: 0,
@@ -191,7 +202,7 @@ impl Entry {
 
     /// Returns whether it is asked at all.
     pub(super) fn is_asked(&self) -> bool {
-        self.wanted.leads_to != LeadsTo::Service
+        self.wanted.leads_to != LeadsTo::Service && self.wanted.held.is_none()
     }
 
     /// Returns whose server it is at.
@@ -215,6 +226,14 @@ impl Entry {
     pub(crate) fn will_share(&mut self, file: FileId) {
         self.ours.insert(0, file);
         self.ours.truncate(OURS_MAX);
+    }
+
+    /// Returns whether its state and its file still apply to the link as it is now declared.
+    pub(super) fn continues_as(&self, now: &DeclaredLink) -> bool {
+        let serves_former = self.former.is_some() && self.shared_at.is_none();
+        now.file_name == self.wanted.file_name
+            && now.held == self.wanted.held
+            && !(serves_former && now.is_beside_mark)
     }
 
     /// Returns the file that is shared for it: its own, or else that of the link that it replaced.
@@ -321,7 +340,7 @@ impl Entry {
     pub(super) fn answers(&self) -> Option<bool> {
         match self.state {
             _ if self.is_gone() => Some(false),
-            _ if self.is_failing() => None,
+            _ if self.is_failing() || !self.is_asked() => None,
             LinkState::New | LinkState::Service | LinkState::Refused => None,
             _ => Some(true),
         }

@@ -39,7 +39,8 @@ pub(super) fn hand_over(gone: &[Entry], new: &mut [Entry]) {
         for entry in left.drain(..) {
             groups.entry(group(entry)).or_default().0.push(entry);
         }
-        for entry in new.iter_mut().filter(|entry| entry.is_asked() && entry.former.is_none()) {
+        let is_free = |it: &Entry| it.is_asked() && !it.wanted.is_beside_mark && it.former.is_none();
+        for entry in new.iter_mut().filter(|entry| is_free(entry)) {
             groups.entry(group(entry)).or_default().1.push(entry);
         }
         for (mut old, successors) in groups.into_values() {

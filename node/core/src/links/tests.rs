@@ -18,6 +18,8 @@ fn wanted(address: &str) -> DeclaredLink {
         file_name: "a.example_a.csv".to_owned(),
         access: 1,
         download: 0,
+        held: None,
+        is_beside_mark: false,
         identifiers: Vec::new(),
     }
 }

@@ -69,6 +69,7 @@ impl Merger {
         }
         let annotations = &mut self.builder.annotations;
         annotations.format = annotations.format.or(graph.annotations.format);
+        annotations.private.extend(graph.annotations.private.iter().cloned());
         for notice in graph.annotations.notices() {
             annotations.notice(Notice { line: None, ..notice.clone() });
         }

@@ -16,7 +16,7 @@ use super::json::{Kind, Path, Value};
 use super::{Page, Paging, json};
 use crate::import::form::Form;
 use crate::language::words;
-use crate::rdf::{Notice, NoticeKind, Noticed, ParseError, Remark, TermId};
+use crate::rdf::{Notice, NoticeKind, Noticed, ParseError, PrivateEntry, Remark, TermId};
 
 mod listing;
 mod tables;
@@ -77,17 +77,6 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     }
     listing.refuse_without_packages()?;
     let paging = listing.paging();
-    let left_out = reader.left_out.packages();
-    if left_out > 0 && paging.items == Some(left_out) && paging.total <= paging.items {
-        return Err(ParseError::new(
-            None,
-            format!(
-                "nothing to publish: every package is private, a draft or deleted ({left_out})"
-            ),
-            "make a dataset public in CKAN and export it again; `dela withdraw` withdraws one that \
-             is already published",
-        ));
-    }
     Ok(Page { paging, ..reader.finish() })
 }
 
@@ -152,11 +141,11 @@ impl Reader {
         }
         if let Some(reason) = hidden(package) {
             self.left_out.add_package(reason);
+            self.note_private(&Fields::of(package));
             return Ok(());
         }
         let fields = Fields::of(package);
-        let address = self.site.as_ref().zip(fields.text("id"));
-        let address = address.map(|(site, id)| format!("{site}/dataset/{id}"));
+        let address = self.address(&fields);
         let own = fields.text("uri").filter(|uri| is_iri(uri));
         let mut iri = own.map(str::to_owned).or_else(|| address.clone());
         let mut dataset = self.map.node(iri.as_deref());
@@ -188,6 +177,20 @@ impl Reader {
         self.coverage(dataset, &fields, path)?;
         self.rest(dataset, &fields, &DATASET)?;
         self.resources(dataset, iri.as_deref(), package, licence(&fields), path)
+    }
+
+    /// Notes the names under which a package that is not public may have been published.
+    fn note_private(&mut self, fields: &Fields<'_>) {
+        let own = fields.text("uri").filter(|uri| is_iri(uri)).map(str::to_owned);
+        let iris = own.into_iter().chain(self.address(fields)).map(PrivateEntry::Iri);
+        let identifier = ["identifier", "guid", "id"].into_iter().find_map(|it| fields.text(it));
+        let identifier = identifier.map(|it| PrivateEntry::Identifier(it.to_owned()));
+        self.map.builder.annotations.private.extend(iris.chain(identifier));
+    }
+
+    /// Returns the URL of a package's page on the site.
+    fn address(&self, fields: &Fields<'_>) -> Option<String> {
+        Some(format!("{}/dataset/{}", self.site.as_ref()?, fields.text("id")?))
     }
 
     /// Adds the public resources of a package. Without any, the dataset gets the licence.

@@ -32,8 +32,8 @@ const UNKNOWN_ACCESS: NoticeKind = NoticeKind {
     rule: "json-access-level",
     message: words("åtkomstnivån är okänd", "the access level is unknown"),
     why: words(
-        "Datamängden publiceras utan uppgift om åtkomsträttigheter.",
-        "The dataset is published without access rights.",
+        "Datamängden publiceras utan åtkomsträttigheter, och dess länkar kan hållas inne.",
+        "The dataset is published without access rights, and its links may be held.",
     ),
     remedy: words(
         "Skriv public, restricted public eller non-public för åtkomstnivån.",

@@ -18,6 +18,7 @@ use crate::import::url::Url;
 use crate::rdf::{self, Format, Graph, Notice, ParseError, Remark, TermId};
 use crate::vocabulary;
 
+mod access;
 mod codes;
 mod describe;
 mod online;

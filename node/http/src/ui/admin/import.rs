@@ -10,6 +10,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use dela_catalogue::access::RULE_UNCLEAR;
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
@@ -472,9 +473,14 @@ fn more(sheet: &FormPage<'_>, laid: &StagedImport) -> Markup {
         .filter(|found| found.rule == dela_core::publish::identity_numbers::RULE);
     let warning = sheet.text(crate::ui::i18n::admin::IDENTITY_NUMBER);
     let left_out = report.warnings.iter().filter(|found| found.rule == "ckan-not-public");
-    let of_inventory = report.warnings.iter().filter(|found| found.rule.starts_with("inventory-"));
+    let unclear = report.warnings.iter().filter(|found| found.rule == RULE_UNCLEAR);
+    let mut of_inventory: Vec<_> =
+        report.warnings.iter().filter(|found| found.rule.starts_with("inventory-")).collect();
+    // Rows that are held matter more than columns that are not imported.
+    of_inventory.sort_by_key(|found| found.rule == "inventory-unknown-column");
     html! {
-        @for found in of_inventory.take(INVENTORY_WARNINGS_SHOWN) {
+        @for found in unclear { p.warning { (found.subject) ": " (found.message) ". " (found.remedy) } }
+        @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
                 (found.message)
                 @if let Some(row) = found.line { " (" (sheet.text(ROW)) " " (row) ")" }

@@ -28,7 +28,9 @@ pub(super) fn hidden(entry: &Value) -> Option<Hidden> {
     let extras = entry.get("extras");
     let listed = extras.map(Value::items).unwrap_or_default().iter();
     let listed = listed.filter(|extra| extra.text_of("state") != Some("deleted"));
-    let listed = listed.filter_map(|extra| extra.text_of("key").zip(extra.get("value")));
+    let listed = listed.filter_map(|extra| {
+        extra.text_of("key").or_else(|| extra.text_of("name")).zip(extra.get("value"))
+    });
     // Older dumps have the extras as an object.
     let keyed = extras.map(Value::members).unwrap_or_default().iter();
     let extras = listed.chain(keyed.map(|(name, value)| (name.as_str(), value)));
@@ -48,7 +50,9 @@ fn by_field(name: &str, value: &Value) -> Option<Hidden> {
 /// Extras are free text (`state` may be a region), so only unambiguous values count.
 fn by_extra(name: &str, value: &Value) -> Option<Hidden> {
     match (name, word(value).as_str()) {
-        ("private", "true" | "yes" | "1") | ("capacity", "private") => Some(Hidden::Private),
+        ("private", "true" | "t" | "yes" | "y" | "ja" | "on" | "1") | ("capacity", "private") => {
+            Some(Hidden::Private)
+        }
         ("state" | "publishing_status", "draft") => Some(Hidden::Draft),
         ("state", "deleted") => Some(Hidden::Deleted),
         _ => None,
@@ -85,10 +89,6 @@ impl LeftOut {
 
     pub(super) fn add_resource(&mut self) {
         self.resources += 1;
-    }
-
-    pub(super) fn packages(&self) -> u64 {
-        self.private + self.drafts + self.deleted
     }
 
     pub(super) fn remark(&self) -> Option<Remark> {

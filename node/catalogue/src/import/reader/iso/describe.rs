@@ -8,12 +8,14 @@ use std::collections::BTreeSet;
 use dela_protocol::dcat::term;
 
 use super::super::fields::{DCTERMS, How, Mapping};
+use super::access::{self, Access};
 use super::online::{self, Link};
 use super::record::{self, Party, Record, Text};
 use super::xml::Element;
 use super::{codes, terms, warnings, web_address};
 use crate::rdf::{Notice, NoticeKind, ParseError, TermId};
 use crate::vocabulary;
+use crate::vocabulary::marks::Mark;
 
 const ADMS: &str = "http://www.w3.org/ns/adms#";
 const PROV: &str = "http://www.w3.org/ns/prov#";
@@ -87,6 +89,7 @@ impl Describer<'_> {
             links.iter().find(|it| it.is_information && it.format.as_deref() == Some("text/html"));
         self.optional(term::DCAT_LANDING_PAGE, page.map(|link| link.url.clone()))?;
         let terms = self.terms()?;
+        self.access(terms.licence.is_some())?;
         if class == term::DCAT_DATA_SERVICE {
             self.endpoints(&links)?;
         } else if !links.is_empty() {
@@ -305,8 +308,6 @@ impl Describer<'_> {
     /// Adds the properties whose values come from code lists, and the specifications.
     fn codes(&mut self) -> Done {
         let Record { root, about, .. } = self.record;
-        let access = terms::access_rights(self.record).and_then(vocabulary::access_right_iri);
-        self.optional(term::DCTERMS_ACCESS_RIGHTS, access)?;
         let frequency = about.value_at("resourceMaintenance/*/maintenanceAndUpdateFrequency");
         let frequency = frequency.and_then(codes::frequency).and_then(vocabulary::frequency_iri);
         self.optional(term::DCTERMS_ACCRUAL_PERIODICITY, frequency)?;
@@ -333,6 +334,28 @@ impl Describer<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Adds the access rights, and any status that may mean that the data are not published.
+    fn access(&mut self, has_licence: bool) -> Done {
+        for status in self.record.about.values_at("status") {
+            if Mark::of_lifecycle(status).holds() {
+                self.mapping.add_text(self.node, &format!("{ADMS}status"), status)?;
+            }
+        }
+        let code = match access::rights(self.record, has_licence) {
+            None => return Ok(()),
+            Some(Access::Public) => "PUBLIC",
+            Some(Access::Restricted) => "RESTRICTED",
+            Some(Access::NonPublic) => "NON_PUBLIC",
+            Some(Access::Unclear(text)) => {
+                let (property, class) =
+                    (term::DCTERMS_ACCESS_RIGHTS, format!("{DCTERMS}RightsStatement"));
+                let statement = self.mapping.nested(self.node, property, &class, None)?;
+                return self.mapping.add_text(statement, term::RDFS_LABEL, &text);
+            }
+        };
+        self.optional(term::DCTERMS_ACCESS_RIGHTS, vocabulary::access_right_iri(code))
     }
 
     fn lineage(&mut self) -> Done {

@@ -1,4 +1,4 @@
-//! Reads the licence and the access rights from a record's constraints.
+//! Reads the licence and the terms of use from a record's constraints.
 //!
 //! Invariant: a licence is never inferred. It must be linked, or named with its version. "No
 //! conditions apply" is not a licence.
@@ -6,13 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::record::{Record, Text};
-use super::xml::Element;
 use crate::vocabulary::{self, LicenceName};
 
 const STATEMENTS: &str = "resourceConstraints/*/useLimitation|otherConstraints";
-
-/// The Swedish code lists of access restrictions, in lower case.
-const SWEDISH_LISTS: [&str; 2] = ["atkomstrestriktioner", "accessconstraints.xml"];
 
 /// The labels that Swedish editors put before a licence in parentheses, in lower case.
 const OPEN_DATA: [&str; 3] = ["öppen data (", "öppna data (", "open data ("];
@@ -89,31 +85,4 @@ pub(super) fn wording(record: &Record<'_>) -> Vec<Text> {
         }
     }
     languages.into_iter().map(|(language, texts)| (texts.join("\n\n"), language)).collect()
-}
-
-/// Returns the EU's code for the access rights. INSPIRE's code list takes precedence over the
-/// Swedish one, and that over ISO's own. Within a list, the strictest value wins.
-pub(super) fn access_rights(record: &Record<'_>) -> Option<&'static str> {
-    let anchors = record.about.all(STATEMENTS).into_iter().filter_map(Element::anchor);
-    let anchors: Vec<String> = anchors.map(str::to_lowercase).collect();
-    let codes = |lists: &[&str]| -> Vec<&str> {
-        let listed = anchors.iter().filter(|link| lists.iter().any(|list| link.contains(list)));
-        listed.filter_map(|link| link.trim_end_matches('/').rsplit(['/', '#']).next()).collect()
-    };
-    let inspire = codes(&["limitationsonpublicaccess/"]);
-    let inspire = inspire.iter().map(|code| if *code == "nolimitations" { 0 } else { 2 }).max();
-    let swedish = codes(&SWEDISH_LISTS).into_iter().map(|code| match code {
-        "ingatillampligavillkor" | "ingenbegransning" | "ingabegransningar" => 0,
-        "annanbegransning" | "villkorokanda" => 1,
-        _ => 2,
-    });
-    let iso = record.about.values_at("resourceConstraints/*/accessConstraints|classification");
-    let iso = iso.into_iter().filter_map(|code| match code {
-        "unrestricted" => Some(0),
-        "restricted" => Some(1),
-        "confidential" | "secret" | "topSecret" | "private" | "in-confidence" => Some(2),
-        _ => None,
-    });
-    let level: usize = inspire.or(swedish.max()).or(iso.max())?;
-    ["PUBLIC", "RESTRICTED", "NON_PUBLIC"].get(level).copied()
 }

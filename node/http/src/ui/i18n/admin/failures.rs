@@ -45,6 +45,24 @@ pub(crate) const CELL_ERROR: Words = words(
 /// applies.
 pub(crate) const READING_FAILURES: &[(&[&str], Words)] = &[
     (
+        &["so the data may not be public"],
+        words(
+            "Beskrivningen har en märkning som kan betyda att uppgifterna inte är offentliga. Om de \
+             är det: ändra eller ta bort märkningen, eller ladda upp filen själv.",
+            "The description has a mark that may mean that the data are not public. If they are, \
+             change or remove the mark, or upload the file yourself.",
+        ),
+    ),
+    (
+        &["has no rows to publish. "],
+        words(
+            "Ingen rad är märkt för publicering. Skriv Publicerad i kolumnen med status, eller sätt \
+             # före kolumnens namn om den gäller något annat.",
+            "No row is marked for publication. Write Published in the status column, or put # \
+             before the column's name if it is about something else.",
+        ),
+    ),
+    (
         &["robots.txt"],
         words(
             "Webbplatsen tillåter inte automatisk hämtning, eller svarar inte på om den gör \
@@ -165,6 +183,17 @@ pub(crate) const READING_FAILURES: &[(&[&str], Words)] = &[
 
 /// The errors in a spreadsheet's cells, by phrases of the English message.
 pub(crate) const CELL_ERRORS: &[(&[&str], Words)] = &[
+    (
+        &["seem to have shifted"],
+        words(
+            "Titeln hör till en publicerad datamängd med ett annat ID, så raderna verkar ha \
+             numrerats om. Ge varje datamängd dess gamla ID. Vill du verkligen byta titel: hämta era \
+             datamängder som kalkylblad nedan och ändra där.",
+            "The title belongs to a published dataset with another ID, so the rows seem to have been \
+             renumbered. Give each dataset its old ID. To really change titles, download your \
+             datasets as a spreadsheet below and edit that.",
+        ),
+    ),
     (
         &["has no version"],
         words(
