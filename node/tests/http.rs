@@ -44,6 +44,7 @@ mod joining;
 mod large_files;
 mod links;
 mod maps;
+mod marks;
 mod mcp;
 mod notes;
 mod notices;

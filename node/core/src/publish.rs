@@ -82,6 +82,7 @@ pub use guards::GuardSettings;
 pub use held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub(crate) use linked::{LinkedFile, Supplier};
 pub use notes::NoteOutcome;
+pub(crate) use plan::is_marked;
 pub use plan::{Held, Part, UploadPolicy, Withdraw, is_suspicious, title_of};
 pub use postponed::Withdrawals;
 pub use prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};

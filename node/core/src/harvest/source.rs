@@ -31,6 +31,7 @@ use crate::fetch;
 use crate::publish::Shares;
 
 mod entry;
+mod private;
 mod run;
 mod scheduler;
 mod shrink_guard;

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use dela_catalogue::access;
+use dela_catalogue::reading::Reading;
 use dela_protocol::api::{
     Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
 };
@@ -134,10 +136,10 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Plans to offer `entries` in that part of the catalogue.
+    /// Plans to offer what was read in that part of the catalogue.
     pub(super) fn new(
         held: &Held,
-        entries: &[Statement],
+        reading: &Reading,
         part: &Part,
         publisher: &Publisher,
     ) -> Result<Self, PublishError> {
@@ -149,7 +151,7 @@ impl Plan {
             entries_before: gone.len(),
             ..Self::default()
         };
-        for entry in entries {
+        for entry in &reading.statements {
             let id = entry.entity(&own);
             if part.left.contains(&id) {
                 plan.left += 1;
@@ -177,14 +179,16 @@ impl Plan {
         if let Withdraw::These(these) = &part.withdraw {
             gone.retain(|id, _| these.contains(id));
         }
-        plan.withdraw(gone, part.uploads, publisher)?;
+        plan.withdraw(gone, part.uploads, &reading.account.private().collect(), publisher)?;
         Ok(plan)
     }
 
+    /// Withdraws entries. Uploaded files never keep a dataset that its source marks as `private`.
     fn withdraw(
         &mut self,
         gone: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
         uploads: UploadPolicy,
+        private: &BTreeSet<EntityId>,
         publisher: &Publisher,
     ) -> Result<(), PublishError> {
         for (id, (kind, _)) in gone {
@@ -197,7 +201,7 @@ impl Plan {
             let files = publisher.own_files.uploaded(&id)?;
             if !files.is_empty() {
                 let named = DatasetFiles::new(id, title_of(&description), files);
-                if uploads == UploadPolicy::Keep {
+                if uploads == UploadPolicy::Keep && !private.contains(&id) {
                     self.files.kept_for_files.push(named);
                     continue;
                 }
@@ -264,6 +268,21 @@ impl Plan {
         };
         (self.statements, report)
     }
+}
+
+impl Publisher {
+    /// Returns the IRI of one of the agency's published datasets. Reads the disk.
+    pub(crate) fn dataset_iri(&self, id: &EntityId) -> Option<String> {
+        let record = self.index.reader().newest(id).ok()??;
+        let iri = Description::validate(record.body()).ok()?;
+        (record.kind() == RecordKind::Dataset).then(|| iri.to_owned())
+    }
+}
+
+/// Returns whether a statement describes an entry with a mark that holds links.
+pub(crate) fn is_marked(statement: &Statement) -> bool {
+    dataset_kind(statement.kind).is_some()
+        && Description::decode(&statement.body).is_ok_and(|it| access::is_marked(&it))
 }
 
 /// Returns what publishing one statement changes; `None` if it is so already.

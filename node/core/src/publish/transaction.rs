@@ -14,7 +14,7 @@ use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::own_files::{FileIntent, restricts};
-use super::plan::{Held, Part, Plan, Withdraw};
+use super::plan::{Held, Part, Plan, Withdraw, is_marked};
 use super::{ImportOutcome, PublishError, Publisher, blocking, schemas};
 use crate::control::command::{Command, Published};
 
@@ -70,7 +70,7 @@ impl PublishGuard {
             part.withdraw = Withdraw::These(BTreeSet::new());
         }
         blocking(move || {
-            let plan = Plan::new(&held, &reading.statements, &part, &publisher)?;
+            let plan = Plan::new(&held, &reading, &part, &publisher)?;
             let shrinks = plan.refuse_shrink();
             let (left, held_back) = (plan.left, plan.held_back);
             let files = plan.files.clone();
@@ -143,7 +143,7 @@ struct PreparedPublication {
     datasets: BTreeSet<EntityId>,
     /// Editions that had lost their records before this publication.
     lost: BTreeSet<FileId>,
-    /// Whether the description of a dataset with files changes.
+    /// Whether the description of a dataset with files, or of an entry that holds links, changes.
     is_redescribed: bool,
 }
 
@@ -153,7 +153,7 @@ impl PreparedPublication {
     fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
         let (own, own_files) = (publisher.index.own(), &publisher.own_files);
         let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
-        let mut is_redescribed = false;
+        let mut is_redescribed = statements.iter().any(is_marked);
         for statement in &statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
                 datasets.insert(dataset);

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::fetch::Validators;
+use dela_catalogue::import::Form;
 use dela_catalogue::reading::{Place, Reading, Unreadable};
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -22,16 +23,16 @@ use tokio_util::sync::CancellationToken;
 
 use super::scheduler::SourceAccess;
 use super::shrink_guard::{GuardState, MissingEntry, Verdict};
-use super::{RunGuard, SourceFault, Sources, shrink_guard};
+use super::{RunGuard, SourceFault, Sources, private, shrink_guard};
 use crate::control::command::PublishRefused;
 use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 use crate::publish::{
-    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, Publisher, UploadPolicy, Withdraw,
-    identity_numbers, refuse_errors,
+    HINT_CLOCK, HINT_DISK, Held, Part, PublishError, PublishGuard, Publisher, UploadPolicy,
+    Withdraw, identity_numbers, is_marked, refuse_errors,
 };
-use crate::sandbox::NOT_STARTED_HINT;
+use crate::sandbox::{NOT_STARTED_HINT, on_thread};
 
 /// The report of a run, with its effects on uploaded files.
 pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
@@ -218,8 +219,69 @@ impl Attempt<'_> {
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
                 ..AppliedRun::default()
             }),
-            Some(reading) => self.take_in(reading).await,
+            Some(reading) => self.take_in(self.with_private(reading).await?).await,
         }
+    }
+
+    /// Adds the missing datasets that a CKAN site has made private to a reading of it.
+    async fn with_private(&self, mut reading: Reading) -> Result<Reading, SourceFault> {
+        if reading.account.report.format != Form::Ckan.name() {
+            return Ok(reading);
+        }
+        let entry = &self.begun.entry;
+        let mut known: BTreeSet<EntityId> = self.entries(&reading).into_keys().collect();
+        known.extend(reading.account.private());
+        let mut missing: Vec<EntityId> = entry.share.difference(&known).copied().collect();
+        if missing.is_empty() {
+            return Ok(reading);
+        }
+        // Those that have just vanished have not been asked about yet.
+        missing.sort_by_key(|id| entry.memory.missing.contains_key(id));
+        missing.truncate(private::ASKED_MAX);
+        let (source, publisher) = (entry.address.clone(), self.publisher.clone());
+        let stop = self.begun.stop.clone();
+        let web = self.reach.web(&source, self.outbound, private::ASKING_MAX, stop);
+        let asked = on_thread(move || {
+            let named =
+                missing.into_iter().filter_map(|id| Some((id, publisher.dataset_iri(&id)?)));
+            let present = reading.statements.iter().map(|statement| statement.iri.as_str());
+            let refused = private::refused(&web, &source, &named.collect::<Vec<_>>(), present);
+            reading.account.add_private(refused);
+            reading
+        });
+        tokio::select! {
+            reading = asked => reading.ok_or(SourceFault::Stopped),
+            () = self.begun.stop.cancelled() => Err(SourceFault::Cancelled),
+        }
+    }
+
+    /// Returns the entries of this source alone that it now marks as not public.
+    fn private(&self, reading: &Reading) -> BTreeSet<EntityId> {
+        let (entry, entries) = (&self.begun.entry, self.entries(reading));
+        let beside = self.publisher.shares().beside(&entry.id);
+        let own = reading.account.private().filter(|id| entry.share.contains(id));
+        own.filter(|id| !beside.contains(id) && !entries.contains_key(id)).collect()
+    }
+
+    /// Applies only the marks of a harvest that is rejected, so that a validation error elsewhere
+    /// cannot keep private data public.
+    async fn apply_marks(
+        &self,
+        turn: &PublishGuard,
+        held: Arc<Held>,
+        reading: &Reading,
+    ) -> Result<(), PublishError> {
+        let marked = reading.statements.iter().filter(|statement| is_marked(statement));
+        let marked =
+            Reading { statements: marked.cloned().collect(), account: reading.account.clone() };
+        let part = Part {
+            left: self.publisher.shares().before(&self.begun.entry.id),
+            withdraw: Withdraw::These(self.private(reading)),
+            hold_new: true,
+            uploads: UploadPolicy::Keep,
+        };
+        let planned = turn.plan(held, Arc::new(marked), part, self.dry_run).await?;
+        turn.carry_out(planned).await.map(drop)
     }
 
     async fn take_in(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
@@ -229,11 +291,14 @@ impl Attempt<'_> {
         let held = Arc::new(turn.held().await?);
         let options = CheckOptions::default();
         let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
-        refuse_errors(reading.account.findings(), options.profile)?;
+        if let Err(errors) = refuse_errors(reading.account.findings(), options.profile) {
+            self.apply_marks(&turn, held, &reading).await?;
+            return Err(errors.into());
+        }
         let entries = self.entries(&reading);
         let is_incomplete = reading.account.is_incomplete();
         let mut verdict =
-            if is_incomplete { self.postpone(&entries) } else { self.judge(&held, &entries) };
+            if is_incomplete { self.postpone(&entries) } else { self.judge(&held, &reading) };
         let part = Part {
             left: self.publisher.shares().before(id),
             withdraw: Withdraw::These(verdict.withdraw.clone()),
@@ -302,13 +367,15 @@ impl Attempt<'_> {
         Verdict { memory, waiting, ..Verdict::default() }
     }
 
-    fn judge(&self, held: &Held, entries: &BTreeMap<EntityId, RecordKind>) -> Verdict {
-        let entry = &self.begun.entry;
+    /// Withdraws the entries that are marked as not public, and leaves the missing ones to the guard.
+    fn judge(&self, held: &Held, reading: &Reading) -> Verdict {
+        let (entry, entries) = (&self.begun.entry, &self.entries(reading));
+        let private = self.private(reading);
         let beside = self.publisher.shares().beside(&entry.id);
         let kept: BTreeMap<EntityId, RecordKind> = entry
             .share
             .iter()
-            .filter(|entity| !beside.contains(entity))
+            .filter(|entity| !beside.contains(entity) && !private.contains(entity))
             .filter_map(|entity| Some((*entity, held.kind(entity)?)))
             .collect();
         let new = entries
@@ -316,7 +383,10 @@ impl Attempt<'_> {
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
         let new_datasets = u64::try_from(new.count()).unwrap_or(u64::MAX);
         let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
-        shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at)
+        let mut verdict =
+            shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at);
+        verdict.withdraw.extend(private);
+        verdict
     }
 
     /// Writes down what the source is about to keep, beside what it keeps.

@@ -66,6 +66,19 @@ pub struct SourceAccess {
 }
 
 impl SourceAccess {
+    /// Returns the HTTP client for a source, which gives up after `time`.
+    pub(super) fn web(
+        &self,
+        address: &str,
+        outbound: &Outbound,
+        time: Duration,
+        stop: CancellationToken,
+    ) -> Web {
+        let (networks, contact) = (self.networks.clone(), self.contact.as_deref());
+        let web = Web::new(address, networks, self.limits, Instant::now() + time, stop, contact);
+        web.with_outbound(outbound).for_source()
+    }
+
     /// Reads an address, until `stop` is cancelled or it has taken too long.
     pub(super) async fn read(
         &self,
@@ -76,11 +89,7 @@ impl SourceAccess {
     ) -> Result<Result<Option<Reading>, Unreadable>, SourceFault> {
         let Place::Address { address, .. } = &task.place else { return Err(SourceFault::Stopped) };
         let address = address.clone();
-        let deadline = Instant::now() + READING_MAX;
-        let (networks, limits) = (self.networks.clone(), self.limits);
-        let contact = self.contact.as_deref();
-        let web = Web::new(&address, networks, limits, deadline, stop.clone(), contact);
-        let web = web.with_outbound(outbound).for_source();
+        let web = self.web(&address, outbound, READING_MAX, stop.clone());
         tokio::select! {
             read = readers.address(task, Arc::new(web)) => match read {
                 Ok(read) => Ok(Ok(read)),
