@@ -333,3 +333,31 @@ async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
     let page = clerk.public("/table", "&Halt__greater=19").await;
     assert_has(&page, &["2 rows", "1 row has an irregular value"]);
 }
+
+#[tokio::test]
+async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sharing() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let (mut old, mut new) = ("Bad;Besök;Anm\n".to_owned(), "Bad;Besök;Anm;Vakt\n".to_owned());
+    for row in 1..=150 {
+        let note = if row == 140 { "Vaktmästaren sjukskriven" } else { "" };
+        writeln!(old, "Strand {row};{row};{note}").unwrap();
+        writeln!(new, "Strand {row};{row};{note};{}", if row == 149 { "Bo <b>" } else { "Ingen" })
+            .unwrap();
+    }
+    assert_has(&clerk.upload("bad.csv", &old).await, &["<li>Vaktmästaren sjukskriven</li>"]);
+    clerk.accept().await;
+    let review = clerk.upload("bad.csv", &new).await;
+    assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 150", "&amp;rows=0"]);
+    assert_lacks(&review, &["more text than is shown", "<li>Strand"]);
+
+    let first = clerk.corrections("&rows=0").await;
+    assert_has(&first, &[">Strand 1<", ">Strand 100<", "rows=0&amp;after=100", "filled=2"]);
+    assert_lacks(&first, &[">Strand 101<", "rel=\"prev\""]);
+    let last = clerk.corrections("&rows=0&after=100").await;
+    assert_has(&last, &[">Strand 101<", ">Strand 150<", "101–150 of 150", "Bo &lt;b&gt;"]);
+    assert_lacks(&last, &["rel=\"next\""]);
+    assert_has(&clerk.corrections("&rows=0&filled=2").await, &[">Strand 140<", "1–1 of 1"]);
+    assert_has(&clerk.corrections("&rows=7").await, &["could not be shown"]);
+    assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
+}

@@ -27,6 +27,8 @@ mod chart;
 mod columns;
 mod corrections;
 mod layout;
+mod row_pages;
+mod values;
 
 /// The page with the corrections, and the target of their forms.
 pub(super) const PATH: &str = "/share/files/review";
@@ -82,6 +84,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
             @if file.chart.is_none() { p.quiet { (frame.text(say::NO_CHART)) } }
         }
         (other_tables(frame, file))
+        (values::list(frame, file))
         @for warning in contents.warnings.iter().take(LISTED) {
             p.warning { (in_language(warning, frame.language)) }
         }
@@ -165,10 +168,14 @@ pub(super) fn is_current(file: &WaitingFile, shown: &str) -> bool {
     shown.is_empty() || shown == file.fingerprint()
 }
 
-/// Links to the corrections, if the file has a table.
+/// Links to all rows and to the corrections, if the file has a table.
 pub(super) fn correct_link(sheet: &FormPage<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
     html! {
         @if !file.schemas.is_empty() {
+            a.button.second href=(row_pages::path(sheet, target, row_pages::Place::default())) {
+                (sheet.text(say::READ_ALL))
+            }
+            " "
             a.button.second href=(sheet.path_with(PATH, [target.pair()])) { (sheet.text(say::CORRECT)) }
         }
     }
@@ -204,6 +211,16 @@ pub(super) fn consent(sheet: &FormPage<'_>, file: &WaitingFile, is_unsaid: bool)
     }
 }
 
+/// Returns the page on which the file is accepted, or its draft is edited.
+fn back(sheet: &FormPage<'_>, target: Chosen<'_>) -> String {
+    match target {
+        Chosen::Dataset(_) => {
+            format!("{}#waiting", sheet.path_with(super::files::PATH, [target.pair()]))
+        }
+        Chosen::Draft(_) => sheet.path_with("/share/dataset", [target.pair()]),
+    }
+}
+
 /// Finds the file that is under review for a dataset or a draft.
 pub(super) fn find(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Option<WaitingFile> {
     app.with_workspace(&signed.key, |workspace| workspace.waiting(target).cloned()).flatten()
@@ -220,16 +237,21 @@ pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: Wait
     });
 }
 
-/// The page with the corrections.
+/// The page with the corrections, or with the rows.
 pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
     let (dataset, draft) = (signed.asked("dataset"), signed.asked("draft"));
     let Some(file) = find(&app, &signed, Chosen::from_fields(&dataset, &draft)) else {
         return gone(signed.language());
     };
     let (done, from) = (signed.asked("done"), signed.asked("from").parse().unwrap_or_default());
+    let place = row_pages::Place::asked(&signed);
     signed
         .show(app, move |_, sheet| {
-            let (target, table) = (Chosen::from_fields(&dataset, &draft), file.table());
+            let target = Chosen::from_fields(&dataset, &draft);
+            if let Some(place) = place {
+                return Ok(row_pages::page(sheet, target, &file, place));
+            }
+            let table = file.table();
             let forms = corrections::Forms { sheet, target, file: &file, table: table.as_ref() };
             Ok(corrections::page(&forms, &done, from))
         })

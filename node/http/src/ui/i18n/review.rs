@@ -42,6 +42,36 @@ pub(crate) const LOOK_AGAIN: Words = words(
     "The table or the chart has changed since you saw it. Check it again before you continue.",
 );
 
+// Reading every row
+
+pub(crate) const READ_ALL: Words = words("Läs alla rader", "Read all rows");
+pub(crate) const ALL_ROWS: Words = words("Alla rader", "All rows");
+pub(crate) const ONLY_FILLED: Words =
+    words("Bara rader med värde i:", "Only rows with a value in:");
+pub(crate) const TABLES: Words = words("Tabeller i filen", "Tables in the file");
+pub(crate) const ROW_NUMBER: Words = words("Nr", "No.");
+pub(crate) const BACK_TO_REVIEW: Words = words("Tillbaka till granskningen", "Back to the review");
+pub(crate) const ROWS_UNREADABLE: Words = words(
+    "Raderna gick inte att visa. Läs igenom själva filen innan du delar den.",
+    "The rows could not be shown. Read the file itself before you share it.",
+);
+pub(crate) const NOTABLE: Words =
+    words("Text i nya och glest ifyllda kolumner", "Text in new and mostly empty columns");
+pub(crate) const NOTABLE_LEAD: Words = words(
+    "Sådan text är lätt att missa. Kontrollera att alla får läsa den.",
+    "Such text is easy to miss. Check that everybody may read it.",
+);
+pub(crate) const NEW_COLUMN: Words = words("Ny kolumn", "New column");
+pub(crate) const ROWS_WITH_VALUE: Words = words("Rader med värde:", "Rows with a value:");
+pub(crate) const MORE_VALUES: Words = words(
+    "Kolumnen har mer text än som visas här. Välj Läs alla rader innan du delar filen.",
+    "The column has more text than is shown here. Choose Read all rows before you share the file.",
+);
+pub(crate) const MORE_COLUMNS: Words = words(
+    "Fler sådana kolumner, som du ser under Läs alla rader:",
+    "Further such columns, which you can see under Read all rows:",
+);
+
 // Replacing a file
 
 pub(crate) const REPLACES_OR_ADDS: Words =

@@ -67,10 +67,7 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
         columns::UNKNOWN_TOTAL => Some(say::UNKNOWN_TOTAL),
         _ => None,
     };
-    let back = match target {
-        Chosen::Dataset(_) => format!("{}#waiting", sheet.path_with(files::PATH, [target.pair()])),
-        Chosen::Draft(_) => sheet.path_with("/share/dataset", [target.pair()]),
-    };
+    let back = super::back(sheet, target);
     let schema = file.schemas.first();
     let is_chosen = schema.is_some_and(|schema| matches!(schema.chart, ChartChoice::Chosen(_)));
     let main = html! {
