@@ -28,6 +28,7 @@ mod peers;
 mod policy;
 mod problem;
 mod quality;
+mod removals;
 mod replicas;
 mod sources;
 mod specifications;
@@ -81,6 +82,7 @@ pub use quality::{
     DatasetIndicator, DatasetQuality, DimensionScore, HighValueCategory, HighValueReport,
     HistoryPoint, IndicatorOutcome, IndicatorShare, QualityReport, Ratings,
 };
+pub use removals::{FormerFederation, PausedLink, PausedLinkList, RemovalReport, RemovedEdition};
 pub use replicas::{
     AgencyReplicas, DatasetReplicas, FileRemoval, FileReplicas, NewReplicaRule, OwnReplicas,
     RemovalList, RemovalParty, ReplicaCandidate, ReplicaCopy, ReplicaCopyList, ReplicaHolder,

@@ -36,6 +36,7 @@ pub(crate) enum Domain {
     Motion,
     Vote,
     Certificate,
+    Removal,
 }
 
 impl Domain {
@@ -51,6 +52,7 @@ impl Domain {
             Self::Motion => b"dela/motion/1",
             Self::Vote => b"dela/vote/1",
             Self::Certificate => b"dela/certificate/1",
+            Self::Removal => b"dela/removal/1",
         }
     }
 

@@ -187,6 +187,9 @@ pub fn file_replicas(data: &[u8]) {
     if let Ok(question) = replica_wire::Question::decode(data) {
         one_form(data, &question.encode(), replica_wire::QUESTION_BYTES_MAX);
     }
+    if let Ok(message) = crate::removal::wire::Message::decode(data) {
+        one_form(data, &message.encode(), crate::limits::REMOVAL_MESSAGE_BYTES_MAX);
+    }
     let Ok(answer) = replica_wire::Answer::decode(data) else { return };
     one_form(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);
     for reply in answer.replies {

@@ -50,6 +50,8 @@ pub mod note;
 pub mod pieces;
 pub mod presence;
 pub mod record;
+#[doc(hidden)]
+pub mod removal;
 pub mod replica;
 pub mod set_digest;
 #[cfg(feature = "sim")]

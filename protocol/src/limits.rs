@@ -521,3 +521,21 @@ pub const SPECIFICATIONS_MAX: usize = 5_000;
 /// The maximum total size of the specifications that a node shows. They are kept in memory, and
 /// one with hundreds of aliases takes 40 KB.
 pub const SPECIFICATIONS_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The maximum size of a signed removal, which takes about 220 bytes.
+pub const REMOVAL_BYTES_MAX: usize = 256;
+
+/// The maximum number of removals that a node keeps of one agency. They must outlast its backups:
+/// this is three years of one removal a night. The oldest are dropped first.
+pub const REMOVALS_PER_AGENCY_MAX: usize = 1_024;
+
+/// The maximum number of agencies whose removals a node keeps: ten times Sweden's public bodies
+/// that publish data. Their digests fit in one message.
+pub const REMOVAL_AGENCIES_MAX: usize = 4_096;
+
+/// The number of removals of all agencies at which a node accepts no more. They are kept in
+/// memory, and take 80 MB.
+pub const REMOVALS_MAX: usize = 200_000;
+
+/// The maximum size of a message about removals: all removals and key statements of one agency.
+pub const REMOVAL_MESSAGE_BYTES_MAX: usize = 512 * 1024;

@@ -42,6 +42,7 @@ mod prefetch;
 mod publish;
 mod quota;
 mod reconcile;
+mod removals;
 mod repair;
 mod sabotage;
 mod serve;

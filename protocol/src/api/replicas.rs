@@ -358,6 +358,9 @@ pub struct FileRemoval {
     pub kept: Vec<RemovalParty>,
     /// The agencies that have not confirmed yet.
     pub waiting: Vec<RemovalParty>,
+    /// The federations that the agency has left since it shared the file.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub former_federations: Vec<super::FormerFederation>,
 }
 
 impl FileRemoval {
@@ -373,6 +376,7 @@ impl FileRemoval {
             confirmed: Vec::new(),
             kept: Vec::new(),
             waiting: Vec::new(),
+            former_federations: Vec::new(),
         }
     }
 }

@@ -43,7 +43,8 @@ pub struct TrashedFile {
     /// The first columns of its first table, to help identify the file.
     pub columns: Vec<String>,
     /// Why it is in the trash: `withdrawn` (its dataset), `restricted` (its dataset is not
-    /// public) or `unlisted` (the catalogue has no record of it). Later versions may add reasons.
+    /// public), `removed` (it was removed or replaced after a backup that has been restored) or
+    /// `unlisted` (the catalogue has no record of it). Later versions may add reasons.
     pub reason: String,
     /// When it was moved to the trash.
     pub trashed_at: Timestamp,
