@@ -266,6 +266,8 @@ struct State {
     indexed: Indexed,
     /// How far the log was read when somebody waited for more in vain.
     stands_at: Option<u64>,
+    /// How many erasures of deleted documents were requested, and how many of those are done.
+    erasures: (u64, u64),
 }
 
 impl fmt::Debug for Shared {
@@ -333,6 +335,16 @@ fn settle(writer: &mut Writer, shared: &Shared) {
     }
 }
 
+/// Erases the deleted documents. Returns when to try again, if that failed.
+fn erase(writer: &mut Writer, shared: &Shared, requested: u64) -> Option<Instant> {
+    if let Err(error) = writer.erase_deleted() {
+        tracing::debug!(%error, "cannot erase deleted entries from the search index yet");
+        return Some(Instant::now() + RETRY_INTERVAL);
+    }
+    shared.lock().erasures.1 = requested;
+    None
+}
+
 impl Indexer {
     /// Starts to follow.
     pub fn start<S: Source>(source: S, search: &Search) -> Result<Self, IndexerError> {
@@ -341,11 +353,15 @@ impl Indexer {
         let of_thread = Arc::clone(&shared);
         let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
             loop {
+                let (requested, done) = of_thread.lock().erasures;
                 let step = follower.step(Instant::now());
                 of_thread.report((follower.indexed(), follower.read()), &step);
                 let until = match step {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),
+                    Ok(Step::Idle) if requested > done => {
+                        erase(&mut follower.writer, &of_thread, requested)
+                    }
                     Ok(Step::Idle) => {
                         settle(&mut follower.writer, &of_thread);
                         None
@@ -404,6 +420,20 @@ impl Notifier {
     /// Returns how far the indexer is.
     pub fn indexed(&self) -> Indexed {
         self.shared.lock().indexed.clone()
+    }
+
+    /// Has the indexer catch up, and then erase the words of deleted documents from its files.
+    #[doc(hidden)]
+    pub fn request_erasure(&self) {
+        self.shared.lock().erasures.0 += 1;
+        self.notify();
+    }
+
+    /// Returns whether all requested erasures are done.
+    #[doc(hidden)]
+    pub fn is_erased(&self) -> bool {
+        let (requested, done) = self.shared.lock().erasures;
+        requested == done
     }
 
     /// Waits until the change of that number can be searched, at most `timeout`;

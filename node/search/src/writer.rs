@@ -7,7 +7,7 @@ use core::fmt;
 
 use dela_protocol::id::EntityId;
 use tantivy::indexer::LogMergePolicy;
-use tantivy::{IndexWriter, Searcher, Term};
+use tantivy::{IndexWriter, Searcher, SegmentMeta, Term};
 
 use crate::schema::DocumentBuilder;
 use crate::{Document, Search, SearchError, schema};
@@ -194,6 +194,19 @@ impl Writer {
             inner.check_damage(inner.reader.reload())?;
         }
         Ok(())
+    }
+
+    /// Rewrites the segments that have deleted documents, and deletes their files. Only for when
+    /// all that was put is committed. It fails while one of them is being merged anyway.
+    pub(crate) fn erase_deleted(&mut self) -> tantivy::Result<()> {
+        let inner = &self.search.inner;
+        let segments = inner.index.searchable_segment_metas()?.into_iter();
+        let ids: Vec<_> = segments.filter(SegmentMeta::has_deletes).map(|it| it.id()).collect();
+        if !ids.is_empty() {
+            self.engine.merge(&ids).wait()?;
+        }
+        inner.reader.reload()?;
+        self.engine.garbage_collect_files().wait().map(drop)
     }
 
     /// Removes everything.

@@ -62,7 +62,7 @@ pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     // An error is told to the operator by the node, which meets it too.
     drop(Folder::lent(dir.into()).and_then(|folder| {
         let (tables, ..) = attempt(&folder, &federation, Options::default(), deep)?;
-        tables.db.flush().map_err(|error| StoreError::engine(folder.dir(), error))
+        tables.trees().and_then(|it| Ok(it.db.flush()?)).map_err(|error| error.of(folder.dir()))
     }));
     ExitCode::SUCCESS
 }

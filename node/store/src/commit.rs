@@ -17,7 +17,7 @@ use sled::transaction::{ConflictableTransactionError, TransactionError};
 use crate::bundle::{Bundle, Bundler, RecordHeader};
 use crate::compression::Packer;
 use crate::latest::PositionUpdates;
-use crate::tables::{Commit, Directory, TableError, Tables, Writes};
+use crate::tables::{Commit, Directory, TableError, Tables, Trees, Writes};
 use crate::versions::Version;
 use crate::{tables, versions};
 
@@ -46,6 +46,8 @@ pub(crate) struct Plan {
     /// The number of the last change there is after this.
     pub(crate) last_change: u64,
     drop_log: Vec<sled::IVec>,
+    /// The records that go.
+    pub(crate) removed: Vec<Record>,
 }
 
 impl Plan {
@@ -60,7 +62,7 @@ impl Plan {
         let agency = batch.catalogue.id();
         let known = directory.number(&agency);
         let number = known.unwrap_or_else(|| directory.next());
-        let mut records = BTreeMap::new();
+        let (mut records, mut removed) = (BTreeMap::new(), Vec::new());
         let mut entities = BTreeMap::new();
         // What is new and not yet to be shown is no change to who follows them.
         let mut changed = BTreeSet::new();
@@ -76,6 +78,7 @@ impl Plan {
                 entities.insert(record.entity(), None);
                 changed.insert(record.entity());
             }
+            removed.push(record);
         }
         for (record, standing) in &batch.put {
             records.insert(record.position(), Some((record.clone(), *standing)));
@@ -106,19 +109,21 @@ impl Plan {
             catalogue: batch.catalogue.encode(),
             versions: versions(tables, number, replaced, &entities)?,
             bundles: bundles(tables, number, &records, packer)?,
-            rows: tables.newest().rows_after(number, &entities, &tables.rows)?,
+            rows: tables.newest().rows_after(number, &entities, &tables.trees()?.rows)?,
             records,
             entities,
             log,
             last_change: end,
+            removed,
             drop_log: outdated(tables, end.saturating_sub(changes_max))?,
         })
     }
 
     /// Writes everything, or nothing.
-    pub(crate) fn write(&self, tables: &Tables) -> Result<(), sled::Error> {
+    pub(crate) fn write(&self, tables: &Tables) -> Result<(), TableError> {
+        let trees = tables.trees()?;
         let mut newest = tables.newest_mut();
-        self.transact(tables)?;
+        self.transact(&trees)?;
         newest.apply(self.number, &self.entities);
         let mut recent = tables.recent();
         for (position, put) in &self.records {
@@ -132,8 +137,8 @@ impl Plan {
         Ok(())
     }
 
-    fn transact(&self, tables: &Tables) -> Result<(), sled::Error> {
-        let Tables { agencies, catalogues, records, rows, versions, changes, .. } = tables;
+    fn transact(&self, trees: &Trees) -> Result<(), sled::Error> {
+        let Trees { agencies, catalogues, records, rows, versions, changes, .. } = trees;
         let trees = (agencies, catalogues, records, rows, versions, changes);
         let written = trees.transaction(|trees| {
             let (agencies, catalogues, records, rows, versions, changes) = trees;
@@ -234,7 +239,7 @@ pub(crate) fn note(
     at: Timestamp,
 ) -> Result<u64, TableError> {
     let commit = following(tables.last_commit()?.as_ref(), agency, vec![entity], at);
-    tables.changes.insert(commit.first.to_be_bytes(), commit.encode())?;
+    tables.trees()?.changes.insert(commit.first.to_be_bytes(), commit.encode())?;
     Ok(commit.last())
 }
 
@@ -252,7 +257,7 @@ fn versions(
         let value = if is_gone {
             None
         } else {
-            let before = tables.versions.get(tables::entity_key(&entity, number))?;
+            let before = tables.trees()?.versions.get(tables::entity_key(&entity, number))?;
             now.extend(
                 before.map(|value| versions::decode(&value)).transpose()?.unwrap_or_default(),
             );
@@ -269,7 +274,7 @@ fn outdated(tables: &Tables, through: u64) -> Result<Vec<sled::IVec>, TableError
     if through == 0 {
         return Ok(keys);
     }
-    for entry in tables.changes.iter().take(DROPPED_PER_COMMIT_MAX) {
+    for entry in tables.trees()?.changes.iter().take(DROPPED_PER_COMMIT_MAX) {
         let (key, value) = entry?;
         if tables::commit(&key, &value)?.last() > through {
             break;

@@ -8,6 +8,7 @@ use std::ffi::OsString;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode, Stdio};
+use std::sync::{Arc, PoisonError};
 use std::time::Instant;
 use std::{fs, thread};
 
@@ -19,8 +20,9 @@ use crate::bundle::{Bundle, Bundler};
 use crate::compression::Packer;
 use crate::error::StoreError;
 use crate::folder::{Condition, Folder};
-use crate::tables::TableError;
-use crate::{FLUSH_EVERY_MS, LET_GO_POLL, LET_GO_WITHIN, open_engine, tables};
+use crate::fsync::EngineFiles;
+use crate::tables::{TableError, Trees};
+use crate::{LET_GO_POLL, LET_GO_WITHIN, SledStore, open_engine, tables};
 
 /// How many bundles are written at a time: thirty pages of the engine, one or two megabytes.
 const BUNDLES_AT_ONCE: usize = 256;
@@ -33,6 +35,9 @@ const GROWN_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 /// Room that is left for all others on the disk while a store is there twice.
 const SPARE_BYTES: u64 = 512 * 1024 * 1024;
+
+/// Room that a running node needs beyond a second copy of its store: the engine writes in segments.
+const REWRITE_SPARE_BYTES: u64 = 8 * 1024 * 1024;
 
 /// Says how many bytes the store took when it was written anew.
 const COMPACTED: &str = "compacted";
@@ -83,6 +88,52 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     fs::remove_dir_all(&new).map_err(at(&new))?;
     exchanged?;
     Ok(Compacted { before, now: now.min(before) })
+}
+
+impl SledStore {
+    /// Rewrites the open store, so that its files hold no record that was replaced or dropped.
+    /// Readers wait only while the two folders change places.
+    ///
+    /// # Errors
+    ///
+    /// The outer error means that the store is unusable. After the inner one it is unchanged.
+    #[doc(hidden)]
+    pub fn rewrite(&self) -> Result<Result<(), StoreError>, StoreError> {
+        let (shared, dir) = (&self.shared, self.shared.folder.dir());
+        let (real, new) = match self.write_copy() {
+            Ok(folders) => folders,
+            Err(error) => return Ok(Err(error)),
+        };
+        let mut engine = shared.tables.engine.write().unwrap_or_else(PoisonError::into_inner);
+        *engine = None;
+        let exchanged = wait_until_closed(&real).map_err(|error| error.of(dir));
+        let exchanged = exchanged.and_then(|()| take_place(&real, &new).map_err(at(dir)));
+        let opened = open_engine(dir, self.cache_bytes).map_err(TableError::from);
+        *engine = Some(Arc::new(shared.check_damage(opened.and_then(Trees::open))?));
+        drop(engine);
+        *self.files.lock().unwrap_or_else(PoisonError::into_inner) =
+            EngineFiles::open(dir).map_err(at(dir))?;
+        // Now the old one, or the new one that could not take its place.
+        Ok(exchanged.and(fs::remove_dir_all(&new).map_err(at(&new))))
+    }
+
+    /// Copies the store. Returns its folder without symbolic links, and that of the copy.
+    fn write_copy(&self) -> Result<(PathBuf, PathBuf), StoreError> {
+        let dir = self.shared.folder.dir();
+        let real = fs::canonicalize(dir).map_err(at(dir))?;
+        clear(dir)?;
+        let needed = size(&real).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
+        if space(&real).is_ok_and(|(free, _)| free < needed) {
+            return Err(StoreError::DiskFull { dir: dir.to_owned() });
+        }
+        let new = beside(&real);
+        fs::create_dir(&new).map_err(at(&new))?;
+        if let Err(error) = self.shared.tables.trees().and_then(|old| copy_trees(&old.db, &new)) {
+            drop(fs::remove_dir_all(&new));
+            return Err(error.of(dir));
+        }
+        Ok((real, new))
+    }
 }
 
 /// Removes what a compaction has left that was broken off. For who has the folder.
@@ -188,11 +239,13 @@ fn beside(dir: &Path) -> PathBuf {
 
 /// Copies all trees, and lets go of both stores.
 fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
-    let open = |path: &Path| {
-        let engine = sled::Config::new().path(path).cache_capacity(CACHE_BYTES);
-        open_engine(&engine.flush_every_ms(Some(FLUSH_EVERY_MS)))
-    };
-    let (old, new) = (open(from)?, open(to)?);
+    copy_trees(&open_engine(from, CACHE_BYTES)?, to)?;
+    wait_until_closed(from)
+}
+
+/// Copies all trees into a new store, and closes that.
+fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
+    let new = open_engine(to, CACHE_BYTES)?;
     for name in old.tree_names() {
         let (read, written) = (old.open_tree(&name)?, new.open_tree(&name)?);
         let is_whole = if name == tables::RECORDS.as_bytes() {
@@ -210,11 +263,15 @@ fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
         }
     }
     new.flush()?;
-    drop((old, new));
-    // The engine's own threads write until they end, and by the name of the folder: the two may
-    // not change places before.
+    drop(new);
+    wait_until_closed(to)
+}
+
+/// Waits for the engine's own threads. They write until they end, and by the name of the folder,
+/// so two stores may not change places before.
+fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
     let begun = Instant::now();
-    while !(has_let_go(from) && has_let_go(to)) {
+    while !has_let_go(dir) {
         if begun.elapsed() > LET_GO_WITHIN {
             let held = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
             return Err(sled::Error::Io(held).into());

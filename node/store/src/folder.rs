@@ -1,7 +1,7 @@
 //! The store's folder: locking, marker files, and moving a damaged store aside.
 //!
 //! Invariant: nothing is deleted except the engine's snapshots, which it rebuilds from its log. A
-//! damaged folder is kept under another name.
+//! damaged folder is kept under another name, until a removal calls for [`delete_set_aside`].
 //!
 //! In release builds a panic aborts the process, so such failures must be detected at the next
 //! start. Marker files make that possible:
@@ -56,6 +56,21 @@ fn lock_of(dir: &Path) -> PathBuf {
     let mut path = dir.as_os_str().to_owned();
     path.push(".lock");
     path.into()
+}
+
+/// Deletes the damaged stores that were moved aside from `dir`.
+pub fn delete_set_aside(dir: &Path) -> io::Result<()> {
+    let prefix = format!("{}.damaged-", dir.file_name().unwrap_or_default().to_string_lossy());
+    for entry in fs::read_dir(dela_os::atomic_file::folder_of(dir))? {
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with(&prefix) {
+            let path = entry.path();
+            fs::remove_dir_all(&path)?;
+            let folder = path.display();
+            tracing::warn!(%folder, "deleted a damaged store that may have held a removed file");
+        }
+    }
+    Ok(())
 }
 
 /// What is in a folder, as far as can be told without opening the store.

@@ -5,12 +5,12 @@
 //!
 //! Disk corruption is expected. The engine's checksums detect it, and it is reported as damage. The
 //! repair is to move the folder aside and start an empty store, which peers fill again. Dela
-//! deletes nothing, although the engine may itself clear data that it cannot read. Decision 0002
+//! deletes that folder only when a file is removed, because it may hold its cells. Decision 0002
 //! explains why sled was chosen and when to reconsider.
 
 use std::panic::{self, AssertUnwindSafe};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -34,6 +34,7 @@ mod high_water;
 mod latest;
 mod reader;
 mod recent_cache;
+mod removals;
 mod tables;
 mod versions;
 
@@ -45,9 +46,11 @@ use compression::Packer;
 pub use compression::packed_bytes;
 use council_acts::Acts;
 pub use error::StoreError;
+pub use folder::delete_set_aside;
 use folder::{Condition, FlushMarker, Folder};
 use fsync::EngineFiles;
 pub use reader::{Change, Reader};
+pub use removals::{CoveredRecords, Erasure, Removals};
 pub use tables::Verified;
 use tables::{Directory, TableError, Tables};
 pub use versions::Version;
@@ -97,7 +100,8 @@ pub struct SledStore {
     high_water_path: PathBuf,
     high_water: HighWater,
     acts: Acts,
-    files: EngineFiles,
+    files: Mutex<EngineFiles>,
+    cache_bytes: u64,
 }
 
 /// A store that was opened.
@@ -117,6 +121,7 @@ struct Shared {
     federation: FederationId,
     origin: u64,
     folder: Folder,
+    removals: Removals,
 }
 
 impl SledStore {
@@ -151,13 +156,23 @@ impl SledStore {
         let (tables, directory, origin) = found;
         let directory = RwLock::new(directory);
         let packer = Packer::at_once().map_err(|error| StoreError::Engine(error.to_string()))?;
-        let shared = Arc::new(Shared { tables, directory, federation, origin, folder });
+        let removals = Removals::beside(high_water)?;
+        let shared = Arc::new(Shared { tables, directory, federation, origin, folder, removals });
         let high_water_path = high_water.to_owned();
-        let changes_max = options.changes_max;
+        let Options { changes_max, cache_bytes, .. } = options;
         let acts = Acts::beside(high_water);
         let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
-        let store =
-            Self { shared, packer, changes_max, high_water_path, high_water: mark, acts, files };
+        let (files, high_water) = (Mutex::new(files), mark);
+        let store = Self {
+            shared,
+            packer,
+            changes_max,
+            high_water_path,
+            high_water,
+            acts,
+            files,
+            cache_bytes,
+        };
         Ok(Opened { store, set_aside })
     }
 
@@ -280,11 +295,7 @@ fn attempt(
         check::ask(program, dir, federation, deep)?;
     }
     let open = || -> Result<LoadedTables, TableError> {
-        let engine = sled::Config::new()
-            .path(dir)
-            .cache_capacity(options.cache_bytes)
-            .flush_every_ms(Some(FLUSH_EVERY_MS));
-        let tables = Tables::open(open_engine(&engine)?)?;
+        let tables = Tables::open(open_engine(dir, options.cache_bytes)?)?;
         let mut directory = tables.directory()?;
         tables.check(&mut directory, federation, deep)?;
         let origin = origin(&tables, folder)?;
@@ -297,7 +308,9 @@ fn attempt(
 
 /// Opens the engine. The folder is ours alone, by a lock of our own: who still holds the
 /// engine's files is the last thread of a store that was just dropped, and lets go.
-fn open_engine(engine: &sled::Config) -> Result<sled::Db, sled::Error> {
+fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
+    let engine = sled::Config::new().path(dir).cache_capacity(cache_bytes);
+    let engine = engine.flush_every_ms(Some(FLUSH_EVERY_MS));
     let begun = Instant::now();
     loop {
         match engine.open() {
@@ -313,8 +326,8 @@ fn open_engine(engine: &sled::Config) -> Result<sled::Db, sled::Error> {
 /// checks that nothing that was flushed is missing.
 fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     const ORIGIN: &str = "origin";
-    let flushed = folder.flushed();
-    if let Some(bytes) = tables.meta.get(ORIGIN)? {
+    let (flushed, trees) = (folder.flushed(), tables.trees()?);
+    if let Some(bytes) = trees.meta.get(ORIGIN)? {
         let origin = bytes.as_ref().try_into().map(u64::from_be_bytes);
         let origin = origin.map_err(|_| tables::damaged("the store's id is invalid"))?;
         let last_change = tables.last_commit()?.map_or(0, |commit| commit.last());
@@ -325,13 +338,13 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
             Some(_) | None => Ok(origin),
         };
     }
-    if flushed.is_some() || !tables.agencies.is_empty() {
+    if flushed.is_some() || !trees.agencies.is_empty() {
         return Err(tables::damaged("the store's id is missing"));
     }
     let number = getrandom::u64()
         .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
-    tables.meta.insert(ORIGIN, &number.to_be_bytes())?;
-    tables.db.flush()?;
+    trees.meta.insert(ORIGIN, &number.to_be_bytes())?;
+    trees.db.flush()?;
     Ok(number)
 }
 
@@ -539,10 +552,11 @@ impl Store for SledStore {
         let last =
             shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
         let failed = |error| StoreError::io(shared.folder.dir(), error);
-        let blobs = self.files.blobs().map_err(failed)?;
-        shared.check_damage(shared.tables.db.flush().map_err(TableError::from))?;
+        let files = self.files.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let blobs = files.blobs().map_err(failed)?;
+        shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
         // Before the witness and the high-water mark, which must never be ahead of the disk.
-        self.files.sync(blobs).map_err(failed)?;
+        files.sync(blobs).map_err(failed)?;
         shared.folder.witness(FlushMarker { origin: shared.origin, last_change: last })
     }
 }
@@ -567,9 +581,12 @@ impl SledStore {
             self.changes_max,
         );
         let plan = shared.check_damage(plan)?;
+        let added = batch.put.iter().chain(&batch.judged).map(|(record, _)| record);
+        let (agency, changed) = (batch.catalogue.id(), plan.removed.iter().chain(added));
+        shared.removals.observe(&agency, changed);
         // While an agency is new, no reader may see its number without its id.
         let directory = plan.new_agency.map(|agency| (shared.directory_mut(), agency));
-        shared.check_damage(plan.write(&shared.tables).map_err(TableError::from))?;
+        shared.check_damage(plan.write(&shared.tables))?;
         if let Some((mut directory, agency)) = directory {
             directory.add(agency);
             let seen = directory.last_change;

@@ -14,6 +14,7 @@ use dela_protocol::time::Timestamp;
 
 use crate::bundle::PackedRecord;
 use crate::error::StoreError;
+use crate::removals::Removals;
 use crate::tables::{TableError, Verified};
 use crate::versions::Version;
 use crate::{Shared, tables, versions};
@@ -47,6 +48,12 @@ impl Reader {
     /// after the store was lost, so that who followed the old log notices.
     pub fn origin(&self) -> u64 {
         self.shared.origin
+    }
+
+    /// Returns the removals that the node keeps.
+    #[doc(hidden)]
+    pub fn removals(&self) -> &Removals {
+        &self.shared.removals
     }
 
     /// Returns the state of every agency's catalogue.
@@ -119,7 +126,7 @@ impl Reader {
     fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
         let Some(number) = self.shared.number(&newest.agency()) else { return Ok(Vec::new()) };
         let key = tables::entity_key(&newest.entity(), number);
-        let value = self.shared.tables.versions.get(key)?;
+        let value = self.shared.tables.trees()?.versions.get(key)?;
         let mut found =
             value.map(|value| versions::decode(&value)).transpose()?.unwrap_or_default();
         found.retain(|version| version.position < newest.position());
@@ -206,14 +213,15 @@ impl Reader {
     }
 
     fn find_changes(&self, number: u64, limit: usize) -> Result<Vec<Change>, TableError> {
-        let log = &self.shared.tables.changes;
+        let last = self.shared.directory().last_change;
+        let trees = self.shared.tables.trees()?;
+        let log = &trees.changes;
         let next = number.saturating_add(1).to_be_bytes();
         // The commit that holds the next change may begin before it.
         let begin = match log.range(..=next).next_back() {
             Some(entry) => entry?.0,
             None => sled::IVec::from(&next),
         };
-        let last = self.shared.directory().last_change;
         let mut changes = Vec::new();
         for entry in log.range(begin..) {
             let (key, value) = entry?;
@@ -243,7 +251,7 @@ impl Reader {
     /// one to come, while the log is empty. Who has followed only to before the
     /// one before it has missed some, and must read everything.
     pub fn first_change(&self) -> Result<u64, StoreError> {
-        let first = self.shared.tables.changes.first().map_err(TableError::from);
+        let first = self.shared.tables.trees().and_then(|trees| Ok(trees.changes.first()?));
         let first = first
             .and_then(|entry| entry.map(|(key, value)| tables::commit(&key, &value)).transpose());
         Ok(self.shared.check_damage(first)?.map_or(1, |commit| commit.first))
@@ -263,10 +271,12 @@ impl Reader {
 
     /// Searches by halves: numbers and times of the log grow together.
     fn find_first_since(&self, moment: Timestamp) -> Result<u64, TableError> {
-        let log = &self.shared.tables.changes;
+        let newest = self.shared.tables.last_commit()?;
+        let trees = self.shared.tables.trees()?;
+        let log = &trees.changes;
         let Some((key, value)) = log.first()? else { return Ok(1) };
         let mut low = tables::commit(&key, &value)?.first;
-        let mut high = self.shared.tables.last_commit()?.map_or(low, |commit| commit.last() + 1);
+        let mut high = newest.map_or(low, |commit| commit.last() + 1);
         while low < high {
             let middle = low.midpoint(high).to_be_bytes();
             // What is dropped meanwhile lies before the rest of the log.

@@ -42,9 +42,9 @@ pub(crate) const RECORDS: &str = "records";
 /// Values by the key of a position; `None` where one goes.
 pub(crate) type Writes = BTreeMap<[u8; 16], Option<Vec<u8>>>;
 
-/// The trees of the engine, and what is kept of them in memory.
+/// The open engine.
 #[derive(Debug)]
-pub(crate) struct Tables {
+pub(crate) struct Trees {
     pub(crate) db: sled::Db,
     pub(crate) meta: sled::Tree,
     pub(crate) agencies: sled::Tree,
@@ -53,6 +53,28 @@ pub(crate) struct Tables {
     pub(crate) rows: sled::Tree,
     pub(crate) versions: sled::Tree,
     pub(crate) changes: sled::Tree,
+}
+
+impl Trees {
+    pub(crate) fn open(db: sled::Db) -> Result<Self, TableError> {
+        Ok(Self {
+            meta: db.open_tree("meta")?,
+            agencies: db.open_tree("agencies")?,
+            catalogues: db.open_tree("catalogues")?,
+            records: db.open_tree(RECORDS)?,
+            rows: db.open_tree("newest")?,
+            versions: db.open_tree("versions")?,
+            changes: db.open_tree("changes")?,
+            db,
+        })
+    }
+}
+
+/// The trees of the engine, and what is kept of them in memory.
+#[derive(Debug)]
+pub(crate) struct Tables {
+    /// `None` if the engine could not be opened again after a rewrite.
+    pub(crate) engine: RwLock<Option<Arc<Trees>>>,
     /// A commit has it to itself, so who holds it finds the records that it names. It is taken
     /// after the [`Directory`], never before.
     newest: RwLock<LatestPositions>,
@@ -144,20 +166,21 @@ impl Directory {
 impl Tables {
     /// Opens all trees.
     pub(crate) fn open(db: sled::Db) -> Result<Self, TableError> {
-        let rows = db.open_tree("newest")?;
-        latest::take_over(&db, &rows)?;
+        let trees = Trees::open(db)?;
+        latest::take_over(&trees.db, &trees.rows)?;
         Ok(Self {
-            newest: RwLock::new(LatestPositions::read(&rows)?),
+            newest: RwLock::new(LatestPositions::read(&trees.rows)?),
             recent: Mutex::default(),
-            meta: db.open_tree("meta")?,
-            agencies: db.open_tree("agencies")?,
-            catalogues: db.open_tree("catalogues")?,
-            records: db.open_tree(RECORDS)?,
-            rows,
-            versions: db.open_tree("versions")?,
-            changes: db.open_tree("changes")?,
-            db,
+            engine: RwLock::new(Some(Arc::new(trees))),
         })
+    }
+
+    /// Returns the trees, for one lookup. A rewrite waits until they are dropped, and blocks this
+    /// call meanwhile, so a reader must drop them before it calls this again or takes a lock.
+    pub(crate) fn trees(&self) -> Result<Arc<Trees>, TableError> {
+        let trees = self.engine.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let closed = || std::io::Error::other("the store could not be opened again");
+        trees.ok_or_else(|| sled::Error::Io(closed()).into())
     }
 
     pub(crate) fn newest(&self) -> RwLockReadGuard<'_, LatestPositions> {
@@ -175,7 +198,7 @@ impl Tables {
     /// Reads which agency has which number.
     pub(crate) fn directory(&self) -> Result<Directory, TableError> {
         let mut pairs = Vec::new();
-        for entry in &self.agencies {
+        for entry in &self.trees()?.agencies {
             let (key, value) = entry?;
             let id = array(&key).map(AgencyId::from_bytes);
             let number = array(&value).map(u32::from_be_bytes);
@@ -199,7 +222,9 @@ impl Tables {
         number: u32,
         federation: &FederationId,
     ) -> Result<Option<Catalogue>, TableError> {
-        let Some(bytes) = self.catalogues.get(number.to_be_bytes())? else { return Ok(None) };
+        let Some(bytes) = self.trees()?.catalogues.get(number.to_be_bytes())? else {
+            return Ok(None);
+        };
         Catalogue::decode(&bytes, federation)
             .map(Some)
             .map_err(|error| TableError::Damaged(format!("a catalogue cannot be read: {error}")))
@@ -227,7 +252,7 @@ impl Tables {
                 verified.records += self.check_catalogue(number, catalogue, federation)?;
             }
         }
-        if self.catalogues.len() != directory.ids.len() {
+        if self.trees()?.catalogues.len() != directory.ids.len() {
             return Err(damaged("a catalogue has no agency"));
         }
         if deep {
@@ -301,7 +326,8 @@ impl Tables {
         if begin == Bound::Excluded(end) {
             return Ok(None);
         }
-        let first = self.records.range((begin, Bound::Included(end))).next().transpose()?;
+        let first =
+            self.trees()?.records.range((begin, Bound::Included(end))).next().transpose()?;
         first.map(|(key, value)| Bundle::read(&key, &value)).transpose()
     }
 
@@ -357,7 +383,7 @@ impl Tables {
 
     /// Returns the newest commit in the log of changes.
     pub(crate) fn last_commit(&self) -> Result<Option<Commit>, TableError> {
-        self.changes.last()?.map(|(key, value)| commit(&key, &value)).transpose()
+        self.trees()?.changes.last()?.map(|(key, value)| commit(&key, &value)).transpose()
     }
 }
 

@@ -1,0 +1,321 @@
+//! The removals that a node keeps, in one file for each agency.
+//!
+//! The folder lies outside the store and belongs to no federation, so it survives a lost store and
+//! a move, and is part of every backup.
+//!
+//! Invariants:
+//! - A change takes effect in memory at once, and reaches the disk with [`Removals::save`].
+//! - An agency has a marker file from the moment that the store may hold dead records with cells
+//!   of its removed editions, until they are erased.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{fs, io};
+
+use dela_os::atomic_file;
+use dela_protocol::agency::Agency;
+use dela_protocol::edition::Editions;
+use dela_protocol::head::Head;
+use dela_protocol::id::{AgencyId, Digest, EntityId};
+use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
+use dela_protocol::record::{Position, Record, RecordKind};
+use dela_protocol::removal::RemovalSet;
+use dela_protocol::table_schema::FileSchemas;
+
+use crate::{Reader, StoreError};
+
+/// The folder, beside the high-water mark.
+const FOLDER: &str = "removal-statements";
+
+/// The ending of a marker file.
+const MARKER: &str = ".erase";
+
+/// The removals of all agencies.
+#[derive(Debug)]
+pub struct Removals {
+    folder: PathBuf,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    sets: BTreeMap<AgencyId, (Arc<RemovalSet>, Option<Digest>)>,
+    unsaved: BTreeSet<AgencyId>,
+    /// Counts the changes of the sets, and of the records that they concern.
+    revision: u64,
+    revisions: BTreeMap<AgencyId, u64>,
+    /// The agencies whose records await erasure, each with the revision of its last change.
+    marked: BTreeMap<AgencyId, u64>,
+    /// Whether a peer waits for the erasure of records that no signed removal covers.
+    is_requested: bool,
+    /// The position of each catalogue at the last erasure since the start.
+    erased: BTreeMap<AgencyId, Position>,
+}
+
+/// The state at the beginning of an erasure.
+#[derive(Debug, Clone)]
+pub struct Erasure {
+    marked: BTreeMap<AgencyId, u64>,
+    positions: BTreeMap<AgencyId, Position>,
+}
+
+impl Erasure {
+    /// Returns the agencies whose signed removals have caused it.
+    pub fn agencies(&self) -> impl Iterator<Item = &AgencyId> {
+        self.marked.keys()
+    }
+}
+
+/// The live records of one dataset that have cells of removed editions.
+#[derive(Debug, Clone)]
+pub struct CoveredRecords {
+    /// The dataset's editions without the removed ones.
+    pub remaining: Editions,
+    /// The record of the editions, and those of the schemas of the affected files.
+    pub records: Vec<Record>,
+}
+
+impl Removals {
+    /// Reads the folder beside a high-water mark. A damaged file is skipped: peers return it.
+    pub(crate) fn beside(high_water: &Path) -> Result<Self, StoreError> {
+        let folder = atomic_file::folder_of(high_water).join(FOLDER);
+        let state = read(&folder).map_err(|error| StoreError::io(&folder, error))?;
+        Ok(Self { folder, state: Mutex::new(state) })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the data folder.
+    pub fn data_folder(&self) -> &Path {
+        atomic_file::folder_of(&self.folder)
+    }
+
+    /// Returns an agency's removals, if it has any.
+    pub fn of(&self, agency: &AgencyId) -> Option<Arc<RemovalSet>> {
+        self.state().sets.get(agency).map(|(set, _)| Arc::clone(set))
+    }
+
+    /// Returns the digest of each agency's signed removals.
+    pub fn digests(&self) -> BTreeMap<AgencyId, Digest> {
+        self.state().sets.iter().filter_map(|(id, (_, digest))| Some((*id, (*digest)?))).collect()
+    }
+
+    /// Returns a number that grows whenever removals, or records that they concern, change.
+    pub fn revision(&self) -> u64 {
+        self.state().revision
+    }
+
+    /// Returns the revision at which an agency was last marked, or 0.
+    pub fn revision_of(&self, agency: &AgencyId) -> u64 {
+        self.state().revisions.get(agency).copied().unwrap_or_default()
+    }
+
+    /// Returns whether a set for another agency would stay within the limits.
+    pub fn has_room(&self) -> bool {
+        let state = self.state();
+        let total: usize = state.sets.values().map(|(set, _)| set.removals().len()).sum();
+        // One place is kept for the node's own agency.
+        state.sets.len() + 1 < REMOVAL_AGENCIES_MAX && total < REMOVALS_MAX
+    }
+
+    /// Changes an agency's set. `change` runs without a lock, and again if another change came in
+    /// between.
+    pub fn change<T>(&self, agency: &Agency, change: impl Fn(&mut RemovalSet) -> T) -> T {
+        let id = agency.id();
+        loop {
+            let before = self.of(&id);
+            let empty = RemovalSet::new(agency.clone());
+            let held = before.as_deref().unwrap_or(&empty);
+            let mut set = held.clone();
+            let result = change(&mut set);
+            if set == *held {
+                return result;
+            }
+            let (is_new, digest) = (!set.removals().eq(held.removals()), set.digest());
+            let mut state = self.state();
+            if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
+                state.sets.insert(id, (Arc::new(set), digest));
+                state.unsaved.insert(id);
+                state.revision += 1;
+                if is_new {
+                    state.mark(id);
+                }
+                return result;
+            }
+        }
+    }
+
+    /// Marks an agency if one of these records, which a commit adds or removes, is covered.
+    pub(crate) fn observe<'a>(
+        &self,
+        agency: &AgencyId,
+        mut records: impl Iterator<Item = &'a Record>,
+    ) {
+        if self.of(agency).is_some_and(|set| records.any(|record| set.concerns(record))) {
+            self.state().mark(*agency);
+            // The marker must be on the disk before the commit. A failure is retried later.
+            self.save().ok();
+        }
+    }
+
+    /// Returns whether some change is not on the disk.
+    pub fn is_unsaved(&self) -> bool {
+        !self.state().unsaved.is_empty()
+    }
+
+    /// Returns whether an agency's removals are on the disk.
+    pub fn is_stored(&self, agency: &AgencyId) -> bool {
+        !self.state().unsaved.contains(agency)
+    }
+
+    /// Writes the changed sets and their markers. Only the store's owner calls this.
+    pub fn save(&self) -> io::Result<()> {
+        loop {
+            let (id, set, is_marked) = {
+                let mut state = self.state();
+                let Some(id) = state.unsaved.pop_first() else { return Ok(()) };
+                let set = state.sets.get(&id).map(|(set, _)| Arc::clone(set));
+                (id, set, state.marked.contains_key(&id))
+            };
+            let write = || {
+                if is_marked {
+                    atomic_file::replace(&self.marker(&id), &[])?;
+                }
+                let Some(mut bytes) = set.map(|set| set.encode()) else { return Ok(()) };
+                let checksum = blake3::hash(&bytes);
+                bytes.extend(checksum.as_bytes());
+                atomic_file::replace_private(&self.folder.join(id.to_string()), &bytes)
+            };
+            write().inspect_err(|_| {
+                self.state().unsaved.insert(id);
+            })?;
+        }
+    }
+
+    fn marker(&self, agency: &AgencyId) -> PathBuf {
+        self.folder.join(format!("{agency}{MARKER}"))
+    }
+
+    /// Returns the agencies whose records await erasure, each with its [`Self::revision_of`].
+    pub fn marked(&self) -> BTreeMap<AgencyId, u64> {
+        self.state().marked.clone()
+    }
+
+    /// Returns whether a peer waits for an erasure.
+    pub fn is_erasure_requested(&self) -> bool {
+        self.state().is_requested
+    }
+
+    /// Returns whether the records that an agency had replaced by `position` are erased, and
+    /// requests an erasure if they are not.
+    pub fn require_erased(&self, agency: &AgencyId, position: Position) -> bool {
+        let mut state = self.state();
+        let is_erased = state.erased.get(agency).is_some_and(|erased| *erased >= position);
+        state.is_requested |= !is_erased;
+        is_erased
+    }
+
+    /// Notes what an erasure that begins now will cover.
+    pub fn begin_erasure(&self, reader: &Reader) -> Erasure {
+        let catalogues = reader.catalogues();
+        let heads = catalogues.iter().map(|it| (it.id(), it.head.as_ref().map(Head::position)));
+        let positions = heads.map(|(id, head)| (id, head.unwrap_or(Position::START))).collect();
+        Erasure { marked: self.state().marked.clone(), positions }
+    }
+
+    /// Records that an erasure is complete.
+    pub fn end_erasure(&self, erasure: Erasure) {
+        let mut state = self.state();
+        (state.erased, state.is_requested) = (erasure.positions, false);
+        for (agency, revision) in erasure.marked {
+            if state.marked.get(&agency) == Some(&revision) {
+                state.marked.remove(&agency);
+                // A marker that stays only causes another erasure at the next start.
+                fs::remove_file(self.marker(&agency)).ok();
+            }
+        }
+    }
+}
+
+impl State {
+    fn mark(&mut self, agency: AgencyId) {
+        self.revision += 1;
+        self.revisions.insert(agency, self.revision);
+        self.marked.insert(agency, self.revision);
+        self.unsaved.insert(agency);
+    }
+}
+
+fn read(folder: &Path) -> io::Result<State> {
+    let mut state = State::default();
+    let entries = match fs::read_dir(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(state),
+        entries => entries?,
+    };
+    for entry in entries {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if let Some(Ok(agency)) = name.strip_suffix(MARKER).map(str::parse) {
+            state.marked.insert(agency, 0);
+        } else if let Ok(agency) = name.parse::<AgencyId>() {
+            if let Some(set) = decode(&fs::read(&path)?) {
+                let digest = set.digest();
+                state.sets.insert(agency, (Arc::new(set), digest));
+            } else {
+                let path = path.display();
+                tracing::error!(%path, "a file of removals is damaged; fetching it from peers");
+            }
+        }
+    }
+    Ok(state)
+}
+
+fn decode(bytes: &[u8]) -> Option<RemovalSet> {
+    let (body, checksum) = bytes.split_last_chunk::<32>()?;
+    (blake3::hash(body).as_bytes() == checksum).then(|| RemovalSet::decode(body).ok())?
+}
+
+impl Reader {
+    /// Returns the live records that list editions which `set` removes.
+    #[doc(hidden)]
+    pub fn covered_records(&self, set: &RemovalSet) -> Result<Vec<CoveredRecords>, StoreError> {
+        let datasets: BTreeSet<EntityId> = set.removals().map(|it| it.dataset).collect();
+        let covered = datasets.iter().map(|dataset| self.covered_in(set, dataset));
+        covered.filter_map(Result::transpose).collect()
+    }
+
+    /// Returns whether a live record has cells of a removed edition.
+    #[doc(hidden)]
+    pub fn is_covered(&self, record: &Record) -> Result<bool, StoreError> {
+        let set = self.removals().of(&record.agency()).filter(|set| set.concerns(record));
+        match (set, record.file_schemas()) {
+            // The same bytes may have been shared again, with a new schema.
+            (Some(set), Some(schemas)) => {
+                let covered = self.covered_in(&set, &schemas.dataset)?;
+                Ok(covered.is_some_and(|covered| covered.records.contains(record)))
+            }
+            (set, _) => Ok(set.is_some()),
+        }
+    }
+
+    fn covered_in(
+        &self,
+        set: &RemovalSet,
+        dataset: &EntityId,
+    ) -> Result<Option<CoveredRecords>, StoreError> {
+        let agency = set.agency().id();
+        let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
+        let record = newest(Editions::iri(dataset))?.filter(|it| it.kind() == RecordKind::Editions);
+        let Some(record) = record else { return Ok(None) };
+        let Ok(mut remaining) = Editions::decode(record.body()) else { return Ok(None) };
+        let names = set.strip(&mut remaining);
+        let mut records = vec![record];
+        for name in &names {
+            records.extend(newest(FileSchemas::iri(dataset, name))?.filter(|it| set.concerns(it)));
+        }
+        Ok((!names.is_empty()).then_some(CoveredRecords { remaining, records }))
+    }
+}
