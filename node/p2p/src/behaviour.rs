@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
 use dela_protocol::wire::{PROTOCOL, TOPIC};
-use dela_protocol::{file_replicas, node_wire, pieces, presence};
+use dela_protocol::{file_replicas, node_wire, pieces, presence, removal};
 use libp2p::gossipsub::{self, IdentTopic, MessageId, TopicHash, WhitelistSubscriptionFilter};
 use libp2p::request_response::{self, ProtocolSupport};
 use libp2p::swarm::NetworkBehaviour;
@@ -19,6 +19,7 @@ use libp2p::{StreamProtocol, allow_block_list, connection_limits, identify, iden
 
 use crate::codec::{PeersCodec, PresenceCodec, SyncCodec};
 use crate::files::{self, FilesCodec};
+use crate::removals::{self, RemovalsCodec};
 use crate::replicas::{self, ReplicasCodec};
 use crate::{Limits, NetworkConfig, NetworkError, TransportKind};
 
@@ -40,6 +41,7 @@ pub(crate) struct Behaviour {
     pub(crate) presence: request_response::Behaviour<PresenceCodec>,
     pub(crate) files: request_response::Behaviour<FilesCodec>,
     pub(crate) replicas: request_response::Behaviour<ReplicasCodec>,
+    pub(crate) removals: request_response::Behaviour<RemovalsCodec>,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
 }
 
@@ -86,6 +88,7 @@ impl Behaviour {
         let peers_name = protocol(format!("{}/{federation}", node_wire::PROTOCOL))?;
         let files_name = protocol(format!("{}/{federation}", pieces::PROTOCOL))?;
         let replicas_name = protocol(format!("{}/{federation}", file_replicas::wire::PROTOCOL))?;
+        let removals_name = protocol(format!("{}/{federation}", removal::wire::PROTOCOL))?;
         // Addresses are exchanged by our own protocol, which minds how far they reach.
         let identify = identify::Config::new("/dela/1".to_owned(), key.public())
             .with_agent_version(format!("dela/{}", dela_os::VERSION))
@@ -121,6 +124,7 @@ impl Behaviour {
             ),
             files: file_protocol(FilesCodec, files_name, files::STREAMS_MAX),
             replicas: file_protocol(ReplicasCodec, replicas_name, replicas::STREAMS_MAX),
+            removals: file_protocol(RemovalsCodec, removals_name, removals::STREAMS_MAX),
             mdns: mdns(config, key)?.into(),
         })
     }

@@ -65,6 +65,7 @@ impl Network {
             BehaviourEvent::Presence(event) => self.on_presence(event),
             BehaviourEvent::Files(event) => self.on_files(event),
             BehaviourEvent::Replicas(event) => self.on_replicas(event),
+            BehaviourEvent::Removals(event) => self.on_removals(event),
             BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
                 self.on_identified(peer_id, &info);
             }

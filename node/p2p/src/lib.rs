@@ -38,6 +38,7 @@ mod outbox;
 mod peer_exchange;
 mod pending;
 mod presence;
+mod removals;
 mod replicas;
 mod rng;
 mod serving;
@@ -77,6 +78,7 @@ use peer_exchange::Exchange;
 use pending::{Announcements, BlockList, PendingRequests};
 use presence::Presences;
 pub use presence::Reflection;
+pub use removals::{RemovalRequest, RemovalService};
 pub use replicas::ReplicaRequest;
 use rng::Rng;
 pub use serving::FileService;
@@ -293,6 +295,7 @@ pub struct Network {
     outbox: Outbox,
     on_demand: OnDemand,
     replica_requests: (mpsc::Sender<ReplicaRequest>, mpsc::Receiver<ReplicaRequest>),
+    removal_requests: (mpsc::Sender<RemovalRequest>, mpsc::Receiver<RemovalRequest>),
     shown: KnownNodesPublisher,
     pulse: ClockJumpDetector,
     rotate_at: Option<Instant>,
@@ -425,6 +428,7 @@ impl Network {
             outbox: Outbox::default(),
             on_demand: OnDemand::default(),
             replica_requests: mpsc::channel(REPLICA_REQUESTS_MAX),
+            removal_requests: mpsc::channel(REPLICA_REQUESTS_MAX),
             shown: KnownNodesPublisher::default(),
             pulse: ClockJumpDetector::default(),
             rotate_at: None,
@@ -458,6 +462,7 @@ impl Network {
             tokio::select! {
                 event = self.swarm.select_next_some() => self.on_swarm(event),
                 Some(request) = self.replica_requests.1.recv() => self.ask_replicas(request),
+                Some(request) = self.removal_requests.1.recv() => self.ask_removals(request),
                 _ = self.tick.tick() => self.on_tick(),
             }
         }

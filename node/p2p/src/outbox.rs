@@ -1,4 +1,4 @@
-//! The queue of this node's requests for pieces and its questions about replicas.
+//! The queue of this node's requests about pieces, replicas and removals.
 //!
 //! A request waits until its node is connected, has answered our greeting and has a free stream.
 //! The greeting carries our proof of membership, without which the node would report every file as
@@ -15,6 +15,7 @@ use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::NodeId;
 use dela_protocol::limits::REQUEST_TIMEOUT;
 use dela_protocol::pieces::PieceQuestion;
+use dela_protocol::removal::wire::Message;
 use libp2p::PeerId;
 use libp2p::request_response::{OutboundFailure, OutboundRequestId};
 use tokio::sync::oneshot;
@@ -37,6 +38,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) enum Lane {
     Pieces,
     Replicas,
+    Removals,
 }
 
 impl Lane {
@@ -47,6 +49,7 @@ impl Lane {
             Self::Pieces => 6,
             // An audit and a question about removals.
             Self::Replicas => 2,
+            Self::Removals => 1,
         }
     }
 }
@@ -56,6 +59,7 @@ impl Lane {
 pub(crate) enum Outgoing {
     Piece(PieceQuestion, PieceReply),
     Replicas(Question, oneshot::Sender<Answer>),
+    Removals(Message, oneshot::Sender<Message>),
 }
 
 impl Outgoing {
@@ -63,6 +67,7 @@ impl Outgoing {
         match self {
             Self::Piece(..) => Lane::Pieces,
             Self::Replicas(..) => Lane::Replicas,
+            Self::Removals(..) => Lane::Removals,
         }
     }
 
@@ -70,6 +75,7 @@ impl Outgoing {
         match self {
             Self::Piece(_, reply) => reply.is_closed(),
             Self::Replicas(_, reply) => reply.is_closed(),
+            Self::Removals(_, reply) => reply.is_closed(),
         }
     }
 }
@@ -138,7 +144,7 @@ impl Outbox {
 
     /// Returns whether a response from the peer is outstanding.
     pub(crate) fn awaits(&self, peer: &PeerId) -> bool {
-        [Lane::Pieces, Lane::Replicas]
+        [Lane::Pieces, Lane::Replicas, Lane::Removals]
             .iter()
             .any(|lane| self.in_flight.contains_key(&(*peer, *lane)))
     }
@@ -190,6 +196,9 @@ impl Network {
             Outgoing::Piece(question, _) => behaviour.files.send_request(&peer, *question),
             Outgoing::Replicas(question, _) => {
                 behaviour.replicas.send_request(&peer, question.clone())
+            }
+            Outgoing::Removals(message, _) => {
+                behaviour.removals.send_request(&peer, message.clone())
             }
         };
         self.outbox.sent.insert((lane, id), entry);

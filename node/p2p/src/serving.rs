@@ -1,4 +1,4 @@
-//! Admits peers' requests for pieces and their questions about replicas.
+//! Admits peers' requests about pieces, replicas and removals.
 //!
 //! Invariants:
 //! - A peer that may not read records gets the response for a missing file, and no response to a
@@ -15,12 +15,14 @@ use dela_files::Files;
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::NodeId;
 use dela_protocol::pieces::PieceQuestion;
+use dela_protocol::removal::wire::Message;
 use libp2p::PeerId;
 use libp2p::request_response::ResponseChannel;
 
 use crate::Network;
 use crate::answer_slots::{PeerSlots, SharedSlots};
 use crate::files::PieceAnswer;
+use crate::removals::{RemovalService, RemovalsAnswer};
 use crate::replicas::ReplicasAnswer;
 
 /// The maximum number of requests for pieces from one peer within [`RATE_WINDOW`]: 2 GiB, as for
@@ -30,6 +32,13 @@ const PIECES_PER_WINDOW_MAX: u32 = 2_048;
 /// The maximum number of questions about replicas from one peer within [`RATE_WINDOW`]. A node
 /// sends one at a time, so this allows for a round trip of 15 ms.
 const QUESTIONS_PER_WINDOW_MAX: u32 = 4_096;
+
+/// The most work that one peer's messages about removals may cause within [`RATE_WINDOW`], counted
+/// in signatures: about a second of CPU time.
+const SIGNATURES_PER_WINDOW_MAX: u32 = 20_000;
+
+/// The cost of a message about removals without its signatures. It may cause a write to the disk.
+const MESSAGE_COST: usize = 32;
 
 /// The period of the rate limits.
 const RATE_WINDOW: Duration = Duration::from_secs(60);
@@ -73,6 +82,7 @@ pub(crate) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
 pub(crate) enum Incoming {
     Piece(PieceQuestion, ResponseChannel<PieceAnswer>),
     Replicas(Question, ResponseChannel<ReplicasAnswer>),
+    Removals(Message, ResponseChannel<RemovalsAnswer>),
 }
 
 /// Counts each peer's requests within [`RATE_WINDOW`].
@@ -82,9 +92,14 @@ struct RequestCounts(BTreeMap<PeerId, (Instant, u32)>);
 impl RequestCounts {
     /// Counts a request, and returns the peer's count in its current window.
     fn add(&mut self, peer: PeerId, now: Instant) -> u32 {
+        self.charge(peer, 1, now)
+    }
+
+    /// Like [`Self::add`], for a request that counts as `cost`.
+    fn charge(&mut self, peer: PeerId, cost: usize, now: Instant) -> u32 {
         self.0.retain(|_, (since, _)| now.duration_since(*since) < RATE_WINDOW);
         let (_, count) = self.0.entry(peer).or_insert((now, 0));
-        *count = count.saturating_add(1);
+        *count = count.saturating_add(u32::try_from(cost).unwrap_or(u32::MAX));
         *count
     }
 }
@@ -96,6 +111,8 @@ pub(crate) struct Serving {
     slots: SharedSlots,
     pieces: RequestCounts,
     questions: RequestCounts,
+    removals: Option<Arc<dyn RemovalService>>,
+    signatures: RequestCounts,
     waiting: Vec<(PeerId, Incoming)>,
 }
 
@@ -106,6 +123,8 @@ impl Serving {
             slots: SharedSlots::new(),
             pieces: RequestCounts::default(),
             questions: RequestCounts::default(),
+            removals: None,
+            signatures: RequestCounts::default(),
             waiting: Vec::new(),
         }
     }
@@ -117,9 +136,13 @@ impl Serving {
 
     /// Queues a request for [`Network::answer_waiting`], unless it exceeds the peer's rate limit.
     pub(crate) fn push(&mut self, peer: PeerId, request: Incoming, now: Instant) {
-        let is_allowed = match request {
+        let is_allowed = match &request {
             Incoming::Piece(..) => self.pieces.add(peer, now) <= PIECES_PER_WINDOW_MAX,
             Incoming::Replicas(..) => self.questions.add(peer, now) <= QUESTIONS_PER_WINDOW_MAX,
+            Incoming::Removals(message, _) => {
+                let cost = MESSAGE_COST + message.signatures();
+                self.signatures.charge(peer, cost, now) <= SIGNATURES_PER_WINDOW_MAX
+            }
         };
         if is_allowed {
             self.waiting.push((peer, request));
@@ -134,15 +157,25 @@ impl Network {
         self.serving.source = PieceSource::Service(service);
     }
 
+    /// Responds to messages about removals through `service`.
+    #[doc(hidden)]
+    pub fn serve_removals(&mut self, service: Arc<dyn RemovalService>) {
+        self.serving.removals = Some(service);
+    }
+
     /// Responds to the queued requests, except those of peers whose membership is still unknown.
     /// The driver must have handled all events, so that `may_read` is current.
     pub(crate) fn answer_waiting(&mut self, may_read: &MayRead<'_>) {
         for (peer, request) in std::mem::take(&mut self.serving.waiting) {
             let Some(link) = self.links.get(&peer) else { continue };
-            if may_read(&link.node) {
-                let (node, slots) = (link.node, link.slots.clone());
+            let (node, is_reader) = (link.node, may_read(&link.node));
+            // The node of a former member never answers the greeting. It only hands over bundles.
+            let is_open_to_all = matches!(&request, Incoming::Removals(message, _)
+                if message.bundle.is_some() || link.greeting.is_none());
+            if is_reader || is_open_to_all {
+                let slots = link.slots.clone();
                 self.mark_used(&peer);
-                self.accept(node, slots, request);
+                self.accept(node, is_reader, slots, request);
             } else if link.greeting.is_some() {
                 if self.serving.waiting.len() < HELD_MAX {
                     self.serving.waiting.push((peer, request));
@@ -156,7 +189,7 @@ impl Network {
     }
 
     /// Passes a request to its connection's task, unless the peer has stopped waiting.
-    fn accept(&mut self, from: NodeId, slots: PeerSlots, request: Incoming) {
+    fn accept(&mut self, from: NodeId, may_read: bool, slots: PeerSlots, request: Incoming) {
         let behaviour = self.swarm.behaviour_mut();
         match (request, self.serving.source.clone()) {
             (Incoming::Piece(question, channel), source) => {
@@ -168,6 +201,12 @@ impl Network {
                 behaviour.replicas.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
+            (Incoming::Removals(request, channel), _) => {
+                if let Some(service) = self.serving.removals.clone() {
+                    let answer = RemovalsAnswer::Deferred { request, may_read, service, slots };
+                    behaviour.removals.send_response(channel, answer).ok();
+                }
+            }
         }
     }
 }
