@@ -34,6 +34,7 @@ use dela_core::publish::{Publisher, Withdrawals};
 use dela_core::query::hidden::Hidden;
 use dela_core::query::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader, daily};
+use dela_core::replicas::courier;
 use dela_core::site::profile;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
@@ -157,6 +158,7 @@ impl Node {
         let (publisher, copies, replicas) =
             file_services::start(program, &config, room, &index, &mut network, &commands, &stop)?;
         read_links(&config, &outbound, &links, &index, &publisher, &stop)?;
+        courier::start(&index, &outbound, config.discover, &stop);
         let counting = UsageCounter::start(&config, publisher.clone(), stop.clone());
         let keeper = keeper(&config, &outbound, publisher.clone(), agency, stop.clone())?;
         let withdrawals = withdrawals(&config, publisher.clone(), stop.clone());

@@ -6,6 +6,7 @@
 mod fuzz;
 mod http;
 mod network;
+mod removals;
 mod replicas;
 mod sample;
 mod search;

@@ -39,6 +39,7 @@ use crate::ops::alerts;
 use crate::ops::alerts::{Alerts, Findings};
 use crate::telemetry::Counts;
 
+mod erasure;
 pub mod startup_publish;
 
 /// How old what the read side is told of peers may become while there is
@@ -124,6 +125,7 @@ pub struct Driver {
     /// The agency's details, when they change.
     introductions: watch::Receiver<Option<Introduction>>,
     disk: Disk,
+    eraser: erasure::Eraser,
     troubles: Alerts,
     /// What the read side was told of the council, and of the operator's policy.
     council: Arc<Federation>,
@@ -157,6 +159,7 @@ impl Driver {
             opening,
             introductions: watch::channel(None).1,
             disk,
+            eraser: erasure::Eraser::new(),
             troubles: Alerts::default(),
             is_news: true,
             told: (now(), Instant::now()),
@@ -220,6 +223,10 @@ impl Driver {
                 }
                 Some(command) = self.commands.recv() => {
                     self.command(command)?;
+                    continue;
+                }
+                () = tokio::time::sleep_until(self.eraser.check_at) => {
+                    self.check_removals()?;
                     continue;
                 }
                 Some(verified) = self.verified.1.recv() => Some(verified),
@@ -309,6 +316,7 @@ impl Driver {
         let now = self.now();
         match command {
             Command::Turn { reply } => {
+                self.save_removals()?;
                 reply.send(()).ok();
                 Ok(())
             }
@@ -334,8 +342,7 @@ impl Driver {
                 self.answer(done, reply)
             }
             Command::Shown { agency, entity, reply } => {
-                self.replica.store().note(&agency, entity, now)?;
-                self.search.notify();
+                self.announce(&[(agency, entity)])?;
                 self.answer(Ok(Vec::new()), reply)
             }
             Command::Piece { node, question, reply } => {

@@ -160,6 +160,11 @@ impl Links {
         LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
     }
 
+    /// Returns all links as their datasets declare them.
+    pub(crate) fn declared(&self) -> Vec<DeclaredLink> {
+        self.state().entries.values().map(|entry| entry.wanted.clone()).collect()
+    }
+
     /// Has the links looked up again at once, because a dataset with files has changed.
     pub(crate) fn refresh(&self) {
         self.state().turns += 1;

@@ -3,7 +3,8 @@
 //! The decisions are made by [`Planner`], which does no I/O. This module feeds it the catalogues
 //! (`listings`), carries out its actions (`runner`, `storage`), answers peers (`serve`), publishes
 //! the offer (`offer`), verifies the stored bytes (`scrub`) and collects the confirmations of the
-//! agency's removals (`ledger`, `confirmation`).
+//! agency's removals (`ledger`, `confirmation`). Signed removals travel apart from that, to peers
+//! (`exchange`) and to former federations (`courier`).
 //!
 //! Invariants:
 //! - A file is served only if the store lists it at that moment.
@@ -32,10 +33,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::control::command::Command;
 use crate::files::cache::FileCache;
+use crate::membership::moving::former::LeftFederation;
 use crate::publish::Publisher;
 use crate::query::Index;
 
 mod confirmation;
+pub mod courier;
+pub mod exchange;
 mod ledger;
 mod listings;
 mod offer;
@@ -373,9 +377,19 @@ impl Replicas {
         done.and_then(Result::ok).ok_or(ReplicasError::Stopped)
     }
 
-    /// Returns the agency's removed editions, newest first.
+    /// Returns the agency's removed editions, newest first. Reads the disk.
     pub fn removals(&self) -> Vec<RemovalSummary> {
-        self.shared.ledger().summaries()
+        let Shared { index, own, data, .. } = &*self.shared;
+        let mut summaries = self.shared.ledger().summaries();
+        if let Some(set) = index.reader().removals().of(own) {
+            let left = LeftFederation::all(data);
+            let undelivered: BTreeSet<FileId> =
+                left.iter().flat_map(|it| it.undelivered(&set)).map(|it| it.file).collect();
+            for summary in &mut summaries {
+                summary.is_waiting |= undelivered.contains(&summary.file);
+            }
+        }
+        summaries
     }
 
     /// Returns a removed edition with its confirmations. Its name may be sensitive.

@@ -6,7 +6,7 @@ use dela_core::control::command::Command;
 use dela_core::files::cache::FileCache;
 use dela_core::publish::Publisher;
 use dela_core::query::Index;
-use dela_core::replicas::{ReplicaSettings, Replicas, ReplicasParts};
+use dela_core::replicas::{self, ReplicaSettings, Replicas, ReplicasParts};
 use dela_core::sandbox::Sandbox;
 use dela_core::values::{self, SearchSettings};
 use dela_files::Files;
@@ -49,6 +49,7 @@ pub(super) fn start(
     let replicas = Replicas::start(data, parts, stop.clone());
     let replicas = replicas.map_err(system("opening the replicas"))?;
     network.serve_files(replicas.service());
+    replicas::exchange::start(index, network, stop);
     tokio::spawn(cache.clone().tidy(stop.clone()));
     tokio::spawn(publisher.uploads().clone().tidy(stop.clone()));
     tokio::spawn(publisher.clone().tidy_with(cache.clone(), stop.clone()));

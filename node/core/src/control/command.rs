@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 /// What the driver is asked to do.
 #[derive(Debug)]
 pub enum Command {
-    /// Say that the loop turns.
+    /// Confirm that the loop runs, after signing and storing any new removals.
     Turn {
         /// Where to answer.
         reply: oneshot::Sender<()>,

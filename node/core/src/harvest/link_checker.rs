@@ -234,6 +234,9 @@ impl LinkChecker {
     }
 
     async fn see(&self, entry: &Entry, now: Timestamp) -> CheckOutcome {
+        if self.publisher.is_link_paused(entry.wanted.dataset, &entry.wanted.file_name) {
+            return CheckOutcome::NotNow(Duration::ZERO);
+        }
         let room = self.links.room();
         let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
         match self.ask(entry, bytes_max, now).await {

@@ -32,6 +32,8 @@ use dela_store::{Options, Reader, SledStore, StoreError};
 
 use super::{CurrentFederation, Membership, MembershipError};
 
+pub(crate) mod former;
+
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
@@ -122,7 +124,9 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
         if Carry::pending(folder)?.is_none() {
             CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
         }
-        put(folder, &elsewhere(folder, &from.federation))?;
+        let left = elsewhere(folder, &from.federation);
+        put(folder, &left)?;
+        former::record(&left, &from).map_err(at(&left))?;
         let replicas = folder.join(data_folder::REPLICAS);
         if replicas.is_dir() {
             empty(&replicas).map_err(at(&replicas))?;
@@ -131,6 +135,7 @@ pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
     to.note(folder)?;
     let back_from = elsewhere(folder, &to.federation);
     put(&back_from, folder)?;
+    drop(fs::remove_file(back_from.join(former::FILE_NAME)));
     // Where something else was left in it, it stays.
     drop(fs::remove_dir(back_from));
     // A mark that says nothing was published: whether that is so, its peers are

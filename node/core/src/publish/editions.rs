@@ -29,40 +29,6 @@ impl Publisher {
         &self.uploads
     }
 
-    /// Withdraws a file with all its editions, and deletes them.
-    pub async fn take_back(&self, dataset: DatasetName, name: String) -> Result<(), PublishError> {
-        self.take_back_editions(dataset, name, None).await
-    }
-
-    /// Withdraws one edition of a file, or all of them, and deletes the bytes.
-    pub async fn take_back_editions(
-        &self,
-        dataset: DatasetName,
-        name: String,
-        only: Option<FileId>,
-    ) -> Result<(), PublishError> {
-        let dataset = self.own_dataset(dataset).await?;
-        let turn = self.turn().await?;
-        let mut editions = turn.editions(dataset).await?;
-        let file = editions.files.iter_mut().find(|file| file.name == name);
-        let file = file.ok_or_else(|| PublishError::NoFile(name.clone()))?;
-        let mut released = hashes(core::slice::from_ref(file));
-        released.retain(|hash| only.is_none_or(|only| *hash == only));
-        if let Some(only) = only.filter(|_| released.is_empty()) {
-            return Err(PublishError::NoFile(format!("{name}, edition {only}")));
-        }
-        file.editions.retain(|edition| !released.contains(&edition.file));
-        // Only the newest edition is signed with its tables, and that may be another one now.
-        if let Some(newest) = file.editions.first_mut().filter(|one| one.tables.is_empty()) {
-            let (files, hash) = (self.files.clone(), newest.file);
-            let contents = blocking(move || Ok(files.contents(&hash).unwrap_or_default()));
-            newest.tables = contents.await?.tables;
-        }
-        editions.files.retain(|file| !file.editions.is_empty());
-        let intent = FileIntent { released, ..FileIntent::default() };
-        turn.send_with(vec![without_files(&editions)], intent).await.map(drop)
-    }
-
     /// Returns whether access to one of the agency's datasets is restricted.
     pub async fn is_restricted(&self, dataset: EntityId) -> Result<bool, PublishError> {
         let own_files = self.own_files.clone();

@@ -1,7 +1,6 @@
 //! Background maintenance of the agency's own files: rebuilds manifests, moves unreferenced files
 //! to the trash, and withdraws the files of restricted datasets.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
@@ -39,6 +38,7 @@ impl Publisher {
         tokio::select! {
             () = stop.cancelled() => {}
             () = Box::pin(self.run_upkeep()) => {}
+            () = Box::pin(self.settle_removals()) => {}
             () = Box::pin(self.run_recovery(cache)) => {}
         }
     }
@@ -72,7 +72,7 @@ impl Publisher {
         let own_files = self.own_files.clone();
         if !is_whole {
             // Nothing can be signed yet, but restricted files must not be served meanwhile.
-            let _lock = Arc::clone(&self.turn).lock_owned().await;
+            let _lock = self.lock().await;
             return blocking(move || own_files.secure_restricted().map(drop)).await;
         }
         let turn = self.turn().await?;
@@ -81,6 +81,8 @@ impl Publisher {
             own_files.secure_restricted()
         });
         let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
+        let publisher = self.clone();
+        blocking(move || publisher.purge_trash()).await?;
         if !withdrawals.is_empty() {
             tracing::warn!(
                 datasets = withdrawals.len(),

@@ -58,6 +58,10 @@ impl Publisher {
         editions_max: usize,
     ) -> Result<bool, CommitError> {
         let (turn, dataset) = (self.turn().await?, linked.dataset);
+        // The file may have been removed while it was being fetched.
+        if self.is_link_paused(dataset, &linked.name) {
+            return Err(PublishError::NoFile(linked.name).into());
+        }
         match self.supplier(linked).await? {
             Supplier::Upload => return Err(PublishError::OtherFile.into()),
             Supplier::Nobody if was_shared => return Err(PublishError::OtherFile.into()),

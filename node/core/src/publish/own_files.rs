@@ -116,9 +116,12 @@ impl OwnFiles {
         for record in self.index.reader().records(&self.index.own()) {
             let record = record?;
             if record.kind() == RecordKind::Editions {
-                let Editions { dataset, files } = Editions::decode(record.body())
+                let mut editions = Editions::decode(record.body())
                     .map_err(|source| IndexError::Unreadable { entity: record.entity(), source })?;
-                all.insert(dataset, without_outlines(files));
+                if let Some(removals) = self.index.reader().removals().of(&record.agency()) {
+                    removals.strip(&mut editions);
+                }
+                all.insert(editions.dataset, without_outlines(editions.files));
             }
         }
         Ok(all)

@@ -44,9 +44,14 @@ pub(crate) struct PlannedPublication {
 impl Publisher {
     /// Waits for its turn.
     pub(crate) async fn turn(&self) -> Result<PublishGuard, PublishError> {
-        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let turn = self.lock().await;
         self.refuse_while_recovering()?;
-        Ok(PublishGuard { publisher: self.clone(), _turn: turn })
+        Ok(turn)
+    }
+
+    /// Takes the publishing lock even if the node cannot publish, for changes to its files.
+    pub(super) async fn lock(&self) -> PublishGuard {
+        PublishGuard { publisher: self.clone(), _turn: Arc::clone(&self.turn).lock_owned().await }
     }
 }
 
@@ -106,7 +111,8 @@ impl PublishGuard {
         intent: FileIntent,
     ) -> Result<Published, PublishError> {
         let publisher = self.publisher.clone();
-        let prepared = blocking(move || PreparedPublication::new(&publisher, statements));
+        let before = FileIntent { released: intent.released.clone(), ..FileIntent::default() };
+        let prepared = blocking(move || PreparedPublication::new(&publisher, statements, &before));
         let PreparedPublication { statements, datasets, mut lost, is_redescribed } =
             prepared.await?;
         let (reply, answer) = oneshot::channel();
@@ -150,12 +156,17 @@ struct PreparedPublication {
 impl PreparedPublication {
     /// Adds a withdrawal of the editions of each dataset that is withdrawn or restricted, and of
     /// the schemas of all editions that go.
-    fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
+    fn new(
+        publisher: &Publisher,
+        mut statements: Vec<Statement>,
+        before: &FileIntent,
+    ) -> Result<Self, PublishError> {
         let (own, own_files) = (publisher.index.own(), &publisher.own_files);
         let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
         let mut is_redescribed = statements.iter().any(is_marked);
-        for statement in &statements {
+        for statement in &mut statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
+                publisher.reissue_removed(statement)?;
                 datasets.insert(dataset);
                 continue;
             }
@@ -174,7 +185,7 @@ impl PreparedPublication {
         // The manifests must describe the files as they are now, before the records change.
         let mut lost = BTreeSet::new();
         for dataset in &datasets {
-            lost.extend(own_files.update(dataset, &FileIntent::default())?);
+            lost.extend(own_files.update(dataset, before)?);
         }
         Ok(Self { statements, datasets, lost, is_redescribed })
     }

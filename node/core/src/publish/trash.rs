@@ -1,18 +1,19 @@
 //! Listing, recovering and deleting the files in the trash.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_files::{Contents, Instructions, contents_beside, has_hash};
 use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
+use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::editions::{UploadReport, add};
 use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
+use super::removal::trashed_editions;
 use super::{PublishError, Publisher, ReadFile, blocking};
-use crate::query::DatasetName;
+use crate::query::{DatasetName, IndexError};
 
 /// The shortest prefix that names an entry by its id or by the hash of an edition.
 const PREFIX_DIGITS_MIN: usize = 8;
@@ -40,6 +41,9 @@ pub enum TrashError {
     /// The file does not match its hash.
     #[error("the file in the trash is damaged: {} does not match its hash", .0.display())]
     Damaged(PathBuf),
+    /// An edition has the same bytes as one that was removed as personal data.
+    #[error("the same content was removed because it contains personal data")]
+    PersonalData,
     /// Publishing the file failed.
     #[error(transparent)]
     Publish(#[from] PublishError),
@@ -62,7 +66,26 @@ impl Publisher {
     /// Lists the trash. Reads the disk.
     pub fn trash(&self) -> Result<TrashList, PublishError> {
         let entries = self.own_files.trash().entries().map_err(PublishError::Disk)?;
-        Ok(entries.iter().map(TrashEntry::view).collect::<Vec<_>>().into())
+        let mut views = Vec::new();
+        for entry in &entries {
+            let mut view = entry.view();
+            if view.reason == "unlisted" && self.was_dropped(entry, &view)? {
+                "removed".clone_into(&mut view.reason);
+            }
+            views.push(view);
+        }
+        Ok(views.into())
+    }
+
+    /// Returns whether the agency had signed a later list of the dataset's files without this one,
+    /// as after a restore. Release 0.2.0 leaves no other trace of a removal.
+    fn was_dropped(&self, entry: &TrashEntry, view: &TrashedFile) -> Result<bool, IndexError> {
+        let (own, Some(origin)) = (self.index.own(), entry.origin()) else { return Ok(false) };
+        let entity = EntityId::of(&own, &Editions::iri(&origin.dataset));
+        Ok(self.index.reader().newest_of(&own, &entity)?.is_some_and(|record| {
+            let is_earlier = |it: &Edition| it.issued_at < record.issued_at();
+            record.issued_at() <= view.trashed_at && origin.file.editions.iter().all(is_earlier)
+        }))
     }
 
     /// Finds an entry by its id, the name of its file, or the hash of an edition.
@@ -96,23 +119,38 @@ impl Publisher {
         Ok((view.ok_or_else(|| TrashError::Damaged(path.clone()))?, path))
     }
 
-    /// Deletes one entry, or all of them, for good. Returns the deleted entries.
+    /// Deletes one entry, or all of them, for good. Returns the deleted entries. The files of
+    /// withdrawn and restricted datasets get signed removals, so that other nodes erase their rows.
     pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
-        let lock = Arc::clone(&self.turn).lock_owned().await;
+        let turn = self.lock().await;
         let only = match name {
             Some(name) => Some(self.trashed(name).await?),
             None => None,
         };
         let own_files = self.own_files.clone();
-        let delete = move || {
-            let _lock = lock;
-            let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]))?;
-            let views: Vec<_> = entries.iter().map(TrashEntry::view).collect();
-            let deleted = entries.iter().try_for_each(TrashEntry::delete);
+        let (views, removed) = blocking(move || {
+            let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]));
+            let (mut views, mut removed) = (Vec::new(), Vec::new());
+            for entry in entries.map_err(PublishError::Disk)? {
+                let view = entry.view();
+                if let ("withdrawn" | "restricted", Some(dataset)) = (&*view.reason, view.dataset) {
+                    // Editions that are shared again must stay.
+                    let shared = hashes(&own_files.signed(&dataset)?);
+                    let editions = trashed_editions(&entry).into_iter();
+                    removed.extend(editions.filter(|(.., one)| !shared.contains(&one.file)));
+                }
+                entry.delete().map_err(PublishError::Disk)?;
+                views.push(view);
+            }
             own_files.forget_check();
-            deleted.map(|()| views.into())
-        };
-        Ok(blocking(move || delete().map_err(PublishError::Disk)).await?)
+            Ok((views, removed))
+        })
+        .await?;
+        // An incomplete catalogue does not show which editions are shared again.
+        if self.refuse_while_recovering().is_ok() {
+            turn.sign_removals(removed).await?;
+        }
+        Ok(views.into())
     }
 
     /// Shares a file from the trash again, with all its editions. If its dataset is gone, that
@@ -123,7 +161,12 @@ impl Publisher {
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
         let turn = self.turn().await?;
+        let publisher = self.clone();
+        blocking(move || publisher.purge_trash()).await?;
         let entry = self.trashed(name).await?;
+        if !request.anyway && entry.editions.iter().any(|it| self.is_removed_as_personal_data(it)) {
+            return Err(TrashError::PersonalData);
+        }
         let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
         turn.refuse_restricted(description.as_ref(), dataset).await?;
         let former_name = entry.origin().map(|origin| origin.file.name.clone());

@@ -318,6 +318,9 @@ impl Index {
         {
             return Err(IndexError::NotFound(shown(name)));
         }
+        if self.reader().is_covered(&record)? {
+            return Err(IndexError::NotFound(shown(name)));
+        }
         Ok(record)
     }
 
@@ -510,7 +513,7 @@ pub(super) fn is_outside_catalogue(iri: &str) -> bool {
         || dela_protocol::specification::SpecificationBody::is_iri(iri)
 }
 
-/// Returns the signed editions of a dataset.
+/// Returns the signed editions of a dataset, without those that its agency has removed.
 fn editions_in(
     reader: &Reader,
     agency: &AgencyId,
@@ -522,7 +525,11 @@ fn editions_in(
         return Ok(None);
     };
     let editions = Editions::decode(record.body());
-    editions.map(Some).map_err(|source| IndexError::Unreadable { entity, source })
+    let mut editions = editions.map_err(|source| IndexError::Unreadable { entity, source })?;
+    if let Some(removals) = reader.removals().of(agency) {
+        removals.strip(&mut editions);
+    }
+    Ok(Some(editions).filter(|editions| !editions.files.is_empty()))
 }
 
 /// Returns the names of the columns in files, each once.

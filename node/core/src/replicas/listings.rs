@@ -436,9 +436,12 @@ fn listed(files: &[DataFile]) -> Vec<ListedFile> {
 /// dataset may share it.
 fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
     let (index, agency) = (&shared.index, &catalogue.id());
+    let removals = index.reader().removals().of(agency);
     delete_unlisted(shared, Some(agency), |key, dataset| {
+        let mut signed = removals.iter().flat_map(|set| set.removals());
         let editions = EntityId::of(agency, &Editions::iri(dataset));
         let is_known = index.hidden().hides(dataset)
+            || signed.any(|removal| (removal.dataset, removal.file) == (*dataset, key.file))
             || (is_filled(catalogue)
                 && !is_stale(shared, catalogue)
                 && matches!(index.reader().newest_of(agency, &editions), Ok(Some(_))));

@@ -3,7 +3,8 @@
 //! Invariants:
 //! - A piece or a proof is sent only if the store lists its file at that moment.
 //! - Nothing is sent that does not verify, because a wrong proof voids all of a holder's audits.
-//! - `Removed` is sent only if the node has the removal and none of the file's bytes.
+//! - `Removed` is sent only if the node has the removal, none of the file's bytes, and has erased
+//!   the records with its rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -246,10 +247,22 @@ impl Shared {
             catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
         });
         // A node that blocks the publisher has none of its catalogue, and deletes all its files.
-        let has_removal = has_removal || listings::is_out(&self.index, agency);
+        let is_out = listings::is_out(&self.index, agency);
+        let removals = self.index.reader().removals();
+        let (set, is_marked) = (removals.of(agency), removals.marked().contains_key(agency));
+        let is_erased = |file: &FileId| {
+            // A suspended member's signed removal arrives without its records.
+            let mut signed = set.iter().flat_map(|set| set.removals());
+            let is_signed = signed.any(|removal| removal.file == *file);
+            let is_unknown = self.index.reader().catalogue(agency).is_none();
+            let position = if is_out { Position::START } else { position };
+            is_signed
+                || (is_out && is_unknown)
+                || ((has_removal || is_out) && removals.require_erased(agency, position))
+        };
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
-        let partials = self.storage.partials().ok().filter(|_| has_removal);
+        let partials = self.storage.partials().ok().filter(|_| !is_marked);
         let Some(partials) = partials else { return vec![Reply::Unlisted; files.len()] };
         let partials: BTreeSet<FileId> =
             partials.iter().filter(|(.., bytes)| *bytes > 0).map(|(_, key, _)| key.file).collect();
@@ -257,7 +270,7 @@ impl Shared {
             let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
             let places = Place::ALL.into_iter().filter(|it| self.files(*it).find(file).is_some());
             let places: Vec<Place> = places.collect();
-            if listing.is_some() || partials.contains(file) {
+            if listing.is_some() || partials.contains(file) || !is_erased(file) {
                 Reply::Unlisted
             } else if places.is_empty() {
                 Reply::Removed

@@ -17,6 +17,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::REPLICAS_TARGET;
 use dela_protocol::time::Timestamp;
 
+use crate::membership::moving::former::LeftFederation;
 use crate::ops::health::replicas::reason;
 use crate::query::{Index, IndexError};
 use crate::replicas::{OwnFile, Removal, Replicas};
@@ -259,6 +260,12 @@ impl<'a> ReplicaReporter<'a> {
             FileRemoval::new(removal.dataset, removal.file, removal.bytes, removal.removed_at);
         listed.title = self.names.title(removal.dataset)?;
         listed.name.clone_from(&removal.name);
+        let removals = self.index.reader().removals();
+        if let Some(set) = removals.of(&self.index.own()) {
+            let left = LeftFederation::all(removals.data_folder());
+            let views = left.iter().filter_map(|it| it.view(&set, &[removal.file]));
+            listed.former_federations.extend(views);
+        }
         let mut party = |agency: &AgencyId, at: Option<Timestamp>| {
             self.names.agency(agency).map(|name| RemovalParty::new(*agency, name, at))
         };

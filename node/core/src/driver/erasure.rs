@@ -1,0 +1,245 @@
+//! The driver's part in removals: it signs and stores them, and erases the cells of removed
+//! editions from the store, the search index and the stores that were set aside or left behind.
+//!
+//! Signed records have the first rows of a table, and the storage engine keeps replaced records in
+//! its files. Only a rewrite of the store erases them.
+//!
+//! Invariant: an erasure counts as done only when all of that has succeeded. Otherwise it is
+//! repeated, also after a restart.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::time::Duration;
+use std::{fs, io};
+
+use dela_os::data_folder;
+use dela_protocol::federation::Federation;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::Statement;
+use dela_protocol::removal::RemovalSet;
+use dela_protocol::store::Store as _;
+use dela_store::{CoveredRecords, Erasure, SledStore, StoreError, delete_set_aside};
+use tokio::time::Instant;
+
+use super::Driver;
+use crate::membership::moving::former::LeftFederation;
+use crate::publish::removal::superseding;
+
+/// How often the driver looks for work.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
+
+/// How long an erasure waits after a removal. The record that replaces the covered one normally
+/// arrives within this time.
+const GRACE: Duration = Duration::from_secs(2);
+
+/// How long an erasure lasts at least. Searchable values and combined tables follow the change log
+/// on their own, within a quarter of this.
+const DERIVED_FILES_WAIT: Duration = Duration::from_secs(1);
+
+/// The pause between erasures is a second for so many bytes of records. A rewrite blocks the
+/// driver for about a fiftieth of that.
+const BYTES_PER_PAUSE_SECOND: u64 = 1024 * 1024;
+
+/// The pause is this many times longer if no signed removal waits. Editions expire every night.
+const UNSIGNED_PAUSE_FACTOR: u64 = 20;
+
+/// The wait after an erasure has failed, as on a full disk.
+const RETRY: Duration = Duration::from_secs(30);
+
+/// The timing of erasures.
+#[derive(Debug)]
+pub(super) struct Eraser {
+    pub(super) check_at: Instant,
+    /// The earliest time for the erasure that is waiting.
+    due: Option<Instant>,
+    last: Option<Instant>,
+    /// An erasure that waits for the search index.
+    running: Option<Erasure>,
+    /// The marks whose datasets are already in the change log.
+    announced: BTreeMap<AgencyId, u64>,
+}
+
+impl Eraser {
+    pub(super) fn new() -> Self {
+        let announced = BTreeMap::new();
+        Self { check_at: Instant::now(), due: None, last: None, running: None, announced }
+    }
+}
+
+impl Driver {
+    /// Runs a small write that must succeed on a full disk, in the room of the reserve.
+    fn with_reserve(
+        &mut self,
+        write: impl FnOnce(&mut Self) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        self.disk.make_room();
+        write(self)?;
+        self.replica.flush()?;
+        self.disk.keep_reserve();
+        Ok(())
+    }
+
+    /// Adds entries to the change log, so that caches and derived data are updated.
+    pub(super) fn announce(&mut self, entries: &[(AgencyId, EntityId)]) -> Result<(), StoreError> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+        let now = self.now();
+        self.with_reserve(|driver| {
+            let store = driver.replica.store();
+            entries.iter().try_for_each(|(agency, entity)| store.note(agency, *entity, now))
+        })?;
+        self.is_news = true;
+        self.search.notify();
+        Ok(())
+    }
+
+    /// Signs the agency's new removals, and stores all that have changed.
+    pub(super) fn save_removals(&mut self) -> Result<(), StoreError> {
+        let reader = self.reader.clone();
+        let removals = reader.removals();
+        if let Some(own) = self.replica.own_agency().and_then(|own| reader.catalogue(&own))
+            && removals.of(&own.id()).is_some_and(|set| set.needs_signing(&own.agency))
+        {
+            removals.change(&own.agency, |set| self.replica.sign_removals(set));
+        }
+        if !removals.is_unsaved() {
+            return Ok(());
+        }
+        self.with_reserve(|_| {
+            if let Err(error) = removals.save() {
+                tracing::error!(%error, "cannot store the removals; will retry");
+            }
+            Ok(())
+        })
+    }
+
+    /// Does the work that removals have caused since the last call.
+    pub(super) fn check_removals(&mut self) -> Result<(), StoreError> {
+        self.eraser.check_at = Instant::now() + CHECK_EVERY;
+        self.void_replaced_keys();
+        self.save_removals()?;
+        let marked = self.reader.removals().marked();
+        let announced = core::mem::replace(&mut self.eraser.announced, marked.clone());
+        for (agency, _) in marked.iter().filter(|&(id, mark)| announced.get(id) != Some(mark)) {
+            let covered = self.covered(agency)?;
+            let datasets: Vec<_> =
+                covered.iter().map(|it| (*agency, it.remaining.dataset)).collect();
+            self.announce(&datasets)?;
+        }
+        let is_settled = self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
+        let is_done = is_settled && self.search.is_erased();
+        if let Some(erasure) = self.eraser.running.take_if(|_| is_done) {
+            self.reader.removals().end_erasure(erasure);
+        } else if self.is_erasure_due(!marked.is_empty()) {
+            self.erase()?;
+        }
+        Ok(())
+    }
+
+    /// Drops other agencies' removals whose key is replaced: it may have been stolen. The agency
+    /// signs its own again.
+    fn void_replaced_keys(&self) {
+        let (removals, own) = (self.reader.removals(), self.replica.own_agency());
+        for id in removals.digests().keys().filter(|id| Some(**id) != own) {
+            if let Some((set, held)) = removals.of(id).zip(self.reader.catalogue(id))
+                && held.agency.preferred(set.agency()).is_gt()
+            {
+                removals.change(&held.agency, |set| set.rekey(&held.agency, false));
+            }
+        }
+    }
+
+    fn covered(&self, agency: &AgencyId) -> Result<Vec<CoveredRecords>, StoreError> {
+        let set = self.reader.removals().of(agency);
+        set.map_or(Ok(Vec::new()), |set| self.reader.covered_records(&set))
+    }
+
+    fn is_erasure_due(&mut self, is_signed: bool) -> bool {
+        let is_wanted = is_signed || self.reader.removals().is_erasure_requested();
+        // Until its catalogue is back, a store that was set aside may be the agency's only copy.
+        if !is_wanted || self.eraser.running.is_some() || self.replica.is_recovering() {
+            return false;
+        }
+        let now = Instant::now();
+        let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
+        let factor = if is_signed { 1 } else { UNSIGNED_PAUSE_FACTOR };
+        let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND * factor);
+        *self.eraser.due.get_or_insert(now + GRACE) <= now
+            && self.eraser.last.is_none_or(|last| last + pause <= now)
+    }
+
+    fn erase(&mut self) -> Result<(), StoreError> {
+        let own = self.replica.own_agency();
+        // The publisher replaces the node's own records.
+        for agency in self.reader.removals().marked().into_keys().filter(|id| Some(*id) != own) {
+            for CoveredRecords { remaining, records } in self.covered(&agency)? {
+                let now = self.now();
+                self.with_reserve(|driver| {
+                    let outputs = driver.replica.drop_records(agency, &records, now)?;
+                    driver.carry_out(outputs);
+                    Ok(())
+                })?;
+                self.announce(&[(agency, remaining.dataset)])?;
+            }
+        }
+        let erasure = self.reader.removals().begin_erasure(&self.reader);
+        let rewritten = self.replica.store().rewrite()?.map_err(Box::<dyn Error>::from);
+        let erased = rewritten.and_then(|()| self.erase_other_stores(&erasure));
+        (self.eraser.last, self.eraser.due) = (Some(Instant::now()), None);
+        if let Err(error) = erased {
+            tracing::warn!(%error, "cannot erase the rows of removed files yet; will retry");
+            self.eraser.due = Some(Instant::now() + RETRY);
+            return Ok(());
+        }
+        tracing::info!("rewrote the store to erase the rows of removed files");
+        self.search.request_erasure();
+        self.eraser.running = Some(erasure);
+        Ok(())
+    }
+
+    fn erase_other_stores(&self, erasure: &Erasure) -> Result<(), Box<dyn Error>> {
+        let removals = self.reader.removals();
+        let sets: Vec<_> = erasure.agencies().filter_map(|agency| removals.of(agency)).collect();
+        if sets.is_empty() {
+            return Ok(());
+        }
+        let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
+        delete_set_aside(&removals.data_folder().join(data_folder::STORE))?;
+        let left = LeftFederation::all(removals.data_folder());
+        left.iter().try_for_each(|left| self.erase_in(left, &sets))
+    }
+
+    /// Erases removed editions from the store of a federation that the node has left. The agency's
+    /// own records are replaced there, so that its catalogue is complete if it returns.
+    fn erase_in(&self, left: &LeftFederation, sets: &[&RemovalSet]) -> Result<(), Box<dyn Error>> {
+        let folder = left.folder.join(data_folder::STORE);
+        let mark = left.folder.join(data_folder::HIGH_WATER);
+        let store = SledStore::open(&folder, &mark, left.id)?.store;
+        delete_set_aside(&folder)?;
+        let (there, now) = (store.reader(), self.told.0);
+        if sets.iter().all(|set| there.catalogue(&set.agency().id()).is_none()) {
+            return Ok(());
+        }
+        let is_open = store.acts()?.is_empty();
+        let federation = if is_open { Federation::open } else { Federation::chartered };
+        let mut replica = self.replica.open_other(store, federation(left.id))?;
+        for set in sets {
+            let agency = set.agency().id();
+            for covered in there.covered_records(set)? {
+                let statements: Vec<Statement> = superseding(&covered);
+                if replica.own_agency() != Some(agency) || replica.publish(statements, now).is_err()
+                {
+                    replica.drop_records(agency, &covered.records, now)?;
+                }
+            }
+        }
+        replica.flush()?;
+        replica.store().rewrite()??;
+        // The index is built again if the node returns.
+        match fs::remove_dir_all(left.folder.join(data_folder::SEARCH)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+}

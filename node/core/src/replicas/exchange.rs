@@ -1,0 +1,156 @@
+//! Passes signed removals between nodes.
+//!
+//! A node compares its removals with each peer when they connect, and again after every change. It
+//! does not rely on the catalogues, so this also works for a suspended or former member.
+//!
+//! Invariant: removals are accepted from any peer, but only for agencies that the node knows, and
+//! are sent in response only to peers that may read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_p2p::{Network, RemovalRequest, RemovalService};
+use dela_protocol::id::{AgencyId, NodeId};
+use dela_protocol::removal::wire::{Bundle, Message};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::runner::connected;
+use crate::query::Index;
+
+/// How often the node looks for new peers and changes, and the shortest time between two
+/// comparisons with one peer.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
+
+/// How often removals are compared when nothing changes.
+const COMPARE_EVERY: Duration = Duration::from_secs(30 * 60);
+
+/// The first wait after a comparison that was not completed. It doubles up to [`COMPARE_EVERY`],
+/// because a node of release 0.2.0 never responds.
+const RETRY_MIN: Duration = Duration::from_secs(5);
+
+/// The most signatures that one comparison checks: a second of CPU time. The rest is retried.
+const SIGNATURES_MAX: usize = 20_000;
+
+#[derive(Debug)]
+struct Exchange {
+    index: Index,
+    requests: mpsc::Sender<RemovalRequest>,
+}
+
+/// Starts to exchange removals with all peers, until `stop` is cancelled.
+pub fn start(index: &Index, network: &mut Network, stop: &CancellationToken) {
+    let exchange =
+        Arc::new(Exchange { index: index.clone(), requests: network.removal_requests() });
+    network.serve_removals(Arc::<Exchange>::clone(&exchange));
+    tokio::spawn(stop.clone().run_until_cancelled_owned(exchange.follow_peers()));
+}
+
+/// Sends a message to a node. Returns `None` if there is no response.
+pub(super) async fn ask(
+    requests: &mpsc::Sender<RemovalRequest>,
+    node: NodeId,
+    message: Message,
+) -> Option<Message> {
+    let (reply, response) = oneshot::channel();
+    requests.send(RemovalRequest { node, message, reply }).await.ok()?;
+    response.await.ok()
+}
+
+impl RemovalService for Exchange {
+    fn respond(&self, request: &Message, may_read: bool) -> Message {
+        let removals = self.index.reader().removals();
+        let Some((agency, theirs)) = &request.bundle else {
+            let digests = removals.digests().into_iter().filter(|_| may_read);
+            return Message::new(digests.collect(), None);
+        };
+        let is_accepted = self.merge(agency, theirs);
+        let Some(set) = removals.of(agency) else { return Message::default() };
+        let digest = set.digest().filter(|_| is_accepted).map(|digest| (*agency, digest));
+        let ours = may_read.then(|| set.bundle()).filter(|ours| ours != theirs);
+        Message::new(Vec::from_iter(digest), ours.map(|ours| (*agency, ours)))
+    }
+}
+
+impl Exchange {
+    /// Keeps the removals in a bundle. Returns whether they were accepted. Blocks.
+    fn merge(&self, agency: &AgencyId, bundle: &Bundle) -> bool {
+        let (reader, is_own) = (self.index.reader(), *agency == self.index.own());
+        let Some(known) = reader.catalogue(agency) else { return false };
+        if bundle.removals.is_empty() || !(is_own || reader.removals().has_room()) {
+            return false;
+        }
+        let merged = reader.removals().change(&known.agency, |set| {
+            set.rekey(&known.agency, is_own);
+            set.merge(bundle, is_own)
+        });
+        merged.inspect_err(|error| tracing::debug!(%agency, %error, "refused removals")).is_ok()
+    }
+
+    /// Runs one task for each connected peer.
+    async fn follow_peers(self: Arc<Self>) {
+        let (live, news) = (self.index.live(), watch::Sender::new(()));
+        let (mut tasks, mut seen) = (BTreeMap::new(), None);
+        loop {
+            let (peers, state) = {
+                let live = live.borrow();
+                // Removals that were refused may be accepted now, or a peer may be allowed to read.
+                let revision = self.index.reader().removals().revision();
+                (connected(&live), (revision, live.catalogues, live.council.digest()))
+            };
+            if seen.replace(state) != Some(state) {
+                news.send_replace(());
+            }
+            tasks.retain(|(node, since), _| peers.get(node) == Some(since));
+            for (node, since) in peers {
+                tasks.entry((node, since)).or_insert_with(|| {
+                    let (gone, task) = (
+                        CancellationToken::new(),
+                        Arc::clone(&self).follow(node, news.subscribe()),
+                    );
+                    tokio::spawn(gone.clone().run_until_cancelled_owned(task));
+                    gone.drop_guard()
+                });
+            }
+            sleep(CHECK_EVERY).await;
+        }
+    }
+
+    async fn follow(self: Arc<Self>, node: NodeId, mut news: watch::Receiver<()>) {
+        let mut retry = RETRY_MIN;
+        loop {
+            news.mark_unchanged();
+            let is_complete = self.compare(node).await.is_some();
+            let wait = if is_complete { COMPARE_EVERY } else { retry };
+            retry = if is_complete { RETRY_MIN } else { (retry * 2).min(COMPARE_EVERY) };
+            sleep(CHECK_EVERY).await;
+            timeout(wait, news.changed()).await.ok();
+        }
+    }
+
+    /// Exchanges the bundles that differ. Returns `None` if that was not completed.
+    async fn compare(self: &Arc<Self>, node: NodeId) -> Option<()> {
+        let theirs = ask(&self.requests, node, Message::default()).await?.digests;
+        let (reader, theirs) = (self.index.reader(), BTreeMap::from_iter(theirs));
+        let ours = reader.removals().digests();
+        let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
+        agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
+        let mut signatures = 0;
+        for agency in agencies {
+            let bundle = reader.removals().of(&agency).map(|set| set.bundle()).unwrap_or_default();
+            let request = Message::new(Vec::new(), Some((agency, bundle)));
+            let response = ask(&self.requests, node, request).await?;
+            signatures += response.signatures();
+            if signatures > SIGNATURES_MAX {
+                return None;
+            }
+            if let Some((_, bundle)) = response.bundle {
+                let exchange = Arc::clone(self);
+                tokio::task::spawn_blocking(move || exchange.merge(&agency, &bundle)).await.ok()?;
+            }
+        }
+        Some(())
+    }
+}

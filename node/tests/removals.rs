@@ -1,0 +1,135 @@
+//! Signed removals: their encoding, who can sign one, what it covers, and how many are kept.
+
+use dela_protocol::agency::{Agency, Keys, Signer};
+use dela_protocol::edition::Edition;
+use dela_protocol::federation::Federation;
+use dela_protocol::id::{EntityId, FederationId, FileId, Sha256};
+use dela_protocol::key::SecretKey;
+use dela_protocol::limits::{
+    REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_AGENCY_MAX, STATEMENTS_BYTES_MAX,
+};
+use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::{Removal, RemovalError, RemovalSet};
+use dela_protocol::replica::Replica;
+use dela_protocol::store::MemoryStore;
+use dela_protocol::time::Timestamp;
+
+const DATASET: EntityId = EntityId::from_bytes([3; 16]);
+
+fn key(number: u8) -> SecretKey {
+    SecretKey::from_bytes(&[number; 32])
+}
+
+fn keys(number: u8) -> Keys {
+    Keys {
+        key: key(number).public(),
+        next_key_commitment: key(number + 1).public().commitment(),
+        recovery_threshold: 0,
+        recovery_keys: Vec::new(),
+        issued_at: Timestamp::from_millis(1),
+    }
+}
+
+fn agency(number: u8) -> Agency {
+    Agency::open(vec![keys(number).sign_inception(&key(number))]).unwrap()
+}
+
+fn edition(number: usize, issued_at: u64) -> Edition {
+    Edition {
+        file: FileId::from_bytes(*blake3::hash(number.to_string().as_bytes()).as_bytes()),
+        sha256: Sha256::from_bytes([0; 32]),
+        bytes: 1,
+        media_type: String::new(),
+        issued_at: Timestamp::from_millis(issued_at),
+        tables: Vec::new(),
+    }
+}
+
+fn removal(number: usize) -> Removal {
+    let at = Timestamp::from_millis(1_790_000_000_000 + u64::try_from(number).unwrap());
+    Removal::new(DATASET, "a.csv", &edition(number, 10), at)
+}
+
+fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
+    let own = Some((agency.clone(), Signer::new(agency, key(number)).unwrap()));
+    let (federation, now) = (Federation::open(FederationId::open("x")), Timestamp::from_millis(1));
+    Replica::open(MemoryStore::default(), federation, own, 0, now).unwrap().sign_removals(set);
+}
+
+fn signed(agency: &Agency, number: u8) -> RemovalSet {
+    let mut set = RemovalSet::new(agency.clone());
+    set.add_own(removal(0));
+    sign(&mut set, agency, number);
+    set
+}
+
+#[test]
+fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
+    let own = signed(&agency(1), 1);
+    let payload = [
+        &[0x8a, 1, 0x58, 0x20][..],
+        agency(1).id().as_bytes(),
+        &[0, 0x50],
+        DATASET.as_bytes(),
+        &[0x58, 0x20],
+        blake3::hash(b"a.csv").as_bytes(),
+        &[0x58, 0x20],
+        blake3::hash(b"0").as_bytes(),
+        &[10, 0x1b],
+        &1_790_000_000_000_u64.to_be_bytes(),
+        &[0, 0],
+    ];
+    let (payload, bundle) = (payload.concat(), own.bundle());
+    assert!(bundle.removals[0].windows(payload.len()).any(|it| it == payload));
+
+    let mut held = RemovalSet::new(agency(1));
+    held.merge(&bundle, false).unwrap();
+    assert_eq!(RemovalSet::decode(&held.encode()), Ok(own));
+    let covers = |name, issued_at| held.covering(DATASET, name, &edition(0, issued_at)).is_some();
+    assert_eq!([covers("a.csv", 9), covers("a.csv", 10)], [true; 2]);
+    assert_eq!([covers("a.csv", 11), covers("b.csv", 10)], [false; 2]);
+}
+
+#[test]
+fn only_the_agencys_newest_key_signs_a_removal() {
+    let (before, mut after) = (agency(1), agency(1));
+    after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
+    let (mut own, mut held) = (signed(&before, 1), RemovalSet::new(after.clone()));
+    let mut stale = own.bundle();
+    assert_eq!(held.merge(&stale, false), Err(RemovalError::ReplacedKey));
+    stale.statements = after.statements().to_vec();
+    assert_eq!(held.merge(&stale, false), Err(RemovalError::ReplacedKey));
+    let foreign = signed(&agency(7), 7).bundle();
+    assert_eq!(held.merge(&foreign, false), Err(RemovalError::OtherAgency));
+
+    sign(&mut own, &after, 2);
+    let mut forged = own.bundle();
+    *forged.removals[0].last_mut().unwrap() ^= 1;
+    assert!(matches!(held.merge(&forged, false), Err(RemovalError::Signature(_))));
+    assert_eq!(held.digest(), None);
+    // A peer that has not heard of the new key learns it from the bundle.
+    let mut behind = signed(&before, 1);
+    behind.merge(&own.bundle(), false).unwrap();
+    assert_eq!(behind, own);
+}
+
+#[test]
+fn ordinary_removals_do_not_push_out_one_of_personal_data_and_a_full_set_fits_a_message() {
+    let (mut set, mut personal) = (RemovalSet::new(agency(1)), removal(0));
+    personal.is_personal_data = true;
+    set.add_own(personal);
+    for number in 1..=REMOVALS_PER_AGENCY_MAX {
+        set.add_own(removal(number));
+    }
+    let covers = |number| set.covering(DATASET, "a.csv", &edition(number, 10)).is_some();
+    assert_eq!([0, 1, 2, REMOVALS_PER_AGENCY_MAX].map(covers), [true, false, true, true]);
+
+    sign(&mut set, &agency(1), 1);
+    let mut bundle = set.bundle();
+    let encode = |bundle| Message::new(Vec::new(), Some((agency(1).id(), bundle))).encode();
+    let full = encode(bundle.clone());
+    assert!(full.len() + STATEMENTS_BYTES_MAX < REMOVAL_MESSAGE_BYTES_MAX);
+    assert_eq!(Message::decode(&full).unwrap().encode(), full);
+    bundle.removals.push(Vec::new());
+    assert!(Message::decode(&encode(bundle)).is_err());
+}
