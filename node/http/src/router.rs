@@ -17,8 +17,8 @@ use utoipa_axum::routes;
 use crate::api::{
     agencies, check, council, dataset_table, datasets, editions, events, federation, files, health,
     hidden, imports, inventory, links, nodes, notes, openapi, operations, own_records, peers,
-    publish, quality, rdf, replicas, rows, schemas, sources, statistics, status, tokens, trash,
-    uploads, usage,
+    publish, quality, rdf, removals, replicas, rows, schemas, sources, statistics, status, tokens,
+    trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -125,7 +125,8 @@ fn resumable_uploads() -> OpenApiRouter<App> {
 fn shared_files() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(publish::publish))
-        .routes(routes!(editions::list, files::put, files::remove))
+        .routes(routes!(editions::list, files::put, removals::remove))
+        .merge(removals::routes())
         .routes(routes!(rows::rows))
         .routes(routes!(rows::parquet))
         .merge(crate::api::combined::routes())

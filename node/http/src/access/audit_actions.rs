@@ -92,6 +92,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "removed|remove {file} from {dataset}",
     ),
     (
+        &["POST /share/files/take-back personal", "DELETE /api/v1/datasets/{id}/files personal"],
+        "tog|ta bort personuppgifter i {file} från {dataset}",
+        "removed|remove personal data in {file} from {dataset}",
+    ),
+    (
+        &["POST /share/files/resume-link", "POST /api/v1/datasets/{id}/links/resume"],
+        "återupptog|återuppta en pausad länk i {dataset}",
+        "resumed|resume a paused link of {dataset}",
+    ),
+    (
         &["POST /share/files/take-back edition", "DELETE /api/v1/datasets/{id}/files edition"],
         "tog|ta bort en utgåva av {file} från {dataset}",
         "removed|remove an edition of {file} from {dataset}",

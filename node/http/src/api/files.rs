@@ -205,39 +205,6 @@ pub(crate) async fn pour<E: std::error::Error + 'static>(
     Ok(bytes)
 }
 
-/// Remove a file from a dataset
-///
-/// Withdraws all its editions, or the one named by `edition`, and deletes them immediately. Other
-/// nodes delete their copies when they receive the withdrawal, and `GET /api/v1/replicas/removals`
-/// shows which have confirmed.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/datasets/{id}/files",
-    operation_id = "take_back",
-    tag = "publishing",
-    security(("token" = ["publish"])),
-    params(
-        ("id" = String, Path,
-            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
-        ("name" = String, Query, description = "The name of the file"),
-        ("edition" = Option<String>, Query,
-            description = "The BLAKE3 hash of the one edition to remove"),
-    ),
-    responses((status = 204, description = "The file or edition was removed"), Problems)
-)]
-pub(crate) async fn remove(
-    State(app): State<App>,
-    Segment(id): Segment,
-    mut parameters: Parameters,
-) -> Result<StatusCode, ApiError> {
-    let name = named(&mut parameters)?;
-    let only: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
-    parameters.finish()?;
-    let dataset = datasets::name(&id)?;
-    to_the_end(async move { app.publisher.take_back_editions(dataset, name, only).await }).await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
 /// Download a dataset's file
 ///
 /// Returns the newest edition, or the immutable edition whose hash is given in `edition`. `Range`

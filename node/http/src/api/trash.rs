@@ -206,6 +206,10 @@ impl From<TrashError> for ApiError {
             TrashError::NameTaken(_) => {
                 (Kind::Exists, "restore it under another name with --name (?name=)")
             }
+            TrashError::PersonalData => (
+                Kind::BadContent,
+                "delete it with `dela trash empty`, or pass --force (?anyway=true) if it has none",
+            ),
             TrashError::Damaged(_) => (
                 Kind::BadContent,
                 "restore that edition from a backup, or move it out of the trash folder to \

@@ -86,7 +86,11 @@ impl About {
         let choice = match self.path().as_str() {
             "/share/files/take-back" | "/api/v1/datasets/{id}/files" | "/api/v1/previews" => {
                 self.file(field("name"));
-                if field("edition").is_empty() { "" } else { "edition" }
+                match (field("personal_data"), field("edition")) {
+                    ("yes" | "true", _) => "personal",
+                    (_, "") => "",
+                    _ => "edition",
+                }
             }
             "/share/files/current" | "/api/v1/datasets/{id}/files/current" => {
                 self.file(field("name"));

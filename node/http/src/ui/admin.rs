@@ -43,6 +43,7 @@ mod notes;
 mod overview;
 mod placement;
 mod preview;
+mod removal;
 mod replicas;
 mod review;
 mod setup;
@@ -143,7 +144,8 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/undo", post(datasets::undo))
         .route("/share/resume", post(datasets::resume))
         .route(files::PATH, get(files::page))
-        .route("/share/files/take-back", post(files::remove))
+        .route(removal::PATH, get(removal::next_steps).post(removal::remove))
+        .route(removal::RESUME_PATH, post(removal::resume))
         .route(joining::membership::JOIN_PATH, post(joining::membership::join))
         .route(joining::membership::LEAVE_PATH, post(joining::membership::leave))
         .merge(specifications::routes())

@@ -22,7 +22,7 @@ use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, go, refuse};
 use super::waiting::{Acceptance, Placement, WaitingFile};
-use super::{FormPage, held, placement, review};
+use super::{FormPage, held, placement, removal, review};
 use crate::api::{datasets, files as sent};
 use crate::error::ApiError;
 use crate::session::Secret;
@@ -158,6 +158,7 @@ fn shown(
         @if matches!(done, "taken-back" | "edition-deleted") {
             p { a href={ (sheet.path(super::replicas::PATH)) "#removals" } { (sheet.text(replicas::FOLLOW_REMOVAL)) } }
         }
+        (removal::notices(sheet, publisher, view, done))
         @for file in &view.files {
             @for edition in earlier_with_findings(publisher.files(), file) {
                 div.errors role="alert" {
@@ -183,6 +184,8 @@ fn shown(
                     p { (sheet.text(say::TAKE_BACK_TEXT)) }
                     (take_back_form(sheet, &id, file, None))
                 }
+                (removal::editions(sheet, view, file))
+                (removal::personal_data(sheet, &id, &file.name))
             } } }
         }
         section {
@@ -456,26 +459,5 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         Ok(Ok(_)) => finish("accepted"),
         Ok(Err(error)) => refused(error, language),
         Err(error) => refused(ApiError::internal(&error), language),
-    }
-}
-
-/// Takes a file back.
-pub(super) async fn remove(State(app): State<App>, submitted: Submitted) -> Response {
-    let Submitted { signed, fields } = submitted;
-    let (language, dataset) = (signed.language(), fields.one("dataset"));
-    let id = match datasets::name(dataset) {
-        Ok(id) => id,
-        Err(refusal) => return refused(refusal, language),
-    };
-    let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
-    let Ok(only) = edition.map(str::parse::<FileId>).transpose() else { return foreign(language) };
-    let done = if only.is_some() { "edition-deleted" } else { "taken-back" };
-    // A review of the shared file holds a copy of it.
-    app.with_workspace(&signed.key, |workspace| {
-        workspace.file.take_if(|(of, file)| of == dataset && file.upload().is_none());
-    });
-    match app.publisher.take_back_editions(id, fields.one("name").to_owned(), only).await {
-        Ok(()) => go(language, PATH, [("dataset", dataset), ("done", done)], ""),
-        Err(error) => refused(error, language),
     }
 }

@@ -3,7 +3,7 @@
 
 use axum::extract::State;
 use axum::response::Response;
-use dela_catalogue::language::{Language, Words};
+use dela_catalogue::language::{Language, Words, words};
 use dela_core::ops::health::replicas::remedy;
 use dela_core::reports::replicas::{Cursor, PageRequest, RemovalFilter};
 use dela_os::clock::now;
@@ -48,7 +48,7 @@ pub(super) async fn page(State(app): State<App>, signed: SignedIn) -> Response {
         // Unconfirmed removals are listed even if newer, confirmed ones would fill the list.
         let unconfirmed = reporter.removals(filter, &request)?.removals;
         let mut removed = reporter.removals(RemovalFilter::default(), &request)?;
-        removed.removals.retain(|removal| removal.waiting.is_empty());
+        removed.removals.retain(|it| unconfirmed.iter().all(|other| other.edition != it.edition));
         removed.removals = unconfirmed.into_iter().chain(removed.removals).collect();
         let main = html! {
             h1 { (sheet.text(say::NAME)) }
@@ -163,6 +163,15 @@ fn removals(sheet: &FormPage<'_>, list: &RemovalList) -> Markup {
     }
 }
 
+const FORMER_REACHED: Words = words(
+    "En federation som ni har lämnat har fått veta det. Dess medlemmar bekräftar inte.",
+    "A federation that you have left has been told. Its members do not confirm.",
+);
+const FORMER_WAITING: Words = words(
+    "En federation som ni har lämnat har inte gått att nå än, och kan fortfarande visa filen.",
+    "A federation that you have left has not been reached yet, and may still show the file.",
+);
+
 fn removal(sheet: &FormPage<'_>, removal: &FileRemoval) -> Markup {
     let groups = [
         (say::UNCONFIRMED, &removal.waiting),
@@ -179,7 +188,10 @@ fn removal(sheet: &FormPage<'_>, removal: &FileRemoval) -> Markup {
             @for (name, agencies) in groups.iter().filter(|(_, agencies)| !agencies.is_empty()) {
                 div { (sheet.text(*name)) " (" (agencies.len()) "): " (parties(sheet, agencies)) }
             }
-            @if groups.iter().all(|(_, agencies)| agencies.is_empty()) {
+            @for former in &removal.former_federations {
+                div { (sheet.text(if former.is_delivered { FORMER_REACHED } else { FORMER_WAITING })) }
+            }
+            @if removal.former_federations.is_empty() && groups.iter().all(|(_, it)| it.is_empty()) {
                 div { (sheet.text(say::NOBODY_TO_ASK)) }
             }
         }

@@ -87,6 +87,12 @@ fn reason(file: &TrashedFile) -> Words {
             "Den hämtades från en länk som har tagits bort eller inte längre läses.",
             "It was fetched from a link that has been removed or is no longer checked.",
         ),
+        "removed" => words(
+            "Filen togs bort eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
+             den verkligen ska delas igen.",
+            "The file was removed or replaced after the backup was made. Restore it only if it \
+             really should be shared again.",
+        ),
         _ if file.dataset.is_none() => words(
             "Noden vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
             "The node has no record of which dataset this file belonged to. Download it and share \
@@ -143,6 +149,9 @@ fn entry(sheet: &FormPage<'_>, file: &TrashedFile, failure: &str) -> Markup {
                     p { button.button.second type="submit" { (sheet.text(DELETE_FOR_GOOD)) } }
                 }
             }
+            @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {
+                (super::removal::personal_data(sheet, &dataset.to_string(), name))
+            }
         }
     }
 }
@@ -167,7 +176,9 @@ pub(super) async fn restore(State(app): State<App>, submitted: Submitted) -> Res
     let outcome = to_the_end(async move {
         match app.publisher.recover_trashed(&entry, request).await {
             Ok(_) => Ok("restored"),
-            Err(TrashError::Publish(PublishError::Sensitive { .. })) => Ok("findings"),
+            Err(TrashError::Publish(PublishError::Sensitive { .. }) | TrashError::PersonalData) => {
+                Ok("findings")
+            }
             Err(TrashError::Publish(PublishError::Dataset { .. })) => Ok("restricted"),
             Err(TrashError::NameTaken(_)) => Ok("taken"),
             Err(error) => Err(ApiError::from(error)),

@@ -1,0 +1,118 @@
+//! API endpoints that remove a shared file, and resume the link that delivered it.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use dela_core::publish::RemovalRequest;
+use dela_protocol::api::{PausedLinkList, RemovalReport};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::datasets;
+use super::files::named;
+use crate::app::App;
+use crate::error::{ApiError, Problems};
+use crate::request::{Parameters, Segment, to_the_end};
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new().routes(routes!(list_paused_links)).routes(routes!(resume_links))
+}
+
+/// Remove a file from a dataset
+///
+/// Deletes all its editions, or the one named by `edition`, also from the trash of a withdrawn
+/// dataset. The node stops serving them at once, even if it cannot publish, and signs a removal.
+/// Other nodes delete their copies when they receive it, and `GET /api/v1/replicas/removals` shows
+/// which have confirmed. A link that delivered the file is paused.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/datasets/{id}/files",
+    operation_id = "take_back",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = String, Query, description = "The name of the file"),
+        ("edition" = Option<String>, Query,
+            description = "The BLAKE3 hash of the one edition to remove"),
+        ("personal_data" = Option<bool>, Query,
+            description = "The file has personal data: also remove the same bytes from the \
+            agency's other datasets and the trash, and refuse a later upload of them"),
+        ("Prefer" = Option<String>, Header,
+            description = "`return=representation` asks for a report instead of status 204"),
+    ),
+    responses(
+        (status = 204, description = "The file or edition was removed"),
+        (status = 200, body = RemovalReport, description = "The report, if it was asked for"),
+        Problems
+    )
+)]
+pub(crate) async fn remove(
+    State(app): State<App>,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+) -> Result<Response, ApiError> {
+    let request = RemovalRequest {
+        name: named(&mut parameters)?,
+        edition: parameters.parsed("edition", "the hash of an edition")?,
+        is_personal_data: parameters.flag("personal_data")?,
+        dataset: datasets::name(&id)?,
+    };
+    parameters.finish()?;
+    let report = to_the_end(async move { app.publisher.remove(request).await }).await?;
+    let mut preferences = headers.get_all("prefer").iter().filter_map(|it| it.to_str().ok());
+    Ok(if preferences.any(|it| it.contains("return=representation")) {
+        Json(report).into_response()
+    } else {
+        StatusCode::NO_CONTENT.into_response()
+    })
+}
+
+/// List the paused links
+///
+/// A link is paused when a file that it delivered is removed. It is not fetched until it is resumed.
+#[utoipa::path(
+    get,
+    path = "/api/v1/links/paused",
+    operation_id = "list_paused_links",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    responses((status = 200, body = PausedLinkList, description = "The paused links"), Problems)
+)]
+async fn list_paused_links(
+    State(app): State<App>,
+    parameters: Parameters,
+) -> Result<Json<PausedLinkList>, ApiError> {
+    parameters.finish()?;
+    Ok(Json(app.publisher.paused_links()))
+}
+
+/// Resume a dataset's paused links
+///
+/// The node fetches them again at their next check.
+#[utoipa::path(
+    post,
+    path = "/api/v1/datasets/{id}/links/resume",
+    operation_id = "resume_links",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        ("id" = String, Path,
+            description = "The dataset's id, the first 8 or more digits of its id, or its IRI"),
+        ("name" = Option<String>, Query,
+            description = "Resume only the link that delivers the file with this name"),
+    ),
+    responses((status = 200, body = PausedLinkList, description = "The resumed links"), Problems)
+)]
+async fn resume_links(
+    State(app): State<App>,
+    Segment(id): Segment,
+    mut parameters: Parameters,
+) -> Result<Json<PausedLinkList>, ApiError> {
+    let (dataset, name) = (datasets::name(&id)?, parameters.one("name")?);
+    parameters.finish()?;
+    to_the_end(async move { app.publisher.resume_links(dataset, name).await }).await.map(Json)
+}

@@ -1,0 +1,155 @@
+//! Removing files: one edition, personal data, later uploads of the same bytes, and paused links.
+
+use core::time::Duration;
+
+use axum::http::StatusCode;
+use dela_protocol::api::{DatasetView, PausedLinkList, TrashList};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+
+use super::fixture::{Node, empty_node};
+use super::share::Browser;
+use super::site::Site;
+use super::{Answer, get, write};
+
+const WRONG: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Vaktmästaren sjukskriven\n";
+const RIGHT: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Stängt\n";
+
+async fn call(node: &Node, method: &str, path: &str) -> Answer {
+    write(node, method, path, "application/json", "").await
+}
+
+async fn publish(node: &Node, name: &str, more: &str) -> EntityId {
+    let iri = format!("https://data.example.org/{name}");
+    let turtle = format!(
+        "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
+         <{iri}> a dcat:Dataset ; <http://purl.org/dc/terms/title> \"{name}\"@sv {more} .\n"
+    );
+    let answer = write(node, "POST", "/api/v1/imports?add_only", "text/turtle", &turtle).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+    EntityId::of(&node.own, &iri)
+}
+
+async fn put(node: &Node, dataset: EntityId, name: &str, content: &str) {
+    let path = format!("/api/v1/datasets/{dataset}/files?name={name}");
+    assert_eq!(write(node, "POST", &path, "text/csv", content).await.status, StatusCode::OK);
+}
+
+async fn remove(node: &Node, dataset: EntityId, query: &str) {
+    let answer = call(node, "DELETE", &format!("/api/v1/datasets/{dataset}/files?{query}")).await;
+    assert_eq!(answer.status, StatusCode::NO_CONTENT, "{}", answer.text());
+}
+
+async fn withdraw(node: &Node, dataset: EntityId) {
+    let answer = call(node, "DELETE", &format!("/api/v1/datasets/{dataset}?reason=Fel")).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+}
+
+/// Returns the hashes of all editions of a dataset's files.
+async fn editions(node: &Node, dataset: EntityId) -> Vec<FileId> {
+    let view: DatasetView = get(node, &format!("/api/v1/datasets/{dataset}")).await.json();
+    view.files.iter().flat_map(|file| &file.editions).map(|edition| edition.file).collect()
+}
+
+async fn trashed(node: &Node) -> usize {
+    call(node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len()
+}
+
+fn hash(content: &str) -> FileId {
+    FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes())
+}
+
+#[tokio::test]
+async fn an_ordinary_removal_spares_other_copies_and_a_later_upload() {
+    let node = empty_node();
+    let (first, second) = (publish(&node, "a", "").await, publish(&node, "b", "").await);
+    for (dataset, name) in [(second, "x.csv"), (first, "copy.csv"), (first, "x.csv")] {
+        put(&node, dataset, name, RIGHT).await;
+    }
+    for _ in 0..2 {
+        remove(&node, first, "name=x.csv").await;
+        assert_eq!(get(&node, &format!("/dataset/{first}/file/copy.csv")).await.text(), RIGHT);
+        assert_eq!(editions(&node, first).await.len() + editions(&node, second).await.len(), 2);
+        put(&node, first, "x.csv", RIGHT).await;
+        assert_eq!(get(&node, &format!("/dataset/{first}/file/x.csv")).await.text(), RIGHT);
+    }
+    assert!(!node.publisher.is_removed_as_personal_data(&hash(RIGHT)));
+}
+
+#[tokio::test]
+async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action() {
+    let node = empty_node();
+    let mut datasets = Vec::new();
+    for name in ["a", "b", "c"] {
+        let dataset = publish(&node, name, "").await;
+        put(&node, dataset, &format!("{name}.csv"), WRONG).await;
+        datasets.push(dataset);
+    }
+    put(&node, datasets[1], "b.csv", RIGHT).await;
+    withdraw(&node, datasets[2]).await;
+    assert_eq!(trashed(&node).await, 1);
+
+    let (browser, id) = (Browser::sign_in(&node).await, datasets[0].to_string());
+    let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
+    assert!(page.contains("We published personal data"), "{page}");
+    let fields = [("dataset", id.as_str()), ("name", "a.csv"), ("personal_data", "yes")];
+    let done = browser.post("/share/files/take-back?lang=en", &fields).await;
+    assert!(browser.follow(&done).await.text().contains("data protection officer"));
+
+    assert_eq!(editions(&node, datasets[0]).await, []);
+    assert_eq!(editions(&node, datasets[1]).await, [hash(RIGHT)]);
+    assert_eq!(trashed(&node).await, 0);
+    assert!(!node.dir.path().join("files").join(hash(WRONG).to_string()).exists());
+    assert!(node.publisher.is_removed_as_personal_data(&hash(WRONG)));
+    assert!(!node.publisher.is_removed_as_personal_data(&hash(RIGHT)));
+}
+
+#[tokio::test]
+async fn staff_can_delete_one_edition_and_the_file_of_a_withdrawn_dataset() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    for content in [WRONG, RIGHT] {
+        put(&node, dataset, "x.csv", content).await;
+    }
+    let (browser, id) = (Browser::sign_in(&node).await, dataset.to_string());
+    let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
+    let wrong = hash(WRONG).to_string();
+    assert!(page.contains(&format!("name=\"edition\" value=\"{wrong}\"")), "{page}");
+    let fields = [("dataset", id.as_str()), ("name", "x.csv"), ("edition", &wrong)];
+    browser.post("/share/files/take-back?lang=en", &fields).await;
+    assert_eq!((editions(&node, dataset).await, trashed(&node).await), (vec![hash(RIGHT)], 0));
+
+    withdraw(&node, dataset).await;
+    remove(&node, dataset, "name=x.csv").await;
+    assert_eq!((trashed(&node).await, node.files_in("files")), (0, 0));
+}
+
+#[tokio::test]
+async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
+    let (node, site) = (empty_node(), Site::start());
+    site.serve("/x.csv", "text/csv", WRONG);
+    let link = format!("; dcat:distribution [ dcat:downloadURL <{}> ]", site.address("/x.csv"));
+    let dataset = publish(&node, "a", &link).await;
+    let check = async |day: u64| {
+        let begin = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
+        let at = begin.after(Duration::from_secs(day * 27 * 60 * 60));
+        node.link_reader.links().turn(true, at).unwrap();
+        while node.link_reader.step(at).await.is_none() {}
+    };
+    check(0).await;
+    remove(&node, dataset, "name=127.0.0.1_x.csv").await;
+
+    site.serve("/x.csv", "text/csv", RIGHT);
+    check(1).await;
+    assert_eq!((site.asked("/x.csv"), editions(&node, dataset).await), (1, vec![]));
+    let paused: PausedLinkList = call(&node, "GET", "/api/v1/links/paused").await.json();
+    assert_eq!(paused.links.len(), 1);
+    let browser = Browser::sign_in(&node).await;
+    let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
+    assert!(page.contains("Resume the link"), "{page}");
+
+    let resumed = call(&node, "POST", &format!("/api/v1/datasets/{dataset}/links/resume")).await;
+    assert_eq!(resumed.json::<PausedLinkList>(), paused);
+    check(2).await;
+    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+}
