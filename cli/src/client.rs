@@ -16,6 +16,7 @@ mod held;
 mod links;
 mod notes;
 mod publishing;
+mod removals;
 mod replicas;
 mod rows;
 mod schemas;

@@ -23,6 +23,7 @@ mod publish;
 mod put;
 mod quality;
 mod reference;
+mod removal;
 mod replicas;
 mod rows;
 mod schema;

@@ -95,7 +95,7 @@ fn restoring_all_files_asks_before_it_republishes_a_withdrawn_dataset() {
 }
 
 #[test]
-fn a_script_that_restores_all_files_gets_a_warning_instead_of_a_prompt() {
+fn a_script_that_restores_all_files_leaves_withdrawn_datasets_alone() {
     let node = FakeNode::answering(with_trash);
     let ended = Command::new("setsid")
         .args(["-w", env!("CARGO_BIN_EXE_dela"), "--node", &node.url])
@@ -106,6 +106,6 @@ fn a_script_that_restores_all_files_gets_a_warning_instead_of_a_prompt() {
         .unwrap();
     assert_eq!(ended.status.code(), Some(0), "{ended:?}");
     let stderr = String::from_utf8_lossy(&ended.stderr);
-    assert!(stderr.contains("warning:") && stderr.contains(REPUBLISHES), "{stderr}");
-    assert_eq!(changes(&node), RESTORES);
+    assert!(stderr.contains("warning:") && stderr.contains("pass --yes"), "{stderr}");
+    assert_eq!(changes(&node), RESTORES[1..]);
 }

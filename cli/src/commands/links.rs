@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use dela_protocol::api::{Link, LinkList, LinkState};
 use serde::Deserialize;
 
+use super::removal::{PausedArgs, ResumeArgs};
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::output::{Column, Output, Table, bytes, clean, count, moment, quota};
@@ -29,6 +30,8 @@ pub(crate) struct LinksArgs {
 enum LinksSubcommand {
     On(OnArgs),
     Off(OffArgs),
+    Paused(PausedArgs),
+    Resume(ResumeArgs),
 }
 
 /// Turn on link checking: fetch all links now, and then once a day
@@ -63,6 +66,8 @@ impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = match &self.subcommand {
             None => global.writing_client(&self.token, output).links(self.broken)?,
+            Some(LinksSubcommand::Paused(args)) => return args.run(global, output),
+            Some(LinksSubcommand::Resume(args)) => return args.run(global, output),
             Some(LinksSubcommand::On(args)) => {
                 global.writing_client(&args.token, output).turn_links(true)?
             }
@@ -86,6 +91,7 @@ impl LinksArgs {
                 output.done("Link checking is off")?;
                 output.suggest("the files that it shared will move to the trash within a minute");
             }
+            Some(LinksSubcommand::Paused(_) | LinksSubcommand::Resume(_)) => {}
         }
         Ok(())
     }

@@ -18,6 +18,7 @@ use tempfile::NamedTempFile;
 
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
+use super::removal::RemovalArgs;
 use super::spec::joining::{JoiningArgs, show_conformance};
 use super::{schema, tables};
 use crate::args::{Global, TokenArgs};
@@ -38,9 +39,6 @@ const PAUSES: [u64; 10] = [1, 2, 4, 8, 15, 30, 30, 30, 60, 60];
 /// How much of a file is read to find a title for a new dataset. The title is at the top of a text
 /// file; a larger workbook gets its title from its name.
 const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
-
-const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
-                              replicas removals` shows which have confirmed";
 
 /// Upload a file to a dataset and share it, or remove a shared file
 ///
@@ -135,9 +133,8 @@ pub(crate) struct PutArgs {
         conflicts_with_all = ["file", "name", "force", "dry_run", "conforms_to"]
     )]
     remove: Option<String>,
-    /// The BLAKE3 hash of the one edition to --remove, or of the edition to --revert to
-    #[arg(long, value_name = "HASH", requires = "shared")]
-    edition: Option<FileId>,
+    #[command(flatten)]
+    removal: RemovalArgs,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
@@ -155,9 +152,9 @@ impl PutArgs {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
-            return self.remove_file(&client, dataset, name, output);
+            return self.removal.run(&client, (dataset, name), &self.confirm, output);
         }
-        if let (Some(dataset), Some(name), Some(hash)) = (&dataset, &self.revert, &self.edition) {
+        if let (Some(dataset), Some(name), Some(hash)) = (&dataset, &self.revert, &self.removal.edition) {
             let answer = client.make_current(dataset, name, hash)?;
             if output.is_json() {
                 return Ok(output.json(&answer.json)?);
@@ -331,36 +328,6 @@ impl PutArgs {
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&preview.warnings, output);
         output.suggest(NOT_SHARED);
-        Ok(())
-    }
-
-    fn remove_file(
-        &self,
-        client: &Client,
-        dataset: &str,
-        name: &str,
-        output: &mut Output,
-    ) -> Result<(), Error> {
-        let shown = clean(name);
-        if let Some(edition) = &self.edition {
-            self.confirm.ask(
-                &[&format!("permanently delete one edition of {shown}")],
-                None,
-                output,
-            )?;
-            client.take_back_edition(dataset, name, edition)?;
-            output.done(&format!("Removed one edition of {shown}"))?;
-            output.suggest(FOLLOW_REMOVAL);
-            return Ok(());
-        }
-        self.confirm.ask(
-            &[&format!("permanently delete {shown} and all its editions")],
-            None,
-            output,
-        )?;
-        client.take_back(dataset, name)?;
-        output.done(&format!("Removed {shown}"))?;
-        output.suggest(FOLLOW_REMOVAL);
         Ok(())
     }
 

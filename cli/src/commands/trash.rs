@@ -47,7 +47,8 @@ struct RestoreArgs {
     /// The file: its id in the trash, its name, or the hash of an edition
     #[arg(value_name = "FILE", required_unless_present = "all")]
     file: Option<String>,
-    /// Restore every file in the trash; asks first if that would republish withdrawn datasets
+    /// Restore every file in the trash, except removed ones. Withdrawn datasets are published again
+    /// only after a confirmation at a terminal, or with --yes
     #[arg(long, conflicts_with_all = ["file", "dataset", "name", "force"])]
     all: bool,
     /// Restore the file to this dataset instead of its original one
@@ -157,10 +158,21 @@ impl RestoreArgs {
         if let Some(file) = &self.file {
             return self.restore(client, file, output);
         }
-        let (files, mut failed) = (client.trash()?.value.files, 0);
+        let (mut files, mut failed) = (client.trash()?.value.files, 0);
         if files.is_empty() {
             output.say("the trash is empty");
         }
+        files.retain(|file| {
+            let why = match file.reason.as_str() {
+                "removed" => "it was removed or replaced; name it to restore it",
+                "withdrawn" if !self.confirm.can_confirm() => {
+                    "its dataset was withdrawn; name it, or pass --yes, to publish that again"
+                }
+                _ => return true,
+            };
+            output.warning(&format!("{} ({}) stays in the trash: {why}", name_of(file), file.id));
+            false
+        });
         self.confirm_republishing(&files, output)?;
         for file in &files {
             if let Err(error) = self.restore(client, &file.id, output) {

@@ -7,6 +7,10 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::Output;
 
+/// The remedies that work while a node cannot publish.
+const MEANWHILE: &str = "to stop serving it now, remove its files with `dela put --remove`, or hide \
+                         the dataset on this node with `dela hide`";
+
 /// Withdraw a dataset from your agency's catalogue
 ///
 /// Every node stops listing the dataset. The fact that it existed, and the time and reason of the
@@ -39,7 +43,11 @@ impl WithdrawArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let id = self.dataset.resolve_whole(&client)?;
-        let answer = client.withdraw(&id, &self.reason)?;
+        let answer = client.withdraw(&id, &self.reason).map_err(|error| {
+            let cannot_publish = error.status() == Some(503);
+            let error = Error::from(error);
+            if cannot_publish { error.hint(MEANWHILE) } else { error }
+        })?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }

@@ -131,6 +131,11 @@ impl ConfirmArgs {
         self.terminal().is_some()
     }
 
+    /// Returns whether a person can confirm: at a terminal, or in advance with `--yes`.
+    pub(in crate::commands) fn can_confirm(&self) -> bool {
+        self.yes || self.terminal().is_some()
+    }
+
     /// Returns the terminal at which to ask, unless nothing is to be asked.
     fn terminal(&self) -> Option<Terminal> {
         if self.yes { None } else { Terminal::open() }

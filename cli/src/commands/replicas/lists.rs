@@ -301,7 +301,10 @@ fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error>
     for (label, agencies) in groups {
         output.field(label, &names(agencies))?;
     }
-    if groups.iter().all(|(_, agencies)| agencies.is_empty()) {
+    for former in &removal.former_federations {
+        output.field("moved", &crate::commands::removal::former_federation(former))?;
+    }
+    if removal.former_federations.is_empty() && groups.iter().all(|(_, it)| it.is_empty()) {
         output.field("confirmed", "there is no other agency to ask")?;
     }
     Ok(())

@@ -1,0 +1,149 @@
+//! `dela put --remove`, and the subcommands of `dela links` for the links that a removal pauses.
+
+use clap::Args;
+use dela_protocol::api::{FormerFederation, PausedLinkList};
+use dela_protocol::id::FileId;
+
+use super::federation::confirm::ConfirmArgs;
+use crate::args::{Global, TokenArgs};
+use crate::client::Client;
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Column, Output, Table, clean};
+
+const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
+                              replicas removals` shows which have confirmed";
+
+/// The options of `dela put --remove`.
+#[derive(Debug, Args)]
+pub(super) struct RemovalArgs {
+    /// With --remove, delete only the edition with this BLAKE3 hash
+    #[arg(long, value_name = "HASH", requires = "remove")]
+    edition: Option<FileId>,
+    /// With --remove, also delete the same bytes from your other datasets and the trash, and refuse
+    /// a later upload of them
+    #[arg(long, requires = "remove", conflicts_with = "file")]
+    personal_data: bool,
+}
+
+impl RemovalArgs {
+    pub(super) fn run(
+        &self,
+        client: &Client,
+        (dataset, name): (&str, &str),
+        confirm: &ConfirmArgs,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let shown = clean(name);
+        let (what, extent) = match self.edition {
+            Some(_) => (format!("one edition of {shown}"), ""),
+            None => (shown.into_owned(), " and all its editions"),
+        };
+        let deletion = format!("permanently delete {what}{extent}");
+        let mut consequences = vec![deletion.as_str()];
+        if self.personal_data {
+            consequences.push("also delete the same bytes from your other datasets and the trash");
+        }
+        confirm.ask(&consequences, None, output)?;
+        let report = client.remove_file(dataset, name, self.edition, self.personal_data)?;
+        output.done(&format!("Removed {what}"))?;
+        let places: std::collections::BTreeSet<_> =
+            report.editions.iter().map(|it| (it.dataset, &it.name)).collect();
+        for (dataset, name) in places.iter().filter(|_| places.len() > 1) {
+            output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
+        }
+        if report.is_pending {
+            output.warning(
+                "this node no longer serves the file, but cannot publish now; it updates the \
+                 catalogue as soon as it can, and `dela status` shows why it waits",
+            );
+        }
+        for former in &report.former_federations {
+            output.warning(&former_federation(former));
+        }
+        if report.is_link_paused {
+            output.warning(&format!(
+                "the link that delivered the file is paused; correct the file there, then run \
+                 `dela links resume {dataset}`"
+            ));
+        }
+        output.suggest(FOLLOW_REMOVAL);
+        if self.personal_data {
+            output.suggest("earlier backups contain the file: make a new one, and delete them");
+        }
+        Ok(())
+    }
+}
+
+/// Describes how far a removal has reached a federation that the agency has left.
+pub(super) fn former_federation(former: &FormerFederation) -> String {
+    let state = if former.is_delivered {
+        "has received the removal, but its nodes do not confirm it"
+    } else {
+        "has not received the removal yet, and may still serve the file; this node keeps trying"
+    };
+    format!("the former federation {} {state}", clean(&former.name))
+}
+
+/// List the links that are paused because their file was removed
+#[derive(Debug, Args)]
+pub(super) struct PausedArgs {
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+/// Resume a dataset's links that are paused because their file was removed
+#[derive(Debug, Args)]
+pub(super) struct ResumeArgs {
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// Resume only the link that delivers the file with this name
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl PausedArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let answer = global.writing_client(&self.token, output).paused_links()?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        show(&answer.value, output)
+    }
+}
+
+fn show(list: &PausedLinkList, output: &mut Output) -> Result<(), Error> {
+    if list.links.is_empty() {
+        output.say("no link is paused");
+        return Ok(());
+    }
+    let mut table = Table::new([Column::Left("DATASET"), Column::Left("FILE"), Column::Cut("URL")]);
+    for link in &list.links {
+        let (name, address) = (clean(&link.name).into_owned(), clean(&link.address).into_owned());
+        table.row([link.dataset.short(), name, address]);
+    }
+    output.table(&table)?;
+    output.suggest("correct the file at its source, then run `dela links resume DATASET`");
+    Ok(())
+}
+
+impl ResumeArgs {
+    pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.token, output);
+        let answer = client.resume_links(&self.dataset.resolve(&client)?, self.name.as_deref())?;
+        if answer.value.links.is_empty() {
+            let error = Error::not_found("the dataset has no such paused link");
+            return Err(error.hint("`dela links paused` lists the paused links"));
+        }
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        for link in &answer.value.links {
+            output.done(&format!("Resumed {}", clean(&link.address)))?;
+        }
+        Ok(())
+    }
+}
