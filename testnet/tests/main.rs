@@ -20,6 +20,7 @@ mod proxied;
 mod questions;
 mod recovering;
 mod references;
+mod removal;
 mod replicas;
 mod scenarios;
 mod schemas;

@@ -1,0 +1,246 @@
+//! A removal is final: with real processes, no route returns a marker value from a removed file, and
+//! no data folder holds it.
+
+#![expect(clippy::unwrap_used, reason = "a failure in a helper ends the test")]
+
+use std::fs;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use dela_protocol::api::{CouncilReport, FileRemoval, NodeState, StandingView, Status};
+use dela_protocol::edition::Editions;
+use dela_protocol::id::EntityId;
+use serde_json::{Value, json};
+
+use crate::governing::{dela, name, read};
+use crate::replicas::Scene;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+const IRI: &str = "https://specifications.example/grants/1.0";
+const MARKER: &str = "Zyxmarkon";
+const FILE: &str = "grants.csv";
+const DICTIONARY: &[u8] = include_bytes!("../../node/store/src/record.zdict");
+
+fn has_marker(bytes: &[u8]) -> bool {
+    String::from_utf8_lossy(bytes).contains(MARKER)
+}
+
+/// Returns whether the marker is in these bytes, or in any Zstandard frame among them.
+fn hides_marker(bytes: &[u8]) -> bool {
+    let starts = bytes.windows(4).enumerate().filter(|(_, it)| *it == [0x28, 0xb5, 0x2f, 0xfd]);
+    let mut frames = starts.map(|(start, _)| {
+        let frame = zstd::Decoder::with_dictionary(&bytes[start..], DICTIONARY).unwrap();
+        let mut unpacked = Vec::new();
+        // What was read before an error counts too.
+        drop(frame.single_frame().read_to_end(&mut unpacked));
+        unpacked
+    });
+    has_marker(bytes) || frames.any(|frame| has_marker(&frame))
+}
+
+/// Returns the files in a folder that hold the marker.
+fn holding(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let found = paths.filter(|path| !path.ends_with("reserve")).flat_map(|path| {
+        if path.is_dir() {
+            return holding(&path);
+        }
+        Vec::from_iter(fs::read(&path).is_ok_and(|bytes| hides_marker(&bytes)).then_some(path))
+    });
+    found.collect()
+}
+
+/// Two members. The second has shared a table with the marker, and the first holds a replica.
+struct Leak {
+    scene: Scene,
+    dataset: String,
+    routes: Vec<String>,
+}
+
+impl Leak {
+    fn new() -> Self {
+        let scene = Scene::with_replica_setting(2, "everyone = true");
+        let save = |name: &str, content: String| {
+            let path = scene.cluster.folder().join(name);
+            fs::write(&path, content).unwrap();
+            path.to_str().unwrap().to_owned()
+        };
+        let fields = json!({"fields": [
+            {"name": "recipient", "type": "string"}, {"name": "amount", "type": "number"},
+        ]});
+        let schema = save("schema.json", fields.to_string());
+        let add = ["spec", "add", &schema, "--title", "Grants", "--iri", IRI];
+        let specification = read::<Value>(&scene.cluster, 1, &add)["id"].take();
+        // Repeated text makes the store compress the record.
+        let rows = (1..9).map(|row| format!("Berit {MARKER} i Provby {row},{row}\n"));
+        let path = save(FILE, ["recipient,amount\n".to_owned()].into_iter().chain(rows).collect());
+        let put = ["put", &path, "--new", "--description", "Grants", "--conforms-to", IRI];
+        let dataset = read::<Value>(&scene.cluster, 1, &put)["id"].as_str().unwrap().to_owned();
+        let agency = scene.cluster.members[1].client.status().unwrap().value.agency;
+        let editions = EntityId::of(&agency, &Editions::iri(&dataset.parse().unwrap()));
+        let routes = vec![
+            format!("/dataset/{dataset}"),
+            format!("/dataset/{dataset}/file/{FILE}"),
+            format!("/api/v1/datasets/{dataset}"),
+            format!("/api/v1/datasets/{dataset}/rows"),
+            format!("/api/v1/datasets/{dataset}/rows?_format=csv"),
+            format!("/api/v1/datasets/{editions}/record"),
+            format!("/api/v1/specifications/{}/rows", specification.as_str().unwrap()),
+            "/api/v1/datasets?q=Berit".to_owned(),
+        ];
+        let mut leak = Self { scene, dataset, routes };
+        for index in 0..2 {
+            for route in leak.routes.clone() {
+                let url = format!("{}{route}", leak.scene.cluster.members[index].http);
+                leak.scene.wait(index, &url, || shows_marker(&url));
+            }
+            for part in ["store", "values", "combined", ["replicas", "files"][index]] {
+                let folder = leak.data(index).join(part);
+                leak.scene.wait(index, part, || !holding(&folder).is_empty());
+            }
+        }
+        leak
+    }
+
+    fn data(&self, index: usize) -> PathBuf {
+        self.scene.cluster.members[index].data.clone()
+    }
+
+    fn remove(&self) {
+        let remove = ["put", "--dataset", &self.dataset, "--remove", FILE, "--personal-data"];
+        dela(&self.scene.cluster, 1, &remove);
+        self.assert_not_served(1);
+    }
+
+    fn assert_not_served(&self, index: usize) {
+        for route in &self.routes {
+            let url = format!("{}{route}", self.scene.cluster.members[index].http);
+            assert!(!shows_marker(&url), "{url}");
+        }
+    }
+
+    fn wait_until_erased(&mut self, index: usize) {
+        let data = self.data(index);
+        let erased = self.scene.cluster.wait_for(index, "erasure", |_| holding(&data).is_empty());
+        assert!(erased.is_ok(), "still in {:?}: {erased:?}", holding(&data));
+        self.assert_not_served(index);
+    }
+
+    fn wait_for_removal(&mut self, what: &str, wanted: impl Fn(&FileRemoval) -> bool) {
+        let client = self.scene.cluster.members[1].client.clone();
+        let list = || client.replica_removals(&[]).unwrap().value.removals;
+        self.scene.wait(1, what, || list().first().is_some_and(&wanted));
+    }
+
+    fn wait_until_ready(&mut self, index: usize) {
+        let is_ready = |status: &Status| status.state == NodeState::Ready;
+        self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
+    }
+
+    fn delad(&self, verb: &str) {
+        let mut command = Command::new(PROGRAM);
+        command.args(["node", "--", "--data"]).arg(self.data(1)).arg(verb);
+        let output = command.arg(self.scene.cluster.folder().join("backup.tar")).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
+}
+
+fn shows_marker(url: &str) -> bool {
+    let body = ureq::get(url).call().and_then(|mut response| response.body_mut().read_to_vec());
+    body.is_ok_and(|body| has_marker(&body))
+}
+
+#[test]
+fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
+    let mut leak = Leak::new();
+    leak.delad("backup");
+    let aside = leak.data(0).join("store.damaged-1");
+    fs::create_dir(&aside).unwrap();
+    fs::write(aside.join("db"), MARKER).unwrap();
+
+    leak.remove();
+    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
+    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
+    leak.assert_not_served(0);
+    let mut index = fs::read_dir(leak.data(0).join("search")).unwrap().flatten();
+    assert!(!index.any(|file| file.path().extension().is_some_and(|it| it == "del")));
+    leak.wait_until_erased(1);
+
+    // The holder has to remember the removal across a restart.
+    leak.scene.cluster.members[1].kill().unwrap();
+    leak.scene.cluster.restart(0).unwrap();
+    fs::remove_dir_all(leak.data(1)).unwrap();
+    leak.delad("restore");
+    assert!(!holding(&leak.data(1)).is_empty());
+    leak.scene.cluster.launch(1).unwrap();
+    leak.wait_until_ready(1);
+    leak.wait_until_erased(1);
+    assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files, []);
+    leak.assert_not_served(0);
+}
+
+#[test]
+fn a_suspended_member_removes_its_file_and_is_complete_again_when_readmitted() {
+    let mut leak = Leak::new();
+    let member = name(&leak.scene.cluster, 1);
+    dela(&leak.scene.cluster, 0, &["federation", "suspend", &member, "--yes"]);
+    let is_suspended = |report: &CouncilReport| {
+        report.members.iter().any(|member| member.standing == StandingView::Suspended)
+    };
+    leak.scene.cluster.wait_for_council(1, "the suspension", is_suspended).unwrap();
+
+    leak.remove();
+    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
+    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
+    leak.assert_not_served(0);
+
+    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
+    for status in leak.scene.cluster.wait_for_agreement(1).unwrap() {
+        assert_eq!(status.behind, 0);
+    }
+    for member in &leak.scene.cluster.members {
+        assert!(member.client.peers().unwrap().value.peers.iter().all(|peer| peer.strikes == 0));
+    }
+}
+
+#[test]
+fn a_removal_after_a_move_reaches_the_former_federation() {
+    let mut leak = Leak::new();
+    dela(&leak.scene.cluster, 1, &["federation", "found", "--name", "Egen", "--yes"]);
+    leak.wait_until_ready(1);
+    leak.scene.cluster.members[0].stop().unwrap();
+    assert!(!holding(&leak.data(1).join("elsewhere")).is_empty());
+
+    leak.remove();
+    let is_delivered = |removal: &FileRemoval| {
+        removal.former_federations.iter().map(|it| it.is_delivered).collect::<Vec<_>>()
+    };
+    leak.wait_for_removal("the former federation", |removal| is_delivered(removal) == [false]);
+    leak.wait_until_erased(1);
+    leak.scene.cluster.launch(0).unwrap();
+    leak.wait_for_removal("the delivery", |removal| is_delivered(removal) == [true]);
+    leak.wait_until_erased(0);
+}
+
+#[test]
+fn a_node_that_cannot_publish_stops_serving_and_publishes_the_removal_later() {
+    let mut leak = Leak::new();
+    leak.scene.cluster.members[0].stop().unwrap();
+    let restart = |leak: &mut Leak| {
+        leak.scene.cluster.members[1].stop().unwrap();
+        leak.scene.cluster.launch(1).unwrap();
+        let waits = |status: &Status| status.state == NodeState::Confirming;
+        leak.scene.cluster.wait_for(1, "the node to wait for a peer", waits).unwrap();
+    };
+    restart(&mut leak);
+    leak.remove();
+    restart(&mut leak);
+    leak.assert_not_served(1);
+    assert_eq!(holding(&leak.data(1).join("files")), Vec::<PathBuf>::new());
+
+    leak.scene.cluster.launch(0).unwrap();
+    leak.wait_until_erased(1);
+    leak.wait_until_erased(0);
+    leak.scene.cluster.wait_for_agreement(1).unwrap();
+}
