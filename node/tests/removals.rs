@@ -66,15 +66,16 @@ fn signed(agency: &Agency, number: u8) -> RemovalSet {
 #[test]
 fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
     let own = signed(&agency(1), 1);
+    let (id, name, file) = (agency(1).id(), blake3::hash(b"a.csv"), blake3::hash(b"0"));
     let payload = [
         &[0x8a, 1, 0x58, 0x20][..],
-        agency(1).id().as_bytes(),
+        id.as_bytes(),
         &[0, 0x50],
         DATASET.as_bytes(),
         &[0x58, 0x20],
-        blake3::hash(b"a.csv").as_bytes(),
+        name.as_bytes(),
         &[0x58, 0x20],
-        blake3::hash(b"0").as_bytes(),
+        file.as_bytes(),
         &[10, 0x1b],
         &1_790_000_000_000_u64.to_be_bytes(),
         &[0, 0],

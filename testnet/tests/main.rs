@@ -13,6 +13,7 @@ mod compatibility;
 mod docs;
 mod downloads;
 mod governing;
+mod held;
 #[cfg(unix)]
 mod layers;
 mod operating;

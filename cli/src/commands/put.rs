@@ -154,7 +154,9 @@ impl PutArgs {
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
             return self.removal.run(&client, (dataset, name), &self.confirm, output);
         }
-        if let (Some(dataset), Some(name), Some(hash)) = (&dataset, &self.revert, &self.removal.edition) {
+        if let (Some(dataset), Some(name), Some(hash)) =
+            (&dataset, &self.revert, &self.removal.edition)
+        {
             let answer = client.make_current(dataset, name, hash)?;
             if output.is_json() {
                 return Ok(output.json(&answer.json)?);

@@ -17,9 +17,9 @@ const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of
 /// The options of `dela put --remove`.
 #[derive(Debug, Args)]
 pub(super) struct RemovalArgs {
-    /// With --remove, delete only the edition with this BLAKE3 hash
-    #[arg(long, value_name = "HASH", requires = "remove")]
-    edition: Option<FileId>,
+    /// The BLAKE3 hash of the one edition to --remove, or of the edition to --revert to
+    #[arg(long, value_name = "HASH", requires = "shared")]
+    pub(super) edition: Option<FileId>,
     /// With --remove, also delete the same bytes from your other datasets and the trash, and refuse
     /// a later upload of them
     #[arg(long, requires = "remove", conflicts_with = "file")]

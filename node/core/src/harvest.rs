@@ -2,4 +2,5 @@
 
 pub mod link_checker;
 pub(crate) mod link_fetch;
+mod link_share;
 pub mod source;

@@ -160,9 +160,17 @@ impl Links {
         LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
     }
 
-    /// Returns all links as their datasets declare them.
+    /// Returns all links as their datasets declare them. One that is yet to continue an earlier
+    /// link's file is also listed under that file's name.
     pub(crate) fn declared(&self) -> Vec<DeclaredLink> {
-        self.state().entries.values().map(|entry| entry.wanted.clone()).collect()
+        let mut all = Vec::new();
+        for entry in self.state().entries.values() {
+            let named =
+                |name: &String| DeclaredLink { file_name: name.clone(), ..entry.wanted.clone() };
+            all.extend(entry.file_names().map(named));
+        }
+        all.dedup();
+        all
     }
 
     /// Has the links looked up again at once, because a dataset with files has changed.
@@ -333,7 +341,8 @@ impl Links {
         name: &str,
         update: impl FnOnce(&mut Entry),
     ) -> io::Result<()> {
-        let delivers = |it: &&Entry| it.wanted.dataset == *dataset && it.wanted.file_name == name;
+        let delivers =
+            |it: &&Entry| it.wanted.dataset == *dataset && it.file_names().any(|it| it == name);
         let id = self.state().entries.values().find(delivers).map(|entry| entry.id.clone());
         id.map_or(Ok(()), |id| self.update(&id, update))
     }

@@ -271,6 +271,7 @@ impl App {
             publisher: &self.publisher,
             folder: &self.folder,
             tracker: &self.problems,
+            oidc: self.oidc.as_deref(),
             scheduler: self.scheduler.as_ref(),
             council: self.council.as_ref(),
             inbox: self.inbox.as_ref(),

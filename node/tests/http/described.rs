@@ -71,6 +71,8 @@ async fn what_the_description_promises_is_taken() {
         let shared = super::write(&node, "POST", &file, "text/csv", edition).await;
         assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     }
+    super::write(&node, "POST", &format!("{file}&guard=true"), "text/csv", "Plats;Halt\n").await;
+    let (held, _) = super::held::only_waiting(&node).await;
     let specification = super::specifications::add(&node).await;
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
@@ -80,6 +82,7 @@ async fn what_the_description_promises_is_taken() {
         }
         let is_of_agency = path.contains("/agencies/");
         let path = path.replace("specifications/{id}", &format!("specifications/{specification}"));
+        let path = path.replace("/api/v1/held/{id}", &held);
         let path = path.replace("{id}", &if is_of_agency { node.own.short() } else { id.clone() });
         let path = path.replace("{name}", "prover.csv").replace("{form}", "json");
         let parameters = item["get"]["parameters"].as_array().cloned().unwrap_or_default();

@@ -119,7 +119,7 @@ async fn a_released_script_may_empty_a_table_or_change_its_columns() {
         let nightly = Nightly::new().await;
         let answer = nightly.put(content, "").await;
         assert_eq!(answer.status, 200, "{}", answer.text());
-        assert_eq!(answer.json::<Value>()["warnings"][0]["rule"], "sharp-change", "{content}");
+        assert!(answer.text().contains(r#""rule":"sharp-change""#), "{}", answer.text());
         assert_eq!(nightly.rows().await.filter(|_| rows.is_some()), rows);
         let (path, _) = only_waiting(&nightly.node).await;
         assert_eq!(write(&nightly.node, "DELETE", &path, JSON, "").await.status, 200);
@@ -219,7 +219,7 @@ async fn a_clerk_reviews_a_held_edition_and_goes_back_to_an_earlier_one() {
     let id = hidden_field(&list, "id");
     let review =
         browser.follow(&browser.post("/share/held/review?lang=en", &[("id", &id)]).await).await;
-    assert!(review.text().contains("45 removed"), "{}", review.text());
+    assert!(review.text().contains("45 rows removed"), "{}", review.text());
 
     let unanswered = browser.post("/share/files/share?lang=en", &[dataset]).await;
     assert!(unanswered.header("location").contains("unsaid"));

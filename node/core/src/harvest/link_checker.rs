@@ -184,8 +184,8 @@ impl LinkChecker {
         let obsolete = self.links.obsolete_files(&gone);
         let linked = obsolete.iter().map(|(dataset, file)| linked_file(*dataset, file));
         self.publisher.retire_linked(linked.collect()).await?;
-        let (links, retired) =
-            (self.links.clone(), Vec::from_iter(obsolete.into_iter().map(|it| it.1)));
+        let retired: Vec<_> = obsolete.into_iter().map(|(_, file)| file).collect();
+        let links = self.links.clone();
         blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
         let names = self.links.file_names();
         let has_no_link = move |held: &HeldEdition| {
@@ -234,7 +234,8 @@ impl LinkChecker {
     }
 
     async fn see(&self, entry: &Entry, now: Timestamp) -> CheckOutcome {
-        if self.publisher.is_link_paused(entry.wanted.dataset, &entry.wanted.file_name) {
+        if entry.file_names().any(|name| self.publisher.is_link_paused(entry.wanted.dataset, name))
+        {
             return CheckOutcome::NotNow(Duration::ZERO);
         }
         let room = self.links.room();

@@ -97,6 +97,10 @@ pub(super) fn not_shared(error: CommitError, validators: Validators) -> CheckOut
             let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
             CheckOutcome::Other(LinkState::Sensitive, Some(reasons.join(" ")), validators)
         }
+        CommitError::Publish(PublishError::Sensitive { findings, .. }) => {
+            let reason = findings.into_iter().next().map(|first| first.message.english);
+            CheckOutcome::Other(LinkState::Refused, reason, validators)
+        }
         CommitError::Publish(PublishError::OtherFile) => {
             CheckOutcome::Other(LinkState::ByHand, None, validators)
         }

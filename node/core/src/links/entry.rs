@@ -245,6 +245,17 @@ impl Entry {
         Some(FormerFile { name, editions, continues: true })
     }
 
+    /// Returns the name of its file, and that of the file that it is yet to continue.
+    pub(crate) fn file_names(&self) -> impl Iterator<Item = &String> {
+        let former = self.former.iter().filter(|_| self.shared_at.is_none());
+        former.map(|former| &former.name).chain([&self.wanted.file_name])
+    }
+
+    /// Makes it deliver its file at once, as if for the first time.
+    pub(crate) fn resume(&mut self, now: Timestamp) {
+        (self.next_at, self.known, self.shared_at) = (now, None, None);
+    }
+
     /// Records that a person has published its held edition.
     pub(crate) fn accept(&mut self, file: FileId, bytes: u64, now: Timestamp) {
         let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();

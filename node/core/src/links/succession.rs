@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::FileId;
 use serde::{Deserialize, Serialize};
 
 use super::entry::{DeclaredLink, Entry};
@@ -33,13 +33,13 @@ pub(super) fn hand_over(gone: &[Entry], new: &mut [Entry]) {
     let mut left: Vec<&Entry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
     let rounds = KEYS.map(|key| (key, true)).into_iter().chain([(KEYS[4], false)]);
     for (key, must_be_unique) in rounds {
-        let mut groups: BTreeMap<(EntityId, String), (Vec<&Entry>, Vec<&mut Entry>)> =
-            BTreeMap::new();
+        let mut groups: BTreeMap<_, (Vec<&Entry>, Vec<&mut Entry>)> = BTreeMap::new();
         let group = |entry: &Entry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
         for entry in left.drain(..) {
             groups.entry(group(entry)).or_default().0.push(entry);
         }
-        let is_free = |it: &Entry| it.is_asked() && !it.wanted.is_beside_mark && it.former.is_none();
+        let is_free =
+            |it: &Entry| it.is_asked() && !it.wanted.is_beside_mark && it.former.is_none();
         for entry in new.iter_mut().filter(|entry| is_free(entry)) {
             groups.entry(group(entry)).or_default().1.push(entry);
         }

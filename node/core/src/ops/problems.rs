@@ -26,20 +26,24 @@ use super::health::{DataFolder, Localiser};
 
 pub(crate) mod backup;
 pub(crate) mod checks;
+pub(crate) mod editions;
 pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod membership;
 pub mod overdue;
+pub(crate) mod sign_in;
 pub(crate) mod sources;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 7] = [
+pub const KINDS: [&str; 9] = [
     backup::KIND,
     checks::KIND,
+    editions::KIND,
     keys::KIND,
     links::KIND,
     membership::KIND,
     overdue::KIND,
+    sign_in::KIND,
     sources::KIND,
 ];
 

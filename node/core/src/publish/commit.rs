@@ -126,7 +126,8 @@ impl EditionPlan {
         let concerns =
             self.concerns().into_iter().filter(|it| it.kind != ConcernKind::PartialTable);
         let concerns = concerns.map(|concern| concern.finding(&self.file.name, language));
-        concerns.chain(self.file.warnings(language)).chain(self.joining.warnings.clone()).collect()
+        let of_file = self.file.warnings(language).into_iter();
+        of_file.chain(self.joining.warnings.clone()).chain(concerns).collect()
     }
 }
 

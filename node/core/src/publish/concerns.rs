@@ -8,17 +8,14 @@ use std::sync::Arc;
 use dela_catalogue::language::{Language, words};
 use dela_protocol::api::Finding;
 use dela_protocol::edition::TableOutline;
-use dela_tables::Sentence;
 use dela_tables::schema::{Status, TableSchema};
+use dela_tables::{PARTIAL_TABLE, Sentence};
 use serde::{Deserialize, Serialize};
 
 use super::content_kind::ContentKind;
 use super::in_language;
 use super::messages::finding;
 use crate::query::specifications::Specification;
-
-/// The code of the warning that a table is only one page of an API.
-pub(super) const PARTIAL_TABLE: &str = "partial-table";
 
 /// How many missing columns a message names.
 const COLUMNS_NAMED: usize = 8;
@@ -137,6 +134,23 @@ pub(super) fn privacy(findings: &[dela_tables::Finding]) -> Vec<Concern> {
     findings.iter().take(PRIVACY_FINDINGS_MAX).map(concern).collect()
 }
 
+/// Returns the privacy finding for bytes that the agency has removed as personal data.
+pub(super) fn removed_before() -> dela_tables::Finding {
+    let say = |swedish: &str, english: &str| Sentence {
+        swedish: swedish.to_owned(),
+        english: english.to_owned(),
+    };
+    dela_tables::Finding {
+        table: 0,
+        column: None,
+        message: say(
+            "Samma fil har tidigare tagits bort eftersom den innehöll personuppgifter.",
+            "The same file was removed earlier because it contained personal data.",
+        ),
+        remedy: say("Dela en rättad fil i stället.", "Share a corrected file instead."),
+    }
+}
+
 /// Returns the concern about a file that is empty, a web page or an error.
 pub(super) fn failure(content: ContentKind) -> Option<Concern> {
     let (swedish, english) = match content {
@@ -186,18 +200,27 @@ pub(super) fn partial(old: Option<&Shape<'_>>, new: &Shape<'_>) -> Option<Concer
     Some(Concern { kind: ConcernKind::PartialTable, message: message.clone() })
 }
 
-/// Returns the sharp changes from `old` to `new`. With `may_shrink`, lost rows are none.
+/// The changes that the publisher is known to intend.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Intended {
+    /// The dataset's tables may lose most of their rows.
+    pub(super) fewer_rows: bool,
+    /// A person has stated a new schema in place of the confirmed one.
+    pub(super) other_columns: bool,
+}
+
+/// Returns the sharp changes from `old` to `new` that are not intended.
 pub(super) fn sharp_changes(
     old: &Shape<'_>,
     new: &Shape<'_>,
     specifications: &[Arc<Specification>],
-    may_shrink: bool,
+    intended: Intended,
 ) -> Vec<Concern> {
     let mut found = Vec::new();
     for table in 0..old.outlines.len() {
         let next = new.successor(old, table);
         let rows = next.map_or(Some(0), |next| new.rows(next));
-        let counts = old.rows(table).zip(rows).filter(|_| !may_shrink);
+        let counts = old.rows(table).zip(rows).filter(|_| !intended.fewer_rows);
         if let Some((before, after)) = counts.filter(|(old, new)| *old > 0 && *new <= old / 2) {
             found.push(Concern::new(
                 ConcernKind::SharpChange,
@@ -205,6 +228,8 @@ pub(super) fn sharp_changes(
                 format!("The number of rows has dropped from {before} to {after}."),
             ));
         }
+        let is_confirmed = old.schemas.get(table).is_some_and(|it| it.status == Status::Confirmed);
+        let next = next.filter(|_| !(is_confirmed && intended.other_columns));
         found.extend(next.and_then(|next| missing_columns(old, table, &new.columns(next))));
     }
     let left = specifications.iter().filter(|one| old.follows(one) && !new.follows(one));

@@ -1,4 +1,4 @@
-//! The signed editions of the agency's files: reading, adding and removing them.
+//! The signed editions of the agency's files: reading and adding them.
 //!
 //! Invariant: a dataset with restricted access gets no files.
 
@@ -10,7 +10,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{RecordKind, Statement};
 
-use super::own_files::{DatasetVisibility, FileIntent, hashes, restricts};
+use super::own_files::{DatasetVisibility, hashes, restricts};
 use super::{PublishError, PublishGuard, Publisher, ReadFile, blocking};
 use crate::files::uploads::Uploads;
 use crate::query::DatasetName;

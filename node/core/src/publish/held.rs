@@ -4,7 +4,6 @@
 //! Invariant: accepting or undoing an edition takes the same path as an upload.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_protocol::edition::{DataFile, TableOutline};
@@ -12,7 +11,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 
-use super::concerns::{self, Shape};
+use super::concerns::{self, Intended, Shape};
 use super::guards::{Baseline, GuardSettings};
 use super::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
@@ -136,7 +135,7 @@ impl Publisher {
             &Shape { outlines: &outlines, schemas: &schemas },
             &Shape { outlines: &newest.tables, schemas: &signed },
             &specifications,
-            settings.may_shrink,
+            Intended { fewer_rows: settings.may_shrink, other_columns: false },
         );
         Ok((!concerns.is_empty()).then(|| UnreviewedChange {
             dataset,
@@ -343,7 +342,7 @@ impl Publisher {
         &self,
         work: impl FnOnce(&Self) -> std::io::Result<T> + Send + 'static,
     ) -> Result<T, PublishError> {
-        let (_lock, publisher) = (Arc::clone(&self.turn).lock_owned().await, self.clone());
+        let (_lock, publisher) = (self.lock().await, self.clone());
         blocking(move || work(&publisher).map_err(PublishError::Disk)).await
     }
 }

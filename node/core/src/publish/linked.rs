@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::record::Statement;
 
 use super::editions::without_files;
+use super::own_files::{FileIntent, hashes};
 use super::{CommitError, EditionPlan, PublishError, Publisher, blocking};
 
 /// A file that was fetched from a link.
@@ -99,11 +99,12 @@ impl Publisher {
                 by_dataset.entry(file.dataset).or_default().push(file.name);
             }
         }
-        let mut statements: Vec<Statement> = Vec::new();
+        let (mut statements, mut intent) = (Vec::new(), FileIntent::default());
         for (dataset, names) in by_dataset {
             let mut editions = turn.editions(dataset).await?;
             let retired: Vec<DataFile> =
                 editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
+            intent.released.extend(hashes(&retired));
             let own_files = self.own_files.clone();
             blocking(move || own_files.trash_unlinked(&dataset, retired)).await?;
             statements.push(without_files(&editions));
@@ -111,6 +112,6 @@ impl Publisher {
         if statements.is_empty() {
             return Ok(());
         }
-        turn.send(statements).await.map(drop)
+        turn.send_with(statements, intent).await.map(drop)
     }
 }

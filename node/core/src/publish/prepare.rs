@@ -8,7 +8,7 @@ use dela_files::Received;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::Status;
 
-use super::concerns::{self, Shape};
+use super::concerns::{self, Intended, Shape};
 use super::content_kind::ContentKind;
 use super::guards::{Baseline, DoubtfulFile};
 use super::specifications::Joining;
@@ -181,6 +181,14 @@ impl Publisher {
             let content = ContentKind::of_file(file.received.draft.path());
             let (content, hash) = (content.map_err(PublishError::Disk)?, file.edition.file);
             let mut is_linked = options.submitter == Submitter::Link;
+            if is_submitted && publisher.is_removed_as_personal_data(&hash) {
+                file.contents.findings.insert(0, concerns::removed_before());
+                // Holding such bytes would store them again.
+                if is_linked {
+                    let (findings, language) = (file.contents.findings, options.language);
+                    return Err(PublishError::Sensitive { findings, language });
+                }
+            }
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, by whichever way they come back.
                 let held = publisher.held.find(&dataset, &file.name);
@@ -252,9 +260,11 @@ impl Publisher {
         let tables = tables.transpose()?.flatten();
         baseline.take_if(|_| tables.is_none());
         let before = tables.as_ref().map_or(old, |(outlines, schemas)| Shape { outlines, schemas });
-        let (specifications, may_shrink) =
-            (&plan.joining.specifications, guard.settings.may_shrink);
-        result.concerns.extend(concerns::sharp_changes(&before, &new, specifications, may_shrink));
+        let is_stated =
+            plan.options.submitter == Submitter::Person && plan.options.file.schemas.is_some();
+        let intended = Intended { fewer_rows: guard.settings.may_shrink, other_columns: is_stated };
+        let specifications = &plan.joining.specifications;
+        result.concerns.extend(concerns::sharp_changes(&before, &new, specifications, intended));
 
         let is_signed = |hash: &FileId| signed.editions.iter().any(|edition| edition.file == *hash);
         let last_good = result.doubtful.take().map(|it| it.last_good).filter(is_signed);

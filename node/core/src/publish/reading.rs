@@ -16,9 +16,8 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
 use dela_tables::schema::{Status, TableSchema};
-use dela_tables::{Sentence, Table, TableFile, Warning};
+use dela_tables::{PARTIAL_TABLE, Sentence, Table, TableFile, Warning};
 
-use super::concerns::PARTIAL_TABLE;
 use super::editions::add;
 use super::{PublishError, Publisher, blocking, file_warnings};
 use crate::files::cache::DatasetRef;

@@ -16,7 +16,7 @@ use dela_protocol::api::{PausedLink, PausedLinkList, RemovalReport, RemovedEditi
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
-use dela_protocol::removal::{Removal, RemovalSet};
+use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use dela_protocol::table_schema::FileSchemas;
 use dela_store::CoveredRecords;
 use tokio::sync::oneshot;
@@ -108,13 +108,42 @@ impl Publisher {
         let (dataset, mut list) = (self.own_dataset(dataset).await?, self.paused_links());
         list.links
             .retain(|it| it.dataset == dataset && name.as_ref().is_none_or(|n| *n == it.name));
+        self.resume(&list.links).await?;
+        Ok(list)
+    }
+
+    /// Resumes the paused links, except those whose files were removed as personal data.
+    #[doc(hidden)]
+    pub async fn resume_ordinary_links(&self) -> Result<(), PublishError> {
+        let (mut links, set) = (self.paused_links().links, self.own_removals());
+        links.retain(|link| {
+            let mut removals = set.iter().flat_map(|set| set.removals());
+            let (dataset, name) = (link.dataset, name_hash(&link.name));
+            !removals.any(|it| it.is_personal_data && (it.dataset, it.name) == (dataset, name))
+        });
+        self.resume(&links).await
+    }
+
+    async fn resume(&self, links: &[PausedLink]) -> Result<(), PublishError> {
+        if links.is_empty() {
+            return Ok(());
+        }
         self.change_removals(|set| {
-            for link in &list.links {
-                set.resume(dataset, &link.name);
+            for link in links {
+                set.resume(link.dataset, &link.name);
             }
         })?;
         self.save_removals().await?;
-        Ok(list)
+        let (state, links) = (self.index.links().clone(), links.to_vec());
+        blocking(move || {
+            for link in links {
+                let resumed = state.update_file(&link.dataset, &link.name, |it| it.resume(now()));
+                resumed.map_err(PublishError::Disk)?;
+            }
+            state.refresh();
+            Ok(())
+        })
+        .await
     }
 
     fn own_removals(&self) -> Option<Arc<RemovalSet>> {

@@ -11,6 +11,7 @@ use dela_protocol::time::Timestamp;
 use super::replicas::figures;
 use crate::federation::council::Council;
 use crate::harvest::source::Scheduler;
+use crate::oidc::Provider;
 use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas};
 use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
 use crate::publish::Publisher;
@@ -58,6 +59,8 @@ pub struct HealthReporter<'a> {
     pub inbox: Option<&'a Inbox>,
     /// The replica service, if the node has one.
     pub replicas: Option<&'a Replicas>,
+    /// The identity provider, if the node has single sign-on.
+    pub oidc: Option<&'a Provider>,
 }
 
 impl HealthReporter<'_> {
@@ -161,6 +164,11 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::sources::find(&sources, now, say));
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
+        survey.found.extend(self.oidc.and_then(|it| problems::sign_in::find(it, say)));
+        match problems::editions::find(self.publisher, say) {
+            Ok(editions) => survey.found.extend(editions),
+            Err(_) => survey.unchecked.push(problems::editions::KIND.to_owned()),
+        }
         match problems::overdue::find(self.index, &self.tracker.deadlines, now, say) {
             Ok(overdue) => survey.found.extend(overdue),
             Err(_) => survey.unchecked.push(problems::overdue::KIND.to_owned()),

@@ -65,6 +65,16 @@ impl App {
         })
     }
 
+    /// Turns link checking off, or on. That checks all links now, also those that an ordinary
+    /// removal has paused.
+    pub(crate) async fn turn_links(&self, is_on: bool) -> Result<(), ApiError> {
+        let links = self.links()?.clone();
+        if is_on {
+            self.publisher.resume_ordinary_links().await?;
+        }
+        blocking(move || links.turn(is_on, now()).map_err(|error| ApiError::internal(&error))).await
+    }
+
     /// Leaves out of a report what the node does already, or cannot do.
     pub(crate) fn without_read_links(&self, mut report: ImportOutcome) -> ImportOutcome {
         let is_possible = self.links.as_ref().is_some_and(|links| !links.is_on());
@@ -118,11 +128,6 @@ pub(crate) async fn set_link_checking(
     stream: Body,
 ) -> Result<Json<Extended<LinkList, LinkAdvice>>, ApiError> {
     let change: LinksChange = sent(parameters, &headers, stream).await?;
-    let links = app.links()?.clone();
-    blocking(move || {
-        links.turn(change.is_on, now()).map_err(|error| ApiError::internal(&error))?;
-        Ok::<_, ApiError>(listed(&links, false))
-    })
-    .await
-    .map(Json)
+    app.turn_links(change.is_on).await?;
+    Ok(Json(listed(app.links()?, false)))
 }

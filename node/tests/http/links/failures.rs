@@ -1,8 +1,10 @@
 //! Links that deliver an error, a part or nothing, with a successful status.
 
+use dela_catalogue::language::Language;
 use serde_json::Value;
 
 use super::super::held::{only_waiting, table, waiting};
+use super::super::notices::Program;
 use super::{
     CSV, DAY, JSON, LinkState, Node, Site, begin, dataset, empty_node, get, links, publish, read,
     turn, write,
@@ -90,4 +92,52 @@ async fn a_page_of_an_api_is_held_and_stays_marked_once_it_is_accepted() {
     read(&node.link_reader, dela_os::clock::now().after(DAY)).await;
     assert!(waiting(&node).await.is_empty() && is_marked().await);
     assert_eq!(dataset(&node).await.files[0].editions.len(), 2);
+}
+
+#[tokio::test]
+async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_incident_once() {
+    for seed in 1..=3 {
+        let mut random = oorandom::Rand32::new(seed);
+        let ((node, site), program) =
+            (linked("/natt.csv", &table(40, 0)).await, Program::start(&[]));
+        let (mut good, mut is_broken, mut expected) = ((40, 0), false, Vec::new());
+        for night in 1..=30 {
+            let (content, was_broken) = (random.rand_range(0..8), is_broken);
+            is_broken = content < 5;
+            if !is_broken {
+                good = (good.0 + u64::from(random.rand_range(0..3)), u64::from(night));
+            }
+            let body = match content {
+                0 => ERROR.to_owned(),
+                1 => LOGIN_PAGE.to_owned(),
+                2 => table(0, 0),
+                3 => table(good.0 / 2, u64::from(night)),
+                4 => String::new(),
+                _ => table(good.0, good.1),
+            };
+            site.serve("/natt.csv", CSV, body);
+            // Each night is a new start of the link checker and of the webhook.
+            let at = begin().after(DAY * night);
+            read(&node.links_again(1 << 30), at).await;
+            let pending = node.app.notifications(Language::English).unwrap();
+            program.teller(node.dir.path()).dispatch(&pending, at).unwrap();
+
+            let (served, place) = (rows(&node).await, format!("seed {seed}, night {night}"));
+            assert_eq!(served["total"], good.0, "{place}");
+            assert_eq!(served["rows"][0]["besok"], 101 + good.1, "{place}");
+            assert_eq!(waiting(&node).await.len(), usize::from(is_broken), "{place}");
+            if is_broken != was_broken {
+                expected.push(if is_broken { "problem" } else { "resolved" });
+            }
+            let bodies = program.bodies();
+            let about_it =
+                bodies.iter().filter(|it| it["text"].as_str().unwrap().contains("natt.csv"));
+            assert_eq!(
+                about_it.map(|it| it["type"].as_str().unwrap()).collect::<Vec<_>>(),
+                expected,
+                "{place}"
+            );
+        }
+        assert!(expected.len() > 6, "seed {seed} has too few incidents");
+    }
 }

@@ -5,9 +5,8 @@ use super::{CSV, DAY, Node, Site, begin, dataset, empty_node, publish, read, tur
 
 /// Returns the name of each shared file, and its number of editions.
 async fn shared(node: &Node) -> Vec<(String, usize)> {
-    let mut files = Vec::from_iter(
-        dataset(node).await.files.into_iter().map(|file| (file.name, file.editions.len())),
-    );
+    let files = dataset(node).await.files.into_iter();
+    let mut files: Vec<_> = files.map(|file| (file.name, file.editions.len())).collect();
     files.sort();
     files
 }
@@ -19,7 +18,7 @@ fn trashed(node: &Node) -> Vec<String> {
 
 /// Publishes links to these paths, and checks them after `days`.
 async fn link_to(node: &Node, site: &Site, paths: &[&str], days: u32) {
-    publish(node, &Vec::from_iter(paths.iter().map(|path| site.address(path)))).await;
+    publish(node, &paths.iter().map(|path| site.address(path)).collect::<Vec<_>>()).await;
     read(&node.link_reader, begin().after(DAY * days)).await;
 }
 

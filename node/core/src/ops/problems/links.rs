@@ -13,7 +13,17 @@ pub(crate) const KIND: &str = "link";
 pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
     let list = links.list();
     let checked = list.links.iter().filter(|_| list.is_on);
-    checked.filter_map(|link| problem(link, say)).collect()
+    let marked = links.declared().into_iter().filter(|_| list.is_on).filter_map(|link| {
+        let cause = not_fetched((quoted(&link.address), quoted(&link.title)), say);
+        let remedy = say.of(
+            "Det är oklart om filen är offentlig. Ange dess åtkomst i datamängden eller källan.",
+            "It is unclear whether the file is public. State its access in the dataset or source.",
+        );
+        let problem =
+            Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
+        Some(problem.about(link.dataset).with_detail(link.held?))
+    });
+    checked.filter_map(|link| problem(link, say)).chain(marked).collect()
 }
 
 fn problem(link: &Link, say: Localiser) -> Option<Problem> {

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 use crate::publish::editions::without_files;
 use crate::publish::file_upkeep::is_whole;
 use crate::publish::own_files::{FileIntent, TrashEntry};
-use crate::publish::{PublishError, PublishGuard, Publisher, blocking};
+use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher, blocking};
 use crate::query::IndexError;
 
 /// How often the node looks for removals that are not complete.
@@ -73,7 +73,7 @@ impl Publisher {
         self.purge_trash()
     }
 
-    /// Deletes the removed editions in the trash.
+    /// Deletes the removed editions in the trash, and the held editions that would bring them back.
     pub(in crate::publish) fn purge_trash(&self) -> Result<(), PublishError> {
         let Some(set) = self.own_removals() else { return Ok(()) };
         let purge = || -> io::Result<()> {
@@ -84,6 +84,11 @@ impl Publisher {
                     entry.delete()?;
                 } else {
                     removed.iter().try_for_each(|edition| delete_edition(&entry, edition))?;
+                }
+            }
+            for held in self.held.all()? {
+                if set.removals().any(|removal| ends_hold(removal, &held)) {
+                    self.held.delete(&held.dataset, &held.name)?;
                 }
             }
             Ok(())
@@ -119,6 +124,17 @@ impl PublishGuard {
         self.publisher.refuse_while_recovering()?;
         self.send_with(statements, intent).await.map(drop)
     }
+}
+
+/// Returns whether a removal also deletes a held edition: a copy of personal data, or a successor of
+/// the removed file that has personal data too or that its link can deliver again.
+fn ends_hold(removal: &Removal, held: &HeldEdition) -> bool {
+    let mut names = held.replaces.iter().chain([&held.name]);
+    let is_successor = removal.dataset == held.dataset
+        && held.since <= removal.removed_at
+        && names.any(|name| name_hash(name) == removal.name);
+    (removal.is_personal_data && (is_successor || removal.file == held.edition))
+        || (held.is_linked && is_successor)
 }
 
 /// Returns whether an edition in the trash was removed. A backup may have it under a former name.

@@ -6,15 +6,13 @@ use axum::extract::State;
 use axum::response::Response;
 use dela_core::links::closed::ClosedLink;
 use dela_core::links::{Links, needs_somebody};
-use dela_os::clock::now;
 use dela_protocol::api::{ImportReport, Link, LinkList, LinkState};
 use maud::{Markup, html};
 
-use super::auth::{SignedIn, Submitted, apart};
+use super::auth::{SignedIn, Submitted, refused};
 use super::findings::technical;
 use super::layout::go;
 use super::{FormPage, held};
-use crate::error::ApiError;
 use crate::ui::App;
 use crate::ui::i18n::language::Localised as _;
 use crate::ui::i18n::links as say;
@@ -37,12 +35,9 @@ pub(super) async fn list(State(app): State<App>, signed: SignedIn) -> Response {
 pub(super) async fn set_link_checking(State(app): State<App>, submitted: Submitted) -> Response {
     let Submitted { signed, fields } = submitted;
     let is_on = fields.one("is_on") == "yes";
-    let turned = apart(signed.language(), move || {
-        app.links()?.turn(is_on, now()).map_err(|error| ApiError::internal(&error))
-    });
-    match turned.await {
+    match app.turn_links(is_on).await {
         Ok(()) => go(signed.language(), PATH, [], ""),
-        Err(response) => response,
+        Err(refusal) => refused(refusal, signed.language()),
     }
 }
 

@@ -67,7 +67,7 @@ pub(crate) const MORE_VALUES: Words = words(
     "Kolumnen har mer text än som visas här. Välj Läs alla rader innan du delar filen.",
     "The column has more text than is shown here. Choose Read all rows before you share the file.",
 );
-pub(crate) const MORE_COLUMNS: Words = words(
+pub(crate) const MORE_SUCH_COLUMNS: Words = words(
     "Fler sådana kolumner, som du ser under Läs alla rader:",
     "Further such columns, which you can see under Read all rows:",
 );

@@ -113,7 +113,7 @@ impl Paging {
         for (name, value) in &object.0 {
             // Without its punctuation, this name of OData's would be an ordinary word.
             let is_odata = ["__count", "@count"].contains(&&**name);
-            let name = normalised(if is_odata { "@odata.count" } else { &**name });
+            let name = normalised(if is_odata { "@odata.count" } else { name });
             self.read_member(&name, value);
             if name == "properties" {
                 // ArcGIS has its flag here in GeoJSON. The other properties are the publisher's.

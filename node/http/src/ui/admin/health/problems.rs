@@ -5,8 +5,8 @@ use dela_protocol::api::{HealthState, NodeProblem};
 use maud::{Markup, html};
 
 use super::{PATH, SEE, page_for};
-use crate::ui::admin::FormPage;
 use crate::ui::admin::findings::technical;
+use crate::ui::admin::{FormPage, held};
 use crate::ui::i18n::admin::failures;
 use crate::ui::public::dataset::date;
 
@@ -57,12 +57,14 @@ fn item(sheet: &FormPage<'_>, problem: &NodeProblem) -> Markup {
     let check = problem.id.strip_prefix("health-");
     let cause = plain(&problem.cause);
     let remedy = if check.is_some() { String::new() } else { plain(&problem.remedy) };
+    let held = (problem.kind == "edition").then_some((held::PATH, held::NAME));
     let page = page_for(match problem.kind.as_str() {
         "link" => "links",
         "source" => "sources",
         "membership" => "council",
         kind => check.unwrap_or(kind),
-    });
+    })
+    .or(held);
     let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
     let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
     html! {

@@ -63,7 +63,7 @@ pub(super) fn list(frame: &Frame, file: &WaitingFile) -> Markup {
             h3 { (frame.text(say::NOTABLE)) }
             p { (frame.text(say::NOTABLE_LEAD)) }
             @for column in shown { (column) }
-            @if more > 0 { p.warning { (frame.text(say::MORE_COLUMNS)) " " (number(frame, more)) } }
+            @if more > 0 { p.warning { (frame.text(say::MORE_SUCH_COLUMNS)) " " (number(frame, more)) } }
         }
     }
 }

@@ -1,0 +1,54 @@
+//! Problems with editions that wait for review, and with links that wait to be resumed.
+
+use super::{Problem, quoted};
+use crate::ops::health::Localiser;
+use crate::publish::{PendingEdition, PublishError, Publisher};
+
+pub(crate) const KIND: &str = "edition";
+
+/// Returns one problem for each file with a held edition or an unreviewed change. It lasts until
+/// the file is right again, however many doubtful editions arrive meanwhile.
+pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>, PublishError> {
+    let pending = publisher.pending_editions()?;
+    let mut found: Vec<_> = pending.iter().map(|one| waiting(publisher, one, say)).collect();
+    for link in publisher.paused_links().links {
+        let (name, title) = (quoted(&link.name), quoted(&publisher.dataset_title(link.dataset)));
+        let cause = say.of(
+            format!("{name} i ”{title}” hämtas inte, eftersom filen har tagits bort."),
+            format!("{name} in \"{title}\" is not being fetched, because the file was removed."),
+        );
+        let remedy = say.of(
+            "Ta bort länken, eller återuppta den under datamängdens filer när källan är rättad. \
+             Kommandot är `dela links resume`.",
+            "Remove the link, or resume it under the dataset's files once the source is corrected. \
+             The command is `dela links resume`.",
+        );
+        let subject = format!("paused {} {}", link.dataset, link.name);
+        found.push(Problem::new(super::links::KIND, &subject, cause, remedy).about(link.dataset));
+    }
+    Ok(found)
+}
+
+fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> Problem {
+    let ((dataset, file), is_held) = (pending.file(), matches!(pending, PendingEdition::Held(_)));
+    let (name, title) = (quoted(file), quoted(&publisher.dataset_title(dataset)));
+    let cause = if is_held {
+        say.of(
+            format!("En ny utgåva av {name} i ”{title}” har stoppats och väntar på granskning."),
+            format!("A new edition of {name} in \"{title}\" is held for review."),
+        )
+    } else {
+        say.of(
+            format!("{name} i ”{title}” har publicerats med en stor ändring som ingen granskat."),
+            format!("{name} in \"{title}\" was published with a sharp change, without review."),
+        )
+    };
+    let remedy = say.of(
+        "Rätta exporten, eller godkänn utgåvan om den är riktig. Kommandot är `dela held`.",
+        "Fix the export, or accept the edition if it is right. The command is `dela held`.",
+    );
+    // The reasons name columns of a file that is not public, so they stay out of the webhook.
+    let reasons: Vec<_> = pending.concerns().iter().map(|it| &*it.message.english).collect();
+    let problem = Problem::new(KIND, &format!("{is_held} {dataset} {file}"), cause, remedy);
+    problem.urgent_if(is_held).since(pending.since()).about(dataset).with_detail(reasons.join(" "))
+}
