@@ -213,8 +213,8 @@ pub(crate) const END_SESSIONS_TEXT: Words = words(
     "The user is signed out everywhere, and loses any unpublished drafts.",
 );
 pub(crate) const END_TOKENS_TEXT: Words = words(
-    "Nycklarna här ovanför tas bort för gott. Personer och program som använder dem behöver nya.",
-    "The tokens above are revoked for good. People and programs that use them need new ones.",
+    "Användarens nycklar tas bort för gott. Personer och program som använder dem behöver nya.",
+    "The user's tokens are revoked for good. People and programs that use them need new ones.",
 );
 pub(crate) const END_OPERATOR_TEXT: Words =
     words("Operatörens nyckel fortsätter att gälla.", "The operator's token stays valid.");

@@ -62,14 +62,14 @@ fn item(sheet: &FormPage<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
     let is_own =
         viewer.id() == user.id || user.tokens.iter().any(|one| Actor::Token(one) == viewer);
     html! {
+        h3 { (name) }
         p {
-            strong { (name) }
             @if let Actor::Person { subject, .. } = actor {
-                " " small.quiet { (text(ACCOUNT)) " " code { (subject) } }
+                small.quiet { (text(ACCOUNT)) " " code { (subject) } } br;
             }
-            @if user.sessions.is_empty() { br; (text(say::NOT_SIGNED_IN)) }
-            @for session in &user.sessions {
-                br;
+            @if user.sessions.is_empty() { (text(say::NOT_SIGNED_IN)) }
+            @for (place, session) in user.sessions.iter().enumerate() {
+                @if place > 0 { br; }
                 (text(say::SIGNED_IN_AT)) " " (moment(session.started_at)) " "
                 (text(say::WITH_ROLE)) " " (session.role) ", "
                 (text(say::LAST_ACTIVE)) " " (moment(session.used_at)) "."
