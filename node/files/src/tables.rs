@@ -63,6 +63,7 @@ impl TableCache {
 
     fn insert(&self, new: CachedTable) {
         let mut entries = self.entries();
+        entries.retain(|one| (one.file, &one.key, one.index) != (new.file, &new.key, new.index));
         entries.push(new);
         let bytes =
             |all: &[CachedTable]| all.iter().map(|one| one.table.handle_bytes()).sum::<usize>();
@@ -111,6 +112,7 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
+        self.ready.forget(file);
         let table = self.open_table(tables.path(), file, key, index);
         let stored = with_end(&self.place(file), TABLES);
         File::open(tables.path())?.sync_all()?;

@@ -248,11 +248,11 @@ async fn a_restart_reads_nothing_again_and_a_damaged_part_is_remade() {
 #[tokio::test]
 async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
     let ledgers = Ledgers::with_files().await;
-    let query = "rows?leverant%C3%B6r__groupby&belopp__sum";
+    let query = "rows?id__groupby&belopp__sum";
     let sound = ok(&ledgers.get(query).await);
     let damage = |kind| {
         let paths = ledgers.stored(kind);
-        assert!(paths.iter().any(|path| replace_silently(path, "100.00", "900.00")));
+        assert!(paths.iter().any(|path| replace_silently(path, "N1", "A1")));
     };
     for kinds in [&["table"][..], &["part", "table"]] {
         kinds.iter().copied().for_each(damage);
