@@ -210,6 +210,7 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     scene.restore();
     scene.start(NodeState::Impaired);
     scene.assert_doctor(1, &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"]);
+    scene.assert_doctor(1, &["health ✗ The node is not fully operational, because of another"]);
     let refused = scene.client.withdraw(&dataset, "Fel").unwrap_err();
     assert!(format!("{refused:?}").contains("waiting does not help"), "{refused:?}");
     scene.tar = newer;

@@ -47,7 +47,9 @@ pub(crate) fn survey(
             HealthState::Warning => WARNINGS.contains(&name),
             HealthState::Bad => true,
         };
-        if is_problem {
+        if name == "service" && status.state == NodeState::Impaired {
+            survey.found.push(impaired(status, say));
+        } else if is_problem {
             let remedy =
                 check.hint.unwrap_or_else(|| say.of("Se `dela doctor`.", "See `dela doctor`."));
             let problem = Problem::new(KIND, name, check.message, remedy);
@@ -55,4 +57,17 @@ pub(crate) fn survey(
         }
     }
     survey
+}
+
+/// The check's own texts refer to the other checks, and its hint is a cause rather than a remedy.
+fn impaired(status: &Status, say: Localiser) -> Problem {
+    let cause = say.of(
+        "Noden fungerar inte fullt ut, på grund av ett annat brådskande problem.",
+        "The node is not fully operational, because of another urgent problem.",
+    );
+    let remedy = say.of(
+        "Åtgärda det problemet. `dela doctor` visar det.",
+        "Resolve that problem. `dela doctor` lists it.",
+    );
+    Problem::new(KIND, "service", cause, remedy).urgent().with_detail(status.reason.clone())
 }
