@@ -253,7 +253,8 @@ impl<'a> Finder<'a> {
             (Some(own @ (Mark::Silent, _)), Some(_)) if reading == Reading::Lifecycle => own,
             (_, Some(label)) => label,
             (None, None) if reading == Reading::Prose => return None,
-            (None, None) => (Mark::Unknown, "…"),
+            (None, None) if reading == Reading::Lifecycle => (Mark::Unknown, "status: ?"),
+            (None, None) => (Mark::Unknown, "accessRights: ?"),
         };
         mark.holds().then(|| Hold { level: "", mark, text: quoted(text) })
     }

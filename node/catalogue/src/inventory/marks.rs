@@ -5,7 +5,7 @@
 //! Invariant: in a column of statuses, a value that is not understood never publishes its row.
 
 use super::cells::{is_none, yes_or_no};
-use crate::vocabulary::marks::{Mark, has_negation, says_published, words};
+use crate::vocabulary::marks::{Mark, has_negation, has_reservation, says_published, words};
 
 /// The most words of a status. Longer values are comments.
 const STATUS_WORDS_MAX: usize = 3;
@@ -91,12 +91,14 @@ impl MarkColumn {
         let mut column = Self { holding_answer, has_statuses: true, needs_value: false };
         let (mut rows, mut filled, mut closed) = (0_usize, 0_usize, 0_usize);
         let (mut has_open, mut has_published, mut is_brief) = (false, false, true);
+        let mut has_doubt = false;
         for cell in cells {
             rows += 1;
             if !is_none(cell) {
                 let mark = column.mark(cell);
                 filled += 1;
                 closed += usize::from(mark == Mark::Closed);
+                has_doubt |= mark == Mark::Suspect;
                 has_open |= mark == Mark::Open;
                 has_published |= says_published(cell);
                 is_brief &= cell.split_whitespace().count() <= STATUS_WORDS_MAX;
@@ -105,7 +107,7 @@ impl MarkColumn {
         column.has_statuses = is_status
             || is_secrecy
             || (has_published && is_brief)
-            || (closed > 0 && has_open)
+            || (has_open && (closed > 0 || (has_doubt && is_brief)))
             || closed * 2 > filled;
         column.needs_value = has_open
             && holding_answer != Some(true)
@@ -127,11 +129,12 @@ impl MarkColumn {
             "1" if self.holding_answer == Some(true) => return Mark::Unknown,
             text => yes_or_no(text).or_else(|| yes_or_no(text.split_once(',')?.0).filter(|it| *it)),
         };
-        match answer.zip(self.holding_answer) {
+        let mark = match answer.zip(self.holding_answer) {
             Some((answer, holding)) if answer == holding => Mark::Closed,
             Some(_) => Mark::Open.max(Mark::of_prose(cell)),
             None if self.has_statuses => Mark::of_status(cell),
             None => Mark::of_prose(cell),
-        }
+        };
+        if has_reservation(cell) { mark.max(Mark::Suspect) } else { mark }
     }
 }

@@ -421,6 +421,8 @@ fn a_column_that_is_not_imported_holds_rows_by_its_values() {
         ("Status", &["Publicerad", "Utkast", "Sekretess", "Vilande", ""][..], "A"),
         ("Läge", &["Publicerad", "Hos jurist", "Publicerad"], "AC"),
         ("Fas", &["Klar", "Utkast", "Pausad"], "A"),
+        ("Steg", &["Klar", "Under granskning", "Hos Bo"], "A"),
+        ("Anm", &["", "Utkast - ej klar", "Publicera inte än!", "Inga känsliga uppgifter"], "AD"),
         ("Märkning", &["", "Intern", ""], "AC"),
         ("Kommentar", &["Ring Bo", "Omfattas av sekretess", "Ingen sekretess"], "AC"),
         ("Innehåller personuppgifter", &["Nej", "Ja", "", "Ja, namn"], "AC"),

@@ -54,6 +54,7 @@ lists!(
     PUBLISHED_PLAIN = "published-plain",
     LIFECYCLE = "lifecycle",
     SECRECY = "secrecy",
+    RESERVATION = "reservation",
     HARMLESS = "harmless",
     NEGATION = "negation",
     OMISSION = "omission"
@@ -108,15 +109,15 @@ pub(crate) fn has_negation(words: &[String]) -> bool {
     NEGATION.is_in(words)
 }
 
-/// Returns whether some clause speaks of secrecy, other than to deny it or to say that the secret
+/// Returns whether some clause has one of the phrases, other than to deny it or to say that those
 /// parts were taken out.
-fn mentions_secrecy(text: &str) -> bool {
+fn mentions(phrases: &List, text: &str) -> bool {
     text.split(['.', ',', ';', '!', '#', '\n']).any(|clause| {
         let words = words(clause);
         let is_mention = |at: usize| {
             let (before, rest) = words.split_at(at);
             let before = before.get(at.saturating_sub(NEGATION_WORDS_MAX)..).unwrap_or_default();
-            SECRECY.strip(rest).is_some() && HARMLESS.strip(rest).is_none() && !has_negation(before)
+            phrases.strip(rest).is_some() && HARMLESS.strip(rest).is_none() && !has_negation(before)
         };
         (0..words.len()).any(is_mention) && !OMISSION.is_in(&words)
     })
@@ -149,7 +150,7 @@ impl Mark {
             Self::Closed
         } else if is_open(&name) {
             Self::Open
-        } else if mentions_secrecy(text) {
+        } else if mentions(&SECRECY, text) {
             Self::Suspect
         } else if name.is_empty() || SILENT.has(&name) || is_terms_of_use(text.trim()) {
             Self::Silent
@@ -183,7 +184,7 @@ impl Mark {
             && name.iter().skip(1).all(|word| is_about_access(word));
         if is_restriction || CLOSED.has(&name) || UNPUBLISHED.has(&name) {
             Self::Closed
-        } else if mentions_secrecy(text) {
+        } else if mentions(&SECRECY, text) {
             Self::Suspect
         } else {
             Self::Silent
@@ -199,6 +200,11 @@ impl Mark {
 /// Returns whether a word completes a restriction, as in "restricted access" and "ej offentlig".
 fn is_about_access(word: &str) -> bool {
     ["access", "public", "use", "atkomst", "tillgang", "offentlig", "publik"].contains(&word)
+}
+
+/// Returns whether a note about a dataset says that it is not to be published yet.
+pub(crate) fn has_reservation(text: &str) -> bool {
+    mentions(&RESERVATION, text)
 }
 
 /// Returns whether a value can only mean that something is published.
@@ -236,6 +242,7 @@ mod tests {
         for (text, mark) in [
             ("Materialet är inte sekretessbelagt.", Silent),
             ("Sekretessbelagda uppgifter redovisas ej.", Silent),
+            ("Aineisto ei ole salassa pidettävä.", Silent),
             ("Begränsad noggrannhet", Silent),
             ("Se vår sekretesspolicy", Silent),
             ("Omfattas av sekretess som inte får röjas", Suspect),
