@@ -101,6 +101,17 @@ fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
 }
 
 #[test]
+fn restore_all_leaves_a_removed_file_even_with_yes() {
+    let node = node_except("GET /api/v1/trash", || {
+        let removed = entry(("cccc3333", "bidrag.csv", "removed"));
+        Canned::json(&json!({"files": [removed, entry(FILES[1])]}))
+    });
+    let ended = trash(&node, &["restore", "--all", "--yes"]);
+    assert!(ended.code == 0 && ended.stderr.contains("bidrag.csv (cccc3333) stays"), "{ended:?}");
+    assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
+}
+
+#[test]
 fn list_shows_each_file_with_its_reason_and_is_the_default() {
     let node = FakeNode::answering(with_trash);
     let table = trash(&node, &["list"]).done();

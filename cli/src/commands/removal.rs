@@ -2,7 +2,7 @@
 
 use clap::Args;
 use dela_protocol::api::{FormerFederation, PausedLinkList};
-use dela_protocol::id::FileId;
+use dela_protocol::id::{FederationId, FileId};
 
 use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
@@ -82,7 +82,9 @@ pub(super) fn former_federation(former: &FormerFederation) -> String {
     } else {
         "has not received the removal yet, and may still serve the file; this node keeps trying"
     };
-    format!("the former federation {} {state}", clean(&former.name))
+    let id = former.name.parse::<FederationId>();
+    let name = id.map_or_else(|_| clean(&former.name).into_owned(), |id| id.short());
+    format!("the former federation {name} {state}")
 }
 
 /// List the links that are paused because their file was removed

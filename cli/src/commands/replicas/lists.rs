@@ -284,6 +284,7 @@ impl RemovalsArgs {
             show_removal(removal, output)?;
         }
         output.say("nodes of release 0.1.0, and people who downloaded a file, cannot confirm");
+        output.say("nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`");
         Ok(())
     }
 }

@@ -37,7 +37,7 @@ const GRACE: Duration = Duration::from_secs(2);
 const DERIVED_FILES_WAIT: Duration = Duration::from_secs(1);
 
 /// The pause between erasures is a second for so many bytes of records. A rewrite blocks the
-/// driver for about a fiftieth of that.
+/// driver, and takes longer in a larger store.
 const BYTES_PER_PAUSE_SECOND: u64 = 1024 * 1024;
 
 /// The pause is this many times longer if no signed removal waits. Editions expire every night.
@@ -45,6 +45,9 @@ const UNSIGNED_PAUSE_FACTOR: u64 = 20;
 
 /// The wait after an erasure has failed, as on a full disk.
 const RETRY: Duration = Duration::from_secs(30);
+
+/// The wait after removals could not be stored.
+const SAVE_RETRY: Duration = Duration::from_secs(5);
 
 /// The timing of erasures.
 #[derive(Debug)]
@@ -106,9 +109,10 @@ impl Driver {
         if !removals.is_unsaved() {
             return Ok(());
         }
-        self.with_reserve(|_| {
+        self.with_reserve(|driver| {
             if let Err(error) = removals.save() {
                 tracing::error!(%error, "cannot store the removals; will retry");
+                driver.eraser.check_at = Instant::now() + SAVE_RETRY;
             }
             Ok(())
         })

@@ -115,7 +115,7 @@ pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile
             details {
                 summary { (sheet.text(ONE_EDITION)) span.hidden { " " (file.name) } }
                 p { (sheet.text(ONE_EDITION_TEXT)) }
-                @for (age, edition) in file.editions.iter().enumerate() {
+                ul.own { @for (age, edition) in file.editions.iter().enumerate() { li {
                     form method="post" action=(sheet.path(PATH)) {
                         (fields(sheet, &dataset, &file.name))
                         input type="hidden" name="edition" value=(edition.file);
@@ -134,7 +134,7 @@ pub(super) fn editions(sheet: &FormPage<'_>, view: &DatasetView, file: &DataFile
                             (sheet.text(say::DELETE_EDITION)) span.hidden { " " (file.name) " " (edition.file.short()) }
                         } }
                     }
-                }
+                } } }
             }
         }
     }
