@@ -195,6 +195,13 @@ fn a_suspended_member_removes_its_file_and_is_complete_again_when_readmitted() {
     assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
     leak.assert_not_served(0);
 
+    // It may not read, and still gets its own removals back after losing them.
+    let removals = leak.data(1).join("removal-statements");
+    leak.scene.cluster.members[1].stop().unwrap();
+    fs::remove_dir_all(&removals).unwrap();
+    leak.scene.cluster.launch(1).unwrap();
+    leak.scene.wait(1, "its removals to return", || removals.exists());
+
     dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
     for status in leak.scene.cluster.wait_for_agreement(1).unwrap() {
         assert_eq!(status.behind, 0);

@@ -30,7 +30,7 @@ pub(crate) const STREAMS_MAX: usize = 4;
 /// Responds to peers' messages about removals. It is called on a blocking thread.
 pub trait RemovalService: Debug + Send + Sync + 'static {
     /// Returns the response. `may_read` is whether the peer may read the federation's records.
-    fn respond(&self, request: &Message, may_read: bool) -> Message;
+    fn respond(&self, from: NodeId, request: &Message, may_read: bool) -> Message;
 }
 
 /// A message to another node. See [`Network::removal_requests`].
@@ -49,6 +49,7 @@ pub struct RemovalRequest {
 pub(crate) enum RemovalsAnswer {
     /// The response is computed when it is written.
     Deferred {
+        from: NodeId,
         request: Message,
         may_read: bool,
         service: Arc<dyn RemovalService>,
@@ -112,11 +113,11 @@ impl request_response::Codec for RemovalsCodec {
         T: AsyncWrite + Unpin + Send,
     {
         let response = match answer {
-            RemovalsAnswer::Deferred { request, may_read, service, slots } => {
+            RemovalsAnswer::Deferred { from, request, may_read, service, slots } => {
                 // The thread holds the slot, because it keeps running if the stream times out.
                 let slot = slots.for_question().await?;
                 let responding = tokio::task::spawn_blocking(move || {
-                    let response = service.respond(&request, may_read);
+                    let response = service.respond(from, &request, may_read);
                     drop(slot);
                     response
                 });

@@ -203,7 +203,8 @@ impl Network {
             (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
             (Incoming::Removals(request, channel), _) => {
                 if let Some(service) = self.serving.removals.clone() {
-                    let answer = RemovalsAnswer::Deferred { request, may_read, service, slots };
+                    let answer =
+                        RemovalsAnswer::Deferred { from, request, may_read, service, slots };
                     behaviour.removals.send_response(channel, answer).ok();
                 }
             }

@@ -4,7 +4,7 @@
 //! does not rely on the catalogues, so this also works for a suspended or former member.
 //!
 //! Invariant: removals are accepted from any peer, but only for agencies that the node knows, and
-//! are sent in response only to peers that may read.
+//! are sent in response only to peers that may read and to the agency's own node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::listings::signed_offer;
 use super::runner::connected;
 use crate::query::Index;
 
@@ -60,7 +61,7 @@ pub(super) async fn ask(
 }
 
 impl RemovalService for Exchange {
-    fn respond(&self, request: &Message, may_read: bool) -> Message {
+    fn respond(&self, from: NodeId, request: &Message, may_read: bool) -> Message {
         let removals = self.index.reader().removals();
         let Some((agency, theirs)) = &request.bundle else {
             let digests = removals.digests().into_iter().filter(|_| may_read);
@@ -69,6 +70,9 @@ impl RemovalService for Exchange {
         let is_accepted = self.merge(agency, theirs);
         let Some(set) = removals.of(agency) else { return Message::default() };
         let digest = set.digest().filter(|_| is_accepted).map(|digest| (*agency, digest));
+        // A suspended member that has restored a backup may not read, but needs its own removals.
+        let offer = signed_offer(&self.index, agency).ok().flatten();
+        let may_read = may_read || offer.is_some_and(|offer| offer.node == from);
         let ours = may_read.then(|| set.bundle()).filter(|ours| ours != theirs);
         Message::new(Vec::from_iter(digest), ours.map(|ours| (*agency, ours)))
     }
@@ -137,6 +141,8 @@ impl Exchange {
         let ours = reader.removals().digests();
         let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
+        // A peer shows no digests to a node that may not read.
+        agencies.extend(theirs.is_empty().then(|| self.index.own()));
         let mut signatures = 0;
         for agency in agencies {
             let bundle = reader.removals().of(&agency).map(|set| set.bundle()).unwrap_or_default();
