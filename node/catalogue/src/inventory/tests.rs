@@ -424,7 +424,7 @@ fn a_column_that_is_not_imported_holds_rows_by_its_values() {
         ("Steg", &["Klar", "Under granskning", "Hos Bo"], "A"),
         ("Anm", &["", "Utkast - ej klar", "Publicera inte än!", "Inga känsliga uppgifter"], "AD"),
         ("Märkning", &["", "Intern", ""], "AC"),
-        ("Kommentar", &["Ring Bo", "Omfattas av sekretess", "Ingen sekretess"], "AC"),
+        ("Kommentar", &["Ring Bo om ny fil", "Omfattas av sekretess", "Ingen sekretess"], "AC"),
         ("Innehåller personuppgifter", &["Nej", "Ja", "", "Ja, namn"], "AC"),
         ("Godkänd", &["Ja", "Nej", ""], "A"),
         ("Informationsklass", &["Öppen", "K3", "0"], "AC"),
