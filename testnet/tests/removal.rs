@@ -55,6 +55,7 @@ fn holding(folder: &Path) -> Vec<PathBuf> {
 struct Leak {
     scene: Scene,
     dataset: String,
+    specification: String,
     routes: Vec<String>,
 }
 
@@ -89,7 +90,8 @@ impl Leak {
             format!("/api/v1/specifications/{}/rows", specification.as_str().unwrap()),
             "/api/v1/datasets?q=Berit".to_owned(),
         ];
-        let mut leak = Self { scene, dataset, routes };
+        let specification = specification.as_str().unwrap().to_owned();
+        let mut leak = Self { scene, dataset, specification, routes };
         for index in 0..2 {
             for route in leak.routes.clone() {
                 let url = format!("{}{route}", leak.scene.cluster.members[index].http);
@@ -118,6 +120,55 @@ impl Leak {
             let url = format!("{}{route}", self.scene.cluster.members[index].http);
             assert!(!shows_marker(&url), "{url}");
         }
+    }
+
+    /// Returns the requests that a node answers with the marker, among every GET route of its API,
+    /// its other public pages and feeds, and the MCP tools.
+    fn routes_with_marker(&self, index: usize) -> Vec<String> {
+        let (http, id) = (&self.scene.cluster.members[index].http, &self.dataset);
+        let api: Value =
+            serde_json::from_str(include_str!("../../docs/reference/openapi.json")).unwrap();
+        let described = api["paths"].as_object().unwrap().iter();
+        // The stream of events has no end.
+        let described =
+            described.filter(|(path, item)| item["get"].is_object() && *path != "/api/v1/events");
+        let others = [
+            "/",
+            "/search?q=Berit",
+            "/dataset/{id}/table",
+            "/dataset/{id}/changes",
+            "/dataset/{id}/chart.svg",
+            "/specification/{id}",
+            "/specification/{id}/compare",
+            "/specification/{id}/coverage",
+            "/api/3/action/package_show?id={id}",
+            "/api/3/action/datastore_search?resource_id={id}",
+            "/feeds/dataset.atom",
+        ];
+        let mut found: Vec<String> = described
+            .map(|(path, _)| path.as_str())
+            .chain(others)
+            .map(|path| {
+                let id = if path.contains("specification") { &self.specification } else { id };
+                path.replace("{id}", id).replace("{name}", FILE).replace("{form}", "json")
+            })
+            .collect();
+        found.retain(|route| shows_marker(&format!("{http}{route}")));
+        for (tool, arguments) in [
+            ("search_datasets", json!({"query": "Berit"})),
+            ("get_dataset", json!({"dataset": id})),
+            ("query_rows", json!({"dataset": id})),
+            ("query_combined_table", json!({"specification": self.specification})),
+        ] {
+            let parameters = json!({"name": tool, "arguments": arguments});
+            let call =
+                json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": parameters});
+            let request = ureq::post(format!("{http}/mcp"))
+                .header("Accept", "application/json, text/event-stream");
+            let body = request.send_json(call).unwrap().body_mut().read_to_vec().unwrap();
+            found.extend(has_marker(&body).then(|| tool.to_owned()));
+        }
+        found
     }
 
     fn wait_until_erased(&mut self, index: usize) {
@@ -159,8 +210,13 @@ fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
     fs::create_dir(&aside).unwrap();
     fs::write(aside.join("db"), MARKER).unwrap();
 
+    for index in 0..2 {
+        let before = leak.routes_with_marker(index);
+        assert!(before.len() >= 12 && before.contains(&"query_rows".to_owned()), "{before:?}");
+    }
     leak.remove();
     leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
+    assert_eq!([0, 1].map(|index| leak.routes_with_marker(index)).concat(), Vec::<String>::new());
     assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
     leak.assert_not_served(0);
     let mut index = fs::read_dir(leak.data(0).join("search")).unwrap().flatten();
@@ -177,6 +233,7 @@ fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
     leak.wait_until_ready(1);
     leak.wait_until_erased(1);
     assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files, []);
+    assert_eq!([0, 1].map(|index| leak.routes_with_marker(index)).concat(), Vec::<String>::new());
     leak.assert_not_served(0);
 }
 

@@ -197,11 +197,11 @@ async fn the_guard_of_a_dataset_holds_uploads_and_can_allow_fewer_rows() {
 async fn a_file_that_no_longer_fits_its_specification_is_held() {
     let nightly = Nightly::new().await;
     let specification = r#"{"title":"Bad","iris":["https://spec.example/bad"],"schema":{"fields":
-        [{"name":"strand","constraints":{"required":true}},{"name":"temperatur"}]}}"#;
+        [{"name":"strand","constraints":{"required":true}},{"name":"grader"}]}}"#;
     write(&nightly.node, "POST", "/api/v1/specifications", JSON, specification).await;
     let path = format!("{}/files?name=b.csv&guard=true&language=en", nightly.path);
     let joining = format!("{path}&conforms_to=https://spec.example/bad");
-    let fits = "id;strand;temperatur\n1;Åviken;17\n";
+    let fits = "id;strand;grader\n1;Åviken;17\n";
     let commands = nightly.node.world.lock().unwrap().commands;
     assert_eq!(write(&nightly.node, "POST", &joining, "text/csv", fits).await.status, 200);
     assert_eq!(nightly.node.world.lock().unwrap().commands, commands + 1, "one publication");

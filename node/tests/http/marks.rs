@@ -104,9 +104,9 @@ fn response(packages: &[Value]) -> String {
 #[tokio::test]
 async fn a_private_package_is_withdrawn_at_the_next_harvest_even_if_it_is_the_last() {
     let site = Site::start();
-    let serve = |packages: &[Value]| site.serve("/paket.json", JSON, response(packages));
+    let serve = |packages: &[Value]| site.serve("/package.json", JSON, response(packages));
     serve(&[package("brunnar", false), package("skolor", false)]);
-    let harvested = Harvested::new(&site.address("/paket.json")).await;
+    let harvested = Harvested::new(&site.address("/package.json")).await;
     serve(&[package("skolor", false)]);
     assert_eq!(harvested.file_after_run().await, (true, false), "absence has a grace period");
 
@@ -126,11 +126,11 @@ async fn a_private_package_is_withdrawn_at_the_next_harvest_even_if_it_is_the_la
 #[tokio::test]
 async fn a_missing_package_is_private_if_its_site_refuses_to_show_only_that_one() {
     let site = Site::start();
-    let serve = |packages: &[Value]| site.serve("/paket.json", JSON, response(packages));
-    let show = |name: &str| format!("/paket.json/api/3/action/package_show?id={name}");
+    let serve = |packages: &[Value]| site.serve("/package.json", JSON, response(packages));
+    let show = |name: &str| format!("/package.json/api/3/action/package_show?id={name}");
     let forbidden = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     serve(&[package("brunnar", false), package("skolor", false)]);
-    let harvested = Harvested::new(&site.address("/paket.json")).await;
+    let harvested = Harvested::new(&site.address("/package.json")).await;
     serve(&[package("skolor", false)]);
     site.raw(&show("brunnar"), forbidden, false);
     site.raw(&show("skolor"), forbidden, false);

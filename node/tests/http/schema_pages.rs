@@ -272,6 +272,17 @@ async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one()
 }
 
 #[tokio::test]
+async fn a_correction_that_deletes_text_offers_to_delete_the_earlier_edition() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    clerk.share("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;Vakten är sjuk\n").await;
+    clerk.upload("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;\n").await;
+    assert_has(&clerk.submit(SHARE, &[]).await, &["still in the earlier edition"]);
+    clerk.upload("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;\n3;Bergtjärn;\n").await;
+    assert_lacks(&clerk.submit(SHARE, &[]).await, &["still in the earlier edition"]);
+}
+
+#[tokio::test]
 async fn a_new_edition_that_no_longer_fits_is_accepted_only_with_its_new_reading() {
     let node = node();
     let clerk = Clerk::new(&node).await;

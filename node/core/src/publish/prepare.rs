@@ -309,8 +309,8 @@ impl Publisher {
 fn may_be_a_page() -> dela_tables::Sentence {
     dela_tables::Sentence {
         swedish:
-            "Tabellen kan vara ofullständig. Den är hämtad från ett API som lämnar ut en sida \
-                  i taget, och filen visar inte om det finns fler rader."
+            "Tabellen kan vara ofullständig. Den är hämtad från ett API som lämnar ut raderna \
+                  sidvis, och filen visar inte om det finns fler rader."
                 .to_owned(),
         english: "The table may be incomplete. It comes from an API that returns one page at a \
                   time, and the file does not show whether there are more rows."

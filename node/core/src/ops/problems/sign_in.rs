@@ -14,7 +14,7 @@ pub(crate) fn find(provider: &Provider, say: Localiser) -> Option<Problem> {
         "Nobody can sign in with a work account, because the sign-in service rejects the node.",
     );
     let remedy = say.of(
-        "Nodens hemlighet kan ha gått ut. Byt den i `oidc.client_secret_file`, starta om noden och \
+        "Nodens hemlighet kan ha gått ut. Ersätt den i `oidc.client_secret_file`, starta om noden och \
          logga in. Kontrollera annars `oidc.client_id` och `oidc.token_endpoint_auth_method`.",
         "The node's client secret may have expired. Replace it in `oidc.client_secret_file`, \
          restart the node and sign in. Otherwise check `oidc.client_id` and \

@@ -134,7 +134,7 @@ fn shown(
     let id = view.summary.id.to_string();
     let address = sheet.path(&format!("/dataset/{id}"));
     let told = match done {
-        "shared" => Some(say::IS_SHARED),
+        "shared" | "corrected" => Some(say::IS_SHARED),
         "same" => Some(say::IS_SAME),
         "accepted" => Some(correct::IS_ACCEPTED),
         "taken-back" => Some(say::IS_TAKEN_BACK),
@@ -152,13 +152,14 @@ fn shown(
         @if let Some(told) = told {
             p.done role="status" { "✓ " (sheet.text(told)) " " a href=(address) { (sheet.text(admin::VIEW)) } }
         }
-        @if matches!(done, "shared" | "accepted" | "joined") {
+        @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
             @for one in &membership.followed { p { (combined_link(sheet, one)) } }
         }
         @if matches!(done, "taken-back" | "edition-deleted") {
             p { a href={ (sheet.path(super::replicas::PATH)) "#removals" } { (sheet.text(replicas::FOLLOW_REMOVAL)) } }
         }
         (removal::notices(sheet, publisher, view, done))
+        @if done == "corrected" { (removal::offer_after_correction(sheet, view)) }
         @for file in &view.files {
             @for edition in earlier_with_findings(publisher.files(), file) {
                 div.errors role="alert" {
@@ -451,9 +452,11 @@ pub(super) async fn share(State(app): State<App>, submitted: Submitted) -> Respo
         return back("unsaid", "anyway");
     }
     let publisher = app.publisher.clone();
+    let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move { publisher.commit(*plan).await };
     match tokio::spawn(publish).await {
+        Ok(Ok(report)) if report.is_new && deletes_text => finish("corrected"),
         Ok(Ok(report)) if report.is_new || report.more.repaired => finish("shared"),
         Ok(Ok(_)) if file.schemas.is_empty() => finish("same"),
         Ok(Ok(_)) => finish("accepted"),

@@ -7,6 +7,7 @@ use dela_core::publish::{Publisher, RemovalRequest};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
+use dela_tables::diff::Difference;
 use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, foreign, refused};
@@ -69,6 +70,12 @@ const ONE_EDITION_TEXT: Words = words(
     "The edition is deleted here and at other agencies. The other editions stay. This cannot be \
      undone.",
 );
+const TEXT_REMAINS: Words = words(
+    "Text som du tog bort finns kvar i den tidigare utgåvan, som alla kan ladda ner. Radera den om \
+     texten inte ska vara offentlig.",
+    "Text that you removed is still in the earlier edition, which anyone can download. Delete that \
+     edition if the text must not be public.",
+);
 const HAS_PERSONAL_DATA: Words =
     words("Utgåvan innehåller personuppgifter", "This edition contains personal data");
 const IS_PAUSED: Words = words(
@@ -102,6 +109,23 @@ pub(super) fn personal_data(sheet: &FormPage<'_>, dataset: &str, name: &str) -> 
                 input type="hidden" name="personal_data" value="yes";
                 button.button.second type="submit" { (sheet.text(REMOVE_EVERYWHERE)) span.hidden { " " (name) } }
             }
+        }
+    }
+}
+
+/// Returns whether an edition drops a column, or the text of a cell in a row that it keeps.
+pub(super) fn deletes_text(difference: &Difference) -> bool {
+    let mut cells = difference.rows.iter().flat_map(|row| row.old.iter().zip(&row.new));
+    !difference.columns_removed.is_empty()
+        || cells.any(|(old, new)| old.contains(char::is_alphabetic) && new.len() < old.len())
+}
+
+/// Points out that the earlier editions of the file that was just corrected are still public.
+pub(super) fn offer_after_correction(sheet: &FormPage<'_>, view: &DatasetView) -> Markup {
+    let latest = view.files.iter().max_by_key(|file| file.newest().map(|it| it.issued_at));
+    html! {
+        @if let Some(file) = latest {
+            div.warning { p { (sheet.text(TEXT_REMAINS)) } (editions(sheet, view, file)) }
         }
     }
 }

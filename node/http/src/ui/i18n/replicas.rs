@@ -74,10 +74,11 @@ pub(crate) const NO_REMOVALS: Words =
     words("Ni har inte tagit bort någon fil nyligen.", "You have not removed any files recently.");
 pub(crate) const REMOVALS_TEXT: Words = words(
     "Andra noder raderar sina kopior när de får veta att en fil är borttagen, och bekräftar det. \
-     Noder med version 0.1.0 kan inte bekräfta, och det som besökare har laddat ner finns kvar hos \
-     dem.",
+     Noder med version 0.1.0 kan inte bekräfta, och noder med 0.2.0 behåller de första raderna utan \
+     att visa dem. Det som besökare har laddat ner finns kvar hos dem.",
     "Other nodes delete their copies when they learn that a file was removed, and confirm it. \
-     Nodes of version 0.1.0 cannot confirm, and visitors keep whatever they have downloaded.",
+     Nodes of version 0.1.0 cannot confirm, and those of 0.2.0 keep the first rows without showing \
+     them. Visitors keep whatever they have downloaded.",
 );
 pub(crate) const FOLLOW_REMOVAL: Words =
     words("Se vilka som har raderat sina kopior", "See who has deleted their copies");
