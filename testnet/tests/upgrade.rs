@@ -175,6 +175,9 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
             let mut restore = Command::new(PROGRAM);
             restore.args(["node", "--", "--data"]).arg(&data).arg("restore");
             assert!(restore.arg(fixture.join("backup.tar")).status().unwrap().success());
+            // The fixture's federation has no other node here to recover from.
+            let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
+            cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
         } else {
             unpack(&fixture.join("data.tar.gz"), &data);
         }
