@@ -153,8 +153,11 @@ async fn a_guarded_upload_is_held_until_it_is_accepted_discarded_or_superseded()
     let nightly = Nightly::new().await;
     let node = &nightly.node;
     let fewer_columns = table(50, 0).replace(";Strand", " Strand").replace("id;badplats", "id");
-    for (content, reason) in [(table(25, 0), "from 50 to 25"), (fewer_columns, "missing: badplats")]
-    {
+    for (content, reason) in [
+        (table(25, 0), "from 50 to 25"),
+        (table(40, 0) + "ORA-01555: snapshot too old\n", "ends with an error"),
+        (fewer_columns, "missing: badplats"),
+    ] {
         let problem: Problem = nightly.put(&content, "&guard=true&anyway=true").await.json();
         assert_eq!((problem.status, &*problem.problem_type), (409, "/problems/held"));
         assert!(problem.findings[0].message.contains(reason), "{problem:?}");

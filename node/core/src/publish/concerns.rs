@@ -162,7 +162,10 @@ pub(super) fn failure(content: ContentKind) -> Option<Concern> {
         ContentKind::ErrorDocument => {
             ("Filen är ett felmeddelande.", "The file is an error message.")
         }
-        ContentKind::EmptyList | ContentKind::Structured | ContentKind::Other => return None,
+        ContentKind::EmptyList
+        | ContentKind::Structured
+        | ContentKind::BrokenOff
+        | ContentKind::Other => return None,
     };
     Some(Concern::new(ConcernKind::FailedExport, swedish, english))
 }
@@ -191,6 +194,17 @@ pub(super) fn failed_export(
                 "The file has no rows, and none of the previous edition's columns.",
             )
         })
+    })
+}
+
+/// Returns a concern if a table ends with an error message.
+pub(super) fn broken_off(new: &Shape<'_>, content: ContentKind) -> Option<Concern> {
+    (content == ContentKind::BrokenOff && !new.outlines.is_empty()).then(|| {
+        Concern::new(
+            ConcernKind::SharpChange,
+            "Filen slutar med ett felmeddelande, så rader kan saknas.",
+            "The file ends with an error message, so rows may be missing.",
+        )
     })
 }
 

@@ -3,7 +3,7 @@
 //! Invariant: only the bytes count. Servers send errors with status 200 and any media type.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
 use serde_json::{Map, Value};
@@ -14,6 +14,9 @@ const EXAMINED_BYTES_MAX: u64 = 64 * 1024;
 
 /// How far into a file the tags of a web page are looked for.
 const BEGINNING_CHARS: usize = 1024;
+
+/// How much of the end of a file is examined for an error.
+const END_BYTES: u64 = 4096;
 
 /// The tags with which a web page begins if it has no `html` element.
 const PAGE_TAGS: [&str; 9] = ["head", "body", "script", "form", "meta", "title", "h1", "br", "div"];
@@ -71,6 +74,8 @@ pub(crate) enum ContentKind {
     EmptyList,
     /// Other JSON or XML, in which a paged API states that it has more rows.
     Structured,
+    /// Other text that ends with an error message: the export failed after its first rows.
+    BrokenOff,
     /// Anything else.
     Other,
 }
@@ -81,7 +86,16 @@ impl ContentKind {
         let mut bytes = Vec::new();
         let mut limited = File::open(path)?.take(EXAMINED_BYTES_MAX);
         limited.read_to_end(&mut bytes)?;
-        Ok(Self::of(&String::from_utf8_lossy(&bytes), limited.limit() > 0))
+        let kind = Self::of(&String::from_utf8_lossy(&bytes), limited.limit() > 0);
+        if kind != Self::Other {
+            return Ok(kind);
+        }
+        let mut file = limited.into_inner();
+        let length = file.metadata()?.len();
+        file.seek(SeekFrom::Start(length.saturating_sub(END_BYTES)))?;
+        bytes.clear();
+        file.take(END_BYTES).read_to_end(&mut bytes)?;
+        Ok(if ends_with_error(&String::from_utf8_lossy(&bytes)) { Self::BrokenOff } else { kind })
     }
 
     /// Returns whether no export that succeeded gives this content.
@@ -136,7 +150,20 @@ impl ContentKind {
 /// Returns whether a text begins like an error message and not like the header of a table.
 fn is_error_text(text: &str) -> bool {
     let first = text.lines().next().unwrap_or_default();
-    !first.contains([';', '\t']) && ERROR_TEXTS.iter().any(|start| first.starts_with(start))
+    // SQL Server begins with "Msg 208, Level 16, State 1".
+    let is_sql_server = first.starts_with("msg ") && first.contains(", level ");
+    !first.contains([';', '\t'])
+        && (is_sql_server || ERROR_TEXTS.iter().any(|start| first.starts_with(start)))
+}
+
+/// Returns whether the last lines of a text are an error message or the end of a web page.
+fn ends_with_error(end: &str) -> bool {
+    let end = end.trim_end().to_lowercase();
+    // The first line may be the rest of a row. A message often has a second line.
+    let lines: Vec<&str> = end.lines().skip(1).filter(|line| !line.trim().is_empty()).collect();
+    let is_page = |line: &&str| line.ends_with("</html>") || line.starts_with("<b>fatal error");
+    lines.last().is_some_and(|line| !line.contains([';', '\t']) && is_page(line))
+        || lines.iter().rev().take(2).any(|line| is_error_text(line))
 }
 
 /// Returns whether an object reports an error and has no data. Its texts are in lower case.
@@ -186,6 +213,7 @@ fn has_empty_list(value: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::ContentKind::{self, Empty, EmptyList, ErrorDocument, Other, Structured, WebPage};
+    use super::ends_with_error;
 
     #[test]
     fn failures_are_told_from_data() {
@@ -202,6 +230,7 @@ mod tests {
             ("<s:Envelope><s:Body><s:Fault><faultcode>Server</faultcode>", ErrorDocument),
             ("FEL: anslutningen till databasen bröts\n", ErrorDocument),
             ("ORA-12541: TNS:no listener", ErrorDocument),
+            ("Msg 208, Level 16, State 1, Line 1\nInvalid object name 'bad'.\n", ErrorDocument),
             ("[]", EmptyList),
             (r#"{"type":"FeatureCollection","features":[]}"#, EmptyList),
             (r#"<?xml version="1.0"?><rader/>"#, EmptyList),
@@ -214,6 +243,21 @@ mod tests {
             ("Error,Count\nTimeout,3\n", Other),
         ] {
             assert_eq!(ContentKind::of(text, true), kind, "{text}");
+        }
+    }
+
+    #[test]
+    fn an_error_after_the_first_rows_is_found() {
+        for (end, is_error) in [
+            ("<br />\n<b>Fatal error</b>: Maximum execution time exceeded<br />\n", true),
+            ("<html><body>Gateway Timeout</body></html>", true),
+            ("Msg 8134, Level 16, State 1\r\nDivide by zero error encountered.\r\n", true),
+            ("ERROR:\nORA-01555: snapshot too old\n\n", true),
+            ("Fel: lampan är trasig;2\n", false),
+            ("Sida;<html></html>\n", false),
+            ("Källa: Provby kommun\n", false),
+        ] {
+            assert_eq!(ends_with_error(&format!("namn;antal\nBad;1\n{end}")), is_error, "{end}");
         }
     }
 

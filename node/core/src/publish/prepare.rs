@@ -202,7 +202,7 @@ impl Publisher {
                     file.mark_partial(message.clone());
                 }
             }
-            if options.is_paged && content == ContentKind::Other {
+            if options.is_paged && matches!(content, ContentKind::Other | ContentKind::BrokenOff) {
                 file.mark_partial(may_be_a_page());
             }
             file.is_uploaded &= !is_linked;
@@ -254,6 +254,7 @@ impl Publisher {
         let failed = || concerns::failed_export(&old, &new, plan.content, is_replacement);
         result.concerns.extend(failure.or_else(failed));
         result.concerns.extend(concerns::partial(Some(&old), &new));
+        result.concerns.extend(concerns::broken_off(&new, plan.content));
 
         let mut baseline = result.doubtful.as_ref().and_then(|it| it.baseline.clone());
         let tables = baseline.as_ref().map(|it| self.baseline_tables(dataset, signed, it));
