@@ -1,0 +1,131 @@
+//! Background tasks: their owner, periodic loops, and work on blocking threads.
+//!
+//! Invariant: every task that runs for the life of the node is spawned through [`Tasks`], so that
+//! none of them still uses the data folder when a move to another federation reopens it.
+
+use std::collections::HashMap;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use parking_lot::Mutex;
+use tokio::task::{Id, JoinError, JoinSet, spawn_blocking};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+/// How long [`Tasks::shut_down`] waits. That is enough to finish a write on a slow disk, and half
+/// of the 10 s that a container gets by default before it is killed.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The owner of a node's background tasks. Clones share the same tasks.
+///
+/// Dropping the last clone detaches the tasks, which then run until the token is cancelled.
+#[derive(Debug, Clone, Default)]
+pub struct Tasks {
+    stop: CancellationToken,
+    running: Arc<Mutex<NamedTasks>>,
+}
+
+impl From<CancellationToken> for Tasks {
+    fn from(stop: CancellationToken) -> Self {
+        Self { stop, running: Arc::default() }
+    }
+}
+
+impl Tasks {
+    /// Returns the token that is cancelled at shutdown.
+    pub fn token(&self) -> CancellationToken {
+        self.stop.clone()
+    }
+
+    /// Spawns a task that watches [`Self::token`] itself, and so can finish a write before it ends.
+    /// A panic is logged with `name`.
+    pub fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+        let task = AssertUnwindSafe(task.boxed()).catch_unwind().map(move |outcome| {
+            if outcome.is_err() {
+                tracing::error!(task = name, "a background task panicked");
+            }
+        });
+        let mut running = self.running.lock();
+        // Short tasks would otherwise pile up until shutdown.
+        while let Some(joined) = running.set.try_join_next_with_id() {
+            running.forget(joined);
+        }
+        let id = running.set.spawn(task).id();
+        running.names.insert(id, name);
+    }
+
+    /// Spawns a task that is dropped at its next `.await` once shutdown begins. Work that it has
+    /// handed to a blocking thread runs to its end, and nothing waits for that.
+    pub fn spawn_cancellable(&self, name: &'static str, task: impl Future + Send + 'static) {
+        self.spawn(name, self.token().run_until_cancelled_owned(Box::pin(task)).map(drop));
+    }
+
+    /// Cancels the token and waits for all tasks, including any that are spawned meanwhile. Tasks
+    /// that still run after 5 s are logged by name and aborted.
+    pub async fn shut_down(&self) {
+        self.stop.cancel();
+        let all_ended = poll_fn(|context| self.running.lock().poll_all_ended(context));
+        if timeout(SHUTDOWN_TIMEOUT, all_ended).await.is_err() {
+            let mut running = self.running.lock();
+            let mut tasks: Vec<_> = running.names.values().copied().collect();
+            tasks.sort_unstable();
+            tracing::warn!(?tasks, "aborting background tasks that did not stop in time");
+            running.set.abort_all();
+        }
+    }
+}
+
+/// The tasks that have not been joined yet, with their names.
+#[derive(Debug, Default)]
+struct NamedTasks {
+    set: JoinSet<()>,
+    names: HashMap<Id, &'static str>,
+}
+
+impl NamedTasks {
+    fn forget(&mut self, joined: Result<(Id, ()), JoinError>) {
+        self.names.remove(&joined.map_or_else(|error| error.id(), |(id, ())| id));
+    }
+
+    fn poll_all_ended(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        while let Some(joined) = ready!(self.set.poll_join_next_with_id(context)) {
+            self.forget(joined);
+        }
+        Poll::Ready(())
+    }
+}
+
+impl Drop for NamedTasks {
+    fn drop(&mut self) {
+        self.set.detach_all();
+    }
+}
+
+/// Runs `step` on a blocking thread, sleeps for as long as it returns, and repeats until `stop` is
+/// cancelled. A step that has begun is always awaited. A panic in it is passed on to the caller.
+pub async fn repeat(stop: &CancellationToken, mut step: impl FnMut() -> Duration + Send + 'static) {
+    while !stop.is_cancelled() {
+        let pause;
+        (pause, step) = match spawn_blocking(move || (step(), step)).await {
+            Ok(finished) => finished,
+            Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
+            // The runtime is shutting down.
+            Err(_) => return,
+        };
+        stop.run_until_cancelled(sleep(pause)).await;
+    }
+}
+
+/// Runs fallible `work` on a blocking thread. A panic, or a runtime that is shutting down, becomes
+/// an error of the same type. `io::Error` has the conversion that this needs.
+pub async fn blocking<T, E>(work: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, E>
+where
+    T: Send + 'static,
+    E: From<JoinError> + Send + 'static,
+{
+    spawn_blocking(work).await?
+}
