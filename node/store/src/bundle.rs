@@ -25,30 +25,31 @@ use crate::compression::Packer;
 use crate::tables::TableError;
 use crate::{compression, tables};
 
-/// How many bytes of records are packed together, unless one is longer: to read or replace one,
-/// all of them are unpacked, which takes about as long as to read its description.
+/// The maximum uncompressed size of a bundle, unless a single record is larger. Reading or
+/// replacing one record decompresses the whole bundle, which at this size takes about as long as
+/// parsing the record's description.
 const BYTES_MAX: usize = 32 * 1024;
 
-/// How much several records may take when they are packed; real ones take less than half. It
-/// bounds what is written anew for each that is replaced: 50 MB for a page of the smallest.
+/// The maximum compressed size of a bundle with several records; real ones take less than half. It
+/// bounds the bytes rewritten for each replaced record: 50 MB for a page of the smallest records.
 const PACKED_BYTES_MAX: usize = 8 * 1024;
 
-/// How many records at most: their count is one byte.
+/// The maximum number of records in a bundle, whose count is stored in one byte.
 const RECORDS_MAX: usize = u8::MAX as usize;
 
 const LABEL_BYTES: usize = 18;
 
-/// Bits beside the codec: the record's own signature has yet to be checked; it does not hold; this
-/// is a bundle.
+/// Flags in the codec byte: the record's own signature is not yet verified; the signature is
+/// invalid; the value is a bundle.
 const UNVERIFIED: u8 = 0x80;
 const QUARANTINED: u8 = 0x40;
 const BUNDLE: u8 = 0x20;
 
-/// What is known of a record without unpacking it.
+/// The fields of a record that can be read without decompressing it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RecordHeader {
     pub(crate) position: Position,
-    /// The number of its kind.
+    /// The number of its [`RecordKind`].
     pub(crate) kind: u8,
     pub(crate) standing: Standing,
 }
@@ -59,7 +60,7 @@ impl RecordHeader {
     }
 }
 
-/// A bundle that was read; it is unpacked when the first record is asked for.
+/// A bundle read from the store. It is decompressed when a record's bytes are first needed.
 #[derive(Debug)]
 pub(crate) struct Bundle {
     /// The position of its last record.
@@ -70,7 +71,7 @@ pub(crate) struct Bundle {
     unpacked: OnceCell<UnpackedBytes>,
 }
 
-/// Where a record lies once its bundle is unpacked; in format 1 it is all of that.
+/// A record's byte range in the decompressed bundle. `None` means all of it, as in format 1.
 type RecordRange = Option<Range<usize>>;
 
 type UnpackedBytes = Arc<Vec<u8>>;
@@ -84,7 +85,7 @@ pub(crate) struct PackedRecord<'a> {
 }
 
 impl Bundle {
-    /// Reads an entry of the table of records.
+    /// Parses an entry of the `records` table.
     pub(crate) fn read(key: &[u8], value: &sled::IVec) -> Result<Self, TableError> {
         let last = tables::key_position(key)?;
         let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
@@ -114,13 +115,13 @@ impl Bundle {
         })
     }
 
-    /// Returns its records, by position.
+    /// Returns its records in order of position.
     pub(crate) fn records(&self) -> impl Iterator<Item = PackedRecord<'_>> {
         let labels = self.labels.iter().cloned();
         labels.map(|(label, place)| PackedRecord { label, place, bundle: self })
     }
 
-    /// Leaves out the records up to a position.
+    /// Drops the records up to and including `position`.
     pub(crate) fn after(mut self, position: Position) -> Self {
         self.labels.retain(|(label, _)| label.position > position);
         self
@@ -128,7 +129,8 @@ impl Bundle {
 
     fn unpacked(&self) -> Result<&[u8], TableError> {
         thread_local! {
-            /// Who asks for records one by one, as a peer may for thousands, asks for neighbours.
+            /// The last bundle that this thread decompressed. A peer may request thousands of
+            /// records one by one, and they are usually neighbours.
             static LAST: RefCell<(u8, sled::IVec, UnpackedBytes)> = RefCell::default();
         }
         if let Some(bytes) = self.unpacked.get() {
@@ -150,13 +152,13 @@ impl Bundle {
 }
 
 impl<'a> PackedRecord<'a> {
-    /// Returns the bytes that were signed.
+    /// Returns the record's signed bytes.
     pub(crate) fn bytes(&self) -> Result<&'a [u8], TableError> {
         let all = self.bundle.unpacked()?;
         self.place.clone().map_or(Some(all), |place| all.get(place)).ok_or_else(damaged)
     }
 
-    /// Returns the record.
+    /// Decompresses and decodes the record.
     pub(crate) fn unpack(&self) -> Result<Record, TableError> {
         Record::decode(self.bytes()?.to_vec())
             .map_err(|error| TableError::Damaged(error.to_string()))
@@ -191,15 +193,15 @@ fn damaged() -> TableError {
     tables::damaged("a bundle of records is invalid")
 }
 
-/// Bundles the records of one agency, which it is given by position.
+/// Groups one agency's records into bundles. Records must be added in order of position.
 pub(crate) struct Bundler<'a> {
     packer: &'a mut Packer,
-    /// Of the bundle that was begun, each with the length of its record.
+    /// The header and length of each record in the open bundle.
     labels: Vec<(RecordHeader, usize)>,
     records: Vec<u8>,
 }
 
-/// Bundles, each with where it is to stand.
+/// Encoded bundles, each with the position of its last record, which is its key.
 type FinishedBundles = std::vec::IntoIter<(Position, Vec<u8>)>;
 
 impl<'a> Bundler<'a> {
@@ -207,13 +209,14 @@ impl<'a> Bundler<'a> {
         Self { packer, labels: Vec::new(), records: Vec::new() }
     }
 
-    /// Adds a record, and returns what came before it where it cannot be bundled with that.
+    /// Adds a record. If it cannot join the open bundle, that bundle is closed and returned.
     pub(crate) fn add(&mut self, label: RecordHeader, record: &[u8]) -> FinishedBundles {
-        // Profiles lie apart, since a page of hits reads those of fifty agencies. So do
-        // withdrawals: one head prunes any number, and must not have all else written anew.
+        // Profiles get bundles of their own, because one page of search results reads the profiles
+        // of fifty agencies. So do withdrawals, because one head can prune any number of them, and
+        // that must not rewrite all other records.
         let apart = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
-        let company = |label: &RecordHeader| Some(label.kind).filter(|kind| apart.contains(kind));
-        let is_full = self.labels.last().is_some_and(|(last, _)| company(last) != company(&label))
+        let group = |label: &RecordHeader| Some(label.kind).filter(|kind| apart.contains(kind));
+        let is_full = self.labels.last().is_some_and(|(last, _)| group(last) != group(&label))
             || self.records.len() + record.len() > BYTES_MAX
             || self.labels.len() == RECORDS_MAX;
         let made = if is_full { self.close() } else { FinishedBundles::default() };
@@ -222,7 +225,7 @@ impl<'a> Bundler<'a> {
         made
     }
 
-    /// Returns what was begun.
+    /// Closes and returns the open bundle.
     pub(crate) fn close(&mut self) -> FinishedBundles {
         let made = pack(self.packer, &self.labels, &self.records);
         self.labels.clear();
@@ -231,7 +234,7 @@ impl<'a> Bundler<'a> {
     }
 }
 
-/// Makes one bundle of records, or several where they do not pack well.
+/// Encodes records as one bundle, or as several if they compress poorly.
 fn pack(
     packer: &mut Packer,
     labels: &[(RecordHeader, usize)],
@@ -272,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn records_of_any_length_and_number_come_back() {
+    fn records_of_any_length_and_number_round_trip() {
         let lengths = [3; 600].into_iter().chain([RECORD_BYTES_MAX, 1, BYTES_MAX - 1, 1]);
         let standings = [Standing::Verified, Standing::Unverified, Standing::Quarantined];
         let records = (1..).zip(lengths).zip(standings.into_iter().cycle());
@@ -281,7 +284,7 @@ mod tests {
             (RecordHeader { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; length])
         });
         let records: Vec<_> = records.collect();
-        let mut packer = Packer::at_once().unwrap();
+        let mut packer = Packer::for_commits().unwrap();
         let mut bundler = Bundler::new(&mut packer);
         let mut values: Vec<_> =
             records.iter().flat_map(|(label, bytes)| bundler.add(*label, bytes)).collect();
@@ -296,12 +299,12 @@ mod tests {
     }
 
     #[test]
-    fn a_small_record_does_not_lie_with_much_and_a_withdrawal_only_with_its_like() {
+    fn incompressible_records_and_withdrawals_get_their_own_bundles() {
         let mut noise = vec![0; 2 * PACKED_BYTES_MAX];
         blake3::Hasher::new().finalize_xof().fill(&mut noise);
         let small = b"Luft".as_slice();
         let records = [(1, small), (1, &noise), (0, small), (0, small), (1, small), (2, small)];
-        let mut packer = Packer::at_once().unwrap();
+        let mut packer = Packer::for_commits().unwrap();
         let (mut bundler, mut made) = (Bundler::new(&mut packer), Vec::new());
         for (seq, (kind, bytes)) in (1..).zip(records) {
             made.extend(bundler.add(

@@ -18,15 +18,15 @@ use dela_protocol::id::FederationId;
 use crate::folder::Folder;
 use crate::{Options, StoreError, attempt};
 
-/// How much is kept of what it says last.
-const SAID_BYTES_MAX: u64 = 4 * 1024;
+/// How much of the subprocess's stderr is kept for the log.
+const STDERR_BYTES_MAX: u64 = 4 * 1024;
 
-/// The word that asks for everything to be read.
+/// The argument that makes the subprocess read the whole store.
 const DEEP: &str = "deep";
 
-/// Has the store in `dir` opened, and read through if `deep`, by a process of its
-/// own; fails where that process dies.
-pub(crate) fn ask(
+/// Opens the store in `dir` in a subprocess, which also reads all of it if `deep` is set. Fails if
+/// the subprocess crashes.
+pub(crate) fn run_in_subprocess(
     program: Program,
     dir: &Path,
     federation: &FederationId,
@@ -37,20 +37,20 @@ pub(crate) fn ask(
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
     });
     let mut examiner = started.map_err(|error| StoreError::io(dir, error))?;
-    let mut said = String::new();
+    let mut output = String::new();
     if let Some(mut stderr) = examiner.stderr.take() {
-        drop((&mut stderr).take(SAID_BYTES_MAX).read_to_string(&mut said));
+        drop((&mut stderr).take(STDERR_BYTES_MAX).read_to_string(&mut output));
         drop(std::io::copy(&mut stderr, &mut std::io::sink()));
     }
     let status = examiner.wait().map_err(|error| StoreError::io(dir, error))?;
     if status.success() {
         return Ok(());
     }
-    tracing::warn!(%status, said = said.trim(), "the process that checks the store crashed");
+    tracing::warn!(%status, said = output.trim(), "the process that checks the store crashed");
     Err(StoreError::damaged(dir, "opening it crashes the process"))
 }
 
-/// Does what an examiner is started for: opens the store, and closes it again.
+/// The entry point of the checking subprocess: opens the store and closes it again.
 pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let dir = arguments.next();
     let federation = arguments.next().and_then(|id| id.to_str()?.parse().ok());
@@ -59,8 +59,8 @@ pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
         return ExitCode::FAILURE;
     };
     let deep = arguments.next().is_some_and(|word| word == DEEP);
-    // An error is told to the operator by the node, which meets it too.
-    drop(Folder::lent(dir.into()).and_then(|folder| {
+    // Errors are ignored here. The node runs into the same error and reports it.
+    drop(Folder::locked_by_parent(dir.into()).and_then(|folder| {
         let (tables, ..) = attempt(&folder, &federation, Options::default(), deep)?;
         tables.trees().and_then(|it| Ok(it.db.flush()?)).map_err(|error| error.of(folder.dir()))
     }));

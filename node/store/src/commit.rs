@@ -21,37 +21,37 @@ use crate::tables::{Commit, Directory, TableError, Tables, Trees, Writes};
 use crate::versions::Version;
 use crate::{tables, versions};
 
-/// How many old entries of the log one commit drops: more than the one it
-/// adds, so the log shrinks to its bound, and few enough not to be felt.
+/// How many old change log entries one commit deletes. It adds only one, so the log shrinks to its
+/// limit without slowing any commit noticeably.
 const DROPPED_PER_COMMIT_MAX: usize = 8;
 
-/// Records by position; `None` where one goes.
+/// Record changes by position. `None` deletes the record.
 type Records = BTreeMap<Position, Option<(Record, Standing)>>;
 
-/// All that one commit writes.
+/// The precomputed writes of one commit.
 #[derive(Debug)]
-pub(crate) struct Plan {
-    /// The agency, if it gets a number by this.
+pub(crate) struct CommitPlan {
+    /// The agency, if this commit assigns its number.
     pub(crate) new_agency: Option<AgencyId>,
     pub(crate) number: u32,
     catalogue: Vec<u8>,
     records: Records,
     entities: PositionUpdates,
-    /// The same two, as their tables have them.
+    /// `records` and `entities`, encoded for their tables.
     bundles: Writes,
     rows: Writes,
-    /// What each entity had before, as it is kept; `None` where nothing is.
+    /// The new version history of each entity, encoded. `None` deletes the history.
     versions: BTreeMap<EntityId, Option<Vec<u8>>>,
     log: Option<Commit>,
-    /// The number of the last change there is after this.
+    /// The number of the last change after this commit.
     pub(crate) last_change: u64,
     drop_log: Vec<sled::IVec>,
-    /// The records that go.
+    /// The records that this commit deletes.
     pub(crate) removed: Vec<Record>,
 }
 
-impl Plan {
-    /// Works out what a batch writes.
+impl CommitPlan {
+    /// Computes the writes for a batch.
     pub(crate) fn of(
         batch: &Batch,
         tables: &Tables,
@@ -64,7 +64,7 @@ impl Plan {
         let number = known.unwrap_or_else(|| directory.next());
         let (mut records, mut removed) = (BTreeMap::new(), Vec::new());
         let mut entities = BTreeMap::new();
-        // What is new and not yet to be shown is no change to who follows them.
+        // The entities for the change log. A new record is left out until it is verified.
         let mut changed = BTreeSet::new();
         let mut replaced: BTreeMap<EntityId, Vec<Version>> = BTreeMap::new();
         for position in &batch.remove {
@@ -89,7 +89,8 @@ impl Plan {
         }
         for (record, standing) in &batch.judged {
             changed.insert(record.entity());
-            // That one holds is said by how far its catalogue is checked.
+            // Only a quarantine is written. A valid signature is implied by the catalogue's
+            // `checked` position.
             if *standing == Standing::Quarantined
                 && tables
                     .record(number, record.position())?
@@ -100,8 +101,9 @@ impl Plan {
         }
         let newest = tables.last_commit()?;
         let last = newest.as_ref().map_or(0, Commit::last);
-        let log = (!changed.is_empty())
-            .then(|| following(newest.as_ref(), number, changed.into_iter().collect(), batch.at));
+        let log = (!changed.is_empty()).then(|| {
+            next_log_entry(newest.as_ref(), number, changed.into_iter().collect(), batch.at)
+        });
         let end = log.as_ref().map_or(last, Commit::last);
         Ok(Self {
             new_agency: known.is_none().then_some(agency),
@@ -115,11 +117,11 @@ impl Plan {
             log,
             last_change: end,
             removed,
-            drop_log: outdated(tables, end.saturating_sub(changes_max))?,
+            drop_log: expired_log_keys(tables, end.saturating_sub(changes_max))?,
         })
     }
 
-    /// Writes everything, or nothing.
+    /// Writes the commit atomically, and updates the in-memory index and cache.
     pub(crate) fn write(&self, tables: &Tables) -> Result<(), TableError> {
         let trees = tables.trees()?;
         let mut newest = tables.newest_mut();
@@ -177,8 +179,8 @@ impl Plan {
     }
 }
 
-/// Returns the bundles that are to be written when records come and go: those that have one of
-/// their positions, anew, and new ones for what comes after the last.
+/// Computes the writes to the `records` table. Each bundle that covers a changed position is
+/// rebuilt, and records after the last bundle go into new ones.
 fn bundles(
     tables: &Tables,
     number: u32,
@@ -214,8 +216,8 @@ fn bundles(
     Ok(writes)
 }
 
-/// Returns the commit of the log that follows the newest there is.
-fn following(
+/// Builds the change log entry that comes after `newest`.
+fn next_log_entry(
     newest: Option<&Commit>,
     agency: u32,
     entities: Vec<EntityId>,
@@ -223,28 +225,28 @@ fn following(
 ) -> Commit {
     Commit {
         first: newest.map_or(0, Commit::last) + 1,
-        // The times of the log never go back, though clocks do: what changed
-        // since a moment is what follows one place in the log.
+        // Log times never decrease, even if the clock does, so that the changes since any given
+        // time are a suffix of the log.
         at: newest.map_or(at, |newest| newest.at.max(at)),
         agency,
         entities,
     }
 }
 
-/// Adds a change to the log that changes no record, and returns its number.
+/// Appends a change to the log without changing any record, and returns its number.
 pub(crate) fn note(
     tables: &Tables,
     agency: u32,
     entity: EntityId,
     at: Timestamp,
 ) -> Result<u64, TableError> {
-    let commit = following(tables.last_commit()?.as_ref(), agency, vec![entity], at);
+    let commit = next_log_entry(tables.last_commit()?.as_ref(), agency, vec![entity], at);
     tables.trees()?.changes.insert(commit.first.to_be_bytes(), commit.encode())?;
     Ok(commit.last())
 }
 
-/// Returns what is kept of the records that are replaced; nothing of entities
-/// that are gone altogether.
+/// Adds the replaced records to their entities' version histories. An entity that has no record
+/// left loses its history.
 fn versions(
     tables: &Tables,
     number: u32,
@@ -268,8 +270,8 @@ fn versions(
     Ok(kept)
 }
 
-/// Returns the keys of commits whose changes all have numbers up to `through`.
-fn outdated(tables: &Tables, through: u64) -> Result<Vec<sled::IVec>, TableError> {
+/// Returns the keys of the oldest log entries, whose changes are all numbered `through` or lower.
+fn expired_log_keys(tables: &Tables, through: u64) -> Result<Vec<sled::IVec>, TableError> {
     let mut keys = Vec::new();
     if through == 0 {
         return Ok(keys);

@@ -22,44 +22,44 @@ use crate::error::StoreError;
 use crate::folder::{Condition, Folder};
 use crate::fsync::EngineFiles;
 use crate::tables::{TableError, Trees};
-use crate::{LET_GO_POLL, LET_GO_WITHIN, SledStore, open_engine, tables};
+use crate::{SledStore, UNLOCK_POLL, UNLOCK_TIMEOUT, open_engine, tables};
 
-/// How many bundles are written at a time: thirty pages of the engine, one or two megabytes.
+/// How many bundles are written at a time: thirty engine pages, or one to two megabytes.
 const BUNDLES_AT_ONCE: usize = 256;
 
-/// How much of the engine's cache a copy needs: each entry is read and written once.
+/// The engine's cache size during a copy, which reads and writes each entry only once.
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 
-/// A smaller store has nothing to give back that an operator would miss.
+/// Below this size, compaction frees too little space to matter.
 const GROWN_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
-/// Room that is left for all others on the disk while a store is there twice.
+/// The disk space that must remain free for other programs while both copies exist.
 const SPARE_BYTES: u64 = 512 * 1024 * 1024;
 
 /// Room that a running node needs beyond a second copy of its store: the engine writes in segments.
 const REWRITE_SPARE_BYTES: u64 = 8 * 1024 * 1024;
 
-/// Says how many bytes the store took when it was written anew.
+/// The marker file that holds the store's size after its last compaction.
 const COMPACTED: &str = "compacted";
 
-/// Says that the store has grown.
+/// The marker file that requests a compaction at the next start.
 const GROWN: &str = "grown";
 
-/// How many bytes a store took, and takes.
+/// The size of a store before and after compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Compacted {
-    /// Before.
+    /// The size before, in bytes.
     pub before: u64,
-    /// Now.
+    /// The size after, in bytes.
     pub now: u64,
 }
 
-/// Writes the store in `dir` anew and puts it in the place of the old one.
+/// Copies the store in `dir` into a compact one, which replaces it if it is smaller.
 ///
 /// # Errors
 ///
-/// When a node uses it, when it is damaged, or when there is no room for both. The old store stays
-/// as it was then.
+/// Fails if a node is using the store, if it is damaged, or if the disk has no space for both
+/// copies. The old store is then unchanged.
 pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     let folder = Folder::take(dir)?;
     if !folder.holds_store() {
@@ -69,7 +69,7 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
         return Err(StoreError::damaged(dir, "an earlier read failed"));
     }
     clear(dir)?;
-    // Where an operator has put a link to another disk, the store stays on that.
+    // If `dir` is a symbolic link to another disk, the store must stay on that disk.
     let dir = &fs::canonicalize(dir).map_err(at(dir))?;
     let new = beside(dir);
     fs::create_dir(&new).map_err(at(&new))?;
@@ -81,10 +81,10 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     }
     let (before, now) = (size(dir).map_err(at(dir))?, size(&new).map_err(at(&new))?);
     let kept = if now < before { &new } else { dir };
-    // Whoever looks next need not try again before it has grown.
+    // Record the size, so that the next compaction waits until the store has grown.
     fs::write(kept.join(COMPACTED), format!("{}\n", now.min(before))).map_err(at(kept))?;
-    let exchanged = if now < before { take_place(dir, &new).map_err(at(dir)) } else { Ok(()) };
-    // Now the old one, or the new one that is not to take its place.
+    let exchanged = if now < before { swap_in(dir, &new).map_err(at(dir)) } else { Ok(()) };
+    // `new` now holds the old store, or the copy if that was not swapped in.
     fs::remove_dir_all(&new).map_err(at(&new))?;
     exchanged?;
     Ok(Compacted { before, now: now.min(before) })
@@ -92,7 +92,7 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
 
 impl SledStore {
     /// Rewrites the open store, so that its files hold no record that was replaced or dropped.
-    /// Readers wait only while the two folders change places.
+    /// Readers are blocked only while the two folders are swapped.
     ///
     /// # Errors
     ///
@@ -107,13 +107,13 @@ impl SledStore {
         let mut engine = shared.tables.engine.write().unwrap_or_else(PoisonError::into_inner);
         *engine = None;
         let exchanged = wait_until_closed(&real).map_err(|error| error.of(dir));
-        let exchanged = exchanged.and_then(|()| take_place(&real, &new).map_err(at(dir)));
+        let exchanged = exchanged.and_then(|()| swap_in(&real, &new).map_err(at(dir)));
         let opened = open_engine(dir, self.cache_bytes).map_err(TableError::from);
         *engine = Some(Arc::new(shared.check_damage(opened.and_then(Trees::open))?));
         drop(engine);
         *self.files.lock().unwrap_or_else(PoisonError::into_inner) =
             EngineFiles::open(dir).map_err(at(dir))?;
-        // Now the old one, or the new one that could not take its place.
+        // `new` now holds the old store, or the copy if the swap failed.
         Ok(exchanged.and(fs::remove_dir_all(&new).map_err(at(&new))))
     }
 
@@ -136,7 +136,7 @@ impl SledStore {
     }
 }
 
-/// Removes what a compaction has left that was broken off. For who has the folder.
+/// Deletes the copy that an interrupted compaction left. The caller must hold the folder's lock.
 pub(crate) fn clear(dir: &Path) -> Result<(), StoreError> {
     let left = beside(&fs::canonicalize(dir).map_err(at(dir))?);
     if left.exists() { fs::remove_dir_all(&left).map_err(at(&left)) } else { Ok(()) }
@@ -147,29 +147,29 @@ fn at(path: &Path) -> impl Fn(io::Error) -> StoreError {
     move |error| StoreError::io(&path, error)
 }
 
-/// Puts the new folder in the place of the old one, with what is ours of that.
-fn take_place(dir: &Path, new: &Path) -> io::Result<()> {
-    for name in Folder::KEPT {
+/// Copies the marker files to the new folder, syncs it, and swaps it with the old one.
+fn swap_in(dir: &Path, new: &Path) -> io::Result<()> {
+    for name in Folder::CARRIED_OVER {
         match fs::copy(dir.join(name), new.join(name)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
     }
-    // The engine leaves its largest values to the system, and the old ones are gone soon.
+    // The engine never syncs its blobs, and the old store is about to be deleted.
     sync_all(new)?;
     exchange(dir, new)
 }
 
-/// Notes for the next start whether a store takes much more room than what it holds needs: the
-/// bytes of all its records, as they were signed.
+/// Requests a compaction at the next start if the store is much larger than necessary. `held` is
+/// the total uncompressed size of its records.
 pub(crate) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
     let last = fs::read_to_string(dir.join(COMPACTED)).ok();
     let last = last.and_then(|text| text.trim().parse().ok());
     if is_grown(size(dir)?, held, last) { fs::write(dir.join(GROWN), "") } else { Ok(()) }
 }
 
-/// Returns whether a store has much to give back. Where nothing was replaced yet, it takes less
-/// than half of what it holds has as it was signed.
+/// Returns whether compaction would free much space. A store in which nothing was replaced takes
+/// less than half of `held`. `last` is the size after the last compaction.
 const fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
     let last = match last {
         Some(last) => last,
@@ -178,10 +178,11 @@ const fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
     bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last / 4 * 3
 }
 
-/// Writes the store in `dir` anew where it was found to have grown, and there is room for both.
-/// That takes some seconds for a hundred thousand records, so it is for the start of a process;
-/// and since the engine may end whoever meets damage, a process of its own does it. Where that
-/// fails, the store is as it was, and it is tried again when that has grown further.
+/// Compacts the store in `dir` if it is marked as grown and the disk has space for two copies.
+///
+/// This takes a few seconds for a hundred thousand records, so call it at startup. It runs in a
+/// subprocess, because the engine may abort on corrupt data. After a failure the store is
+/// unchanged, and compaction is retried once it has grown further.
 pub fn compact_grown(program: Program, dir: &Path) {
     let mark = dir.join(GROWN);
     if !mark.exists() {
@@ -195,7 +196,7 @@ pub fn compact_grown(program: Program, dir: &Path) {
     let begun = Instant::now();
     let written = program.command(Role::Compactor).and_then(|mut command| {
         let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
-        // It ends when this is closed, also by the end of this process.
+        // The child exits when its stdin closes, which also happens if this process dies.
         let _held = child.stdin.take();
         child.wait()
     });
@@ -212,12 +213,12 @@ pub fn compact_grown(program: Program, dir: &Path) {
     }
 }
 
-/// Does what a process is started for by [`compact_grown`].
+/// The entry point of the subprocess that [`compact_grown`] starts.
 pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     thread::spawn(|| {
-        // Whoever starts the node next must not find its store taken by this process.
+        // Exit with the parent, so that the next node does not find the store locked.
         drop(io::stdin().read(&mut [0]));
-        #[expect(clippy::exit, reason = "nothing is to be tidied up: the next run does that")]
+        #[expect(clippy::exit, reason = "the next run cleans up")]
         process::exit(1);
     });
     let compacted = arguments.next().map(|dir| compact(Path::new(&dir)));
@@ -237,7 +238,7 @@ fn beside(dir: &Path) -> PathBuf {
     path.into()
 }
 
-/// Copies all trees, and lets go of both stores.
+/// Copies all trees, and closes both stores.
 fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
     copy_trees(&open_engine(from, CACHE_BYTES)?, to)?;
     wait_until_closed(from)
@@ -267,23 +268,23 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
     wait_until_closed(to)
 }
 
-/// Waits for the engine's own threads. They write until they end, and by the name of the folder,
-/// so two stores may not change places before.
+/// Waits for the engine's background threads to exit. Until then they write to files by path, so
+/// the folders must not be swapped.
 fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
     let begun = Instant::now();
-    while !has_let_go(dir) {
-        if begun.elapsed() > LET_GO_WITHIN {
+    while !is_unlocked(dir) {
+        if begun.elapsed() > UNLOCK_TIMEOUT {
             let held = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
             return Err(sled::Error::Io(held).into());
         }
-        thread::sleep(LET_GO_POLL);
+        thread::sleep(UNLOCK_POLL);
     }
     Ok(())
 }
 
-/// Copies records into bundles that are full, whatever they lay in.
+/// Copies all records, regrouping them into full bundles.
 fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
-    let mut packer = Packer::anew().map_err(sled::Error::Io)?;
+    let mut packer = Packer::for_compaction().map_err(sled::Error::Io)?;
     let mut bundler = Bundler::new(&mut packer);
     let (mut made, mut agency) = (Vec::new(), 0);
     let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
@@ -304,8 +305,8 @@ fn rebundle(read: &sled::Tree, written: &sled::Tree) -> Result<(), TableError> {
     write_once(written, made)
 }
 
-/// Writes the keys first, with nothing under them. The engine writes a page anew, with all its
-/// values, when it is divided: those that are put into pages that are there are written once.
+/// Inserts all keys with empty values first, then the real values. The engine rewrites a page with
+/// all its values when it splits, so this way each real value is written only once.
 fn write_once(table: &sled::Tree, entries: Vec<([u8; 16], Vec<u8>)>) -> Result<(), TableError> {
     for (key, _) in &entries {
         table.insert(key, &[])?;
@@ -324,12 +325,12 @@ fn count_records(table: &sled::Tree) -> Result<usize, TableError> {
     counts.sum()
 }
 
-fn has_let_go(dir: &Path) -> bool {
+fn is_unlocked(dir: &Path) -> bool {
     fs::File::open(dir.join("db")).is_ok_and(|file| file.try_lock().is_ok())
 }
 
-/// Has two folders change places at one moment. Where the system cannot, nothing is changed:
-/// between two steps there would be no store.
+/// Swaps two folders atomically. Fails on systems that cannot, because between two renames there
+/// would be no store.
 fn exchange(one: &Path, other: &Path) -> io::Result<()> {
     #[cfg(any(target_os = "linux", target_vendor = "apple"))]
     {
@@ -359,7 +360,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_store_has_grown_that_takes_what_it_holds_would_unpacked() {
+    fn a_store_as_large_as_its_uncompressed_records_counts_as_grown() {
         const MB: u64 = 1024 * 1024;
         for (bytes, held, last, expected) in [
             (60 * MB, MB, None, false),
@@ -373,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_grown_is_noted_for_the_next_start() {
+    fn a_grown_store_is_marked_for_the_next_start() {
         let dir = tempfile::tempdir().unwrap();
         let file = fs::File::create(dir.path().join("db")).unwrap();
         file.set_len(GROWN_BYTES_MIN).unwrap();

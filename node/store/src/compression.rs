@@ -16,7 +16,7 @@ use dela_protocol::record::Record;
 use zstd::bulk::{Compressor, Decompressor};
 use zstd::dict::{DecoderDictionary, EncoderDictionary};
 
-/// As it came: what does not get smaller.
+/// No compression, for data that does not shrink.
 const PLAIN: u8 = 0;
 /// Zstandard with the first dictionary.
 const ZSTD_1: u8 = 1;
@@ -24,37 +24,37 @@ const ZSTD_1: u8 = 1;
 /// The first dictionary; `the_dictionary_never_changes` pins it.
 const DICTIONARY_1: &[u8] = include_bytes!("record.zdict");
 
-/// For records as they come: a node that catches up has a hundred thousand to take in. Level 3
-/// takes half as long again, for a store of real ones that is 5 % smaller.
-const LEVEL_AT_ONCE: i32 = 1;
+/// The zstd level for commits, where speed matters: a node that catches up stores a hundred
+/// thousand records. Level 3 takes 50 % longer, and makes a real store 5 % smaller.
+const LEVEL_FAST: i32 = 1;
 
-/// For records that are written anew, which nobody waits for.
-const LEVEL_ANEW: i32 = 6;
+/// The zstd level for compaction, where size matters more than speed.
+const LEVEL_COMPACT: i32 = 6;
 
-static AT_ONCE_1: LazyLock<EncoderDictionary<'static>> =
-    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_AT_ONCE));
-static ANEW_1: LazyLock<EncoderDictionary<'static>> =
-    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_ANEW));
+static FAST_ENCODER_1: LazyLock<EncoderDictionary<'static>> =
+    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_FAST));
+static COMPACT_ENCODER_1: LazyLock<EncoderDictionary<'static>> =
+    LazyLock::new(|| EncoderDictionary::copy(DICTIONARY_1, LEVEL_COMPACT));
 static DECODER_1: LazyLock<DecoderDictionary<'static>> =
     LazyLock::new(|| DecoderDictionary::copy(DICTIONARY_1));
 
-/// Compresses records; keeps its working memory between them.
+/// A compressor that reuses its working memory between calls.
 pub(crate) struct Packer(Compressor<'static>);
 
 impl Packer {
-    /// Returns a packer for records as they come.
-    pub(crate) fn at_once() -> io::Result<Self> {
-        Self::with(&AT_ONCE_1)
+    /// Creates a fast packer, for commits.
+    pub(crate) fn for_commits() -> io::Result<Self> {
+        Self::with(&FAST_ENCODER_1)
     }
 
-    /// Returns a packer for records that are written anew.
-    pub(crate) fn anew() -> io::Result<Self> {
-        Self::with(&ANEW_1)
+    /// Creates a slower packer with smaller output, for compaction.
+    pub(crate) fn for_compaction() -> io::Result<Self> {
+        Self::with(&COMPACT_ENCODER_1)
     }
 
     fn with(dictionary: &'static EncoderDictionary<'static>) -> io::Result<Self> {
         let mut compressor = Compressor::with_prepared_dictionary(dictionary)?;
-        // Our own codec byte says which dictionary it is.
+        // The codec byte already identifies the dictionary.
         compressor.include_dictid(false)?;
         Ok(Self(compressor))
     }
@@ -68,15 +68,15 @@ impl Packer {
     }
 }
 
-/// Returns how many bytes records take when each is packed by itself, as small as it gets: what
-/// `dela-testnet bench` holds the size of a store against.
+/// Returns the total size of the records when each is compressed separately at the compaction
+/// level. `dela-testnet bench` compares the size of a store with this.
 pub fn packed_bytes(records: &[Record]) -> io::Result<usize> {
-    let mut packer = Packer::anew()?;
+    let mut packer = Packer::for_compaction()?;
     Ok(records.iter().map(|record| packer.pack(record.bytes()).1.len()).sum())
 }
 
-/// Returns what was stored as `bytes` with this codec; never more
-/// than a record may be long, whatever the bytes claim.
+/// Decompresses a stored value. The output is limited to the maximum size of a record, whatever
+/// size the frame header claims.
 pub(crate) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
     thread_local! {
         static UNPACKER: RefCell<Option<Decompressor<'static>>> = const { RefCell::new(None) };
@@ -111,8 +111,8 @@ mod tests {
     }
 
     #[test]
-    fn records_come_back_and_what_does_not_shrink_is_kept_plain() {
-        let mut packer = Packer::at_once().unwrap();
+    fn records_round_trip_and_incompressible_ones_are_stored_plain() {
+        let mut packer = Packer::for_commits().unwrap();
         let text = "Luftkvalitet i Norrvik. http://www.w3.org/ns/dcat#Dataset".repeat(9);
         let noise: Vec<u8> = blake3::Hasher::new().finalize_xof().fill_to(300);
         for (record, codec) in [(text.into_bytes(), ZSTD_1), (noise, PLAIN), (Vec::new(), PLAIN)] {
@@ -125,7 +125,7 @@ mod tests {
     #[test]
     fn a_value_that_claims_to_be_huge_is_refused() {
         let bomb = vec![0; RECORD_BYTES_MAX + 1];
-        let (codec, packed) = Packer::at_once().unwrap().pack(&bomb);
+        let (codec, packed) = Packer::for_commits().unwrap().pack(&bomb);
         assert!(packed.len() < 1_000);
         assert!(unpack(codec, &packed).is_err());
         assert!(unpack(9, b"?").is_err());

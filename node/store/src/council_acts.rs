@@ -12,7 +12,7 @@ use dela_os::atomic_file::{folder_of, replace, sync_folder};
 
 use crate::error::StoreError;
 
-/// Says what the file is, and in which version.
+/// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delaac\0\x01";
 
 /// The file of acts.
@@ -22,7 +22,7 @@ pub(crate) struct Acts {
 }
 
 impl Acts {
-    /// The file beside the high-water mark.
+    /// Returns the log in the same folder as the high-water mark.
     pub(crate) fn beside(high_water: &Path) -> Self {
         Self { path: high_water.with_file_name(dela_os::data_folder::COUNCIL_ACTS) }
     }
@@ -36,7 +36,7 @@ impl Acts {
         }
     }
 
-    /// Writes the first acts, in place of whatever is there.
+    /// Writes the first acts, replacing any existing file.
     pub(crate) fn begin(&self, acts: &[Vec<u8>]) -> Result<(), StoreError> {
         self.replace(acts).map_err(|error| StoreError::io(&self.path, error))
     }
@@ -47,7 +47,7 @@ impl Acts {
     }
 
     fn append(&self, acts: &[Vec<u8>]) -> io::Result<()> {
-        // What an earlier writing left cut short would hide all that follows.
+        // Truncate a partly written act, which would otherwise hide all later ones.
         let kept = match fs::read(&self.path) {
             Ok(bytes) => split(&bytes).map_or(0, |kept| length(&kept)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -85,7 +85,7 @@ fn length(acts: &[Vec<u8>]) -> u64 {
     u64::try_from(MAGIC.len() + joined(acts).len()).unwrap_or(u64::MAX)
 }
 
-/// Returns the acts in a file that are whole; `None` for another file.
+/// Returns the complete acts in a file, or `None` if the magic number is wrong.
 fn split(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut rest = bytes.strip_prefix(MAGIC)?;
     let mut acts = Vec::new();
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn acts_are_kept_in_order_and_a_torn_one_goes() {
+    fn acts_keep_their_order_and_a_torn_one_is_dropped() {
         let folder = tempfile::tempdir().unwrap();
         let acts = Acts::beside(&folder.path().join("high-water"));
         assert_eq!(acts.read().unwrap(), Vec::<Vec<u8>>::new());

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Why the store could not answer.
+/// A failure of the store.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// Another process has the folder open.
@@ -12,7 +12,7 @@ pub enum StoreError {
         /// The folder.
         dir: PathBuf,
     },
-    /// The path of the folder is taken by something else.
+    /// The path exists and is not a folder.
     #[error("{} is not a folder: move it away, or choose another data folder", dir.display())]
     NotADirectory {
         /// The path.
@@ -26,26 +26,26 @@ pub enum StoreError {
     NewerFormat {
         /// The folder.
         dir: PathBuf,
-        /// The format it has.
+        /// The folder's format version.
         found: u32,
-        /// The newest format known here.
+        /// The newest format version that this program supports.
         known: u32,
     },
-    /// The disk has no room.
+    /// The disk is full.
     #[error("no space left on the disk of {}: free some space and restart delad", dir.display())]
     DiskFull {
         /// The folder.
         dir: PathBuf,
     },
-    /// The operating system refused.
+    /// A file operation failed.
     #[error("{}: {source}{}", path.display(), hint(source))]
     Io {
-        /// Of which file or folder.
+        /// The file or folder.
         path: PathBuf,
-        /// What it said.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// What is on the disk is not what was written.
+    /// The stored data is corrupt.
     #[error(
         "the store in {} is damaged ({what}): restart delad, which moves it aside and fetches \
          everything again from its peers", dir.display()
@@ -53,7 +53,7 @@ pub enum StoreError {
     Damaged {
         /// The folder.
         dir: PathBuf,
-        /// What was found.
+        /// A description of the damage.
         what: String,
     },
     /// The high-water mark cannot be read.
@@ -65,15 +65,15 @@ pub enum StoreError {
     HighWater {
         /// The file.
         path: PathBuf,
-        /// What was found.
+        /// A description of the damage.
         what: String,
     },
-    /// The storage engine failed in a way that is neither damage nor the disk.
+    /// The storage engine failed for a reason other than corruption or I/O.
     #[error("the storage engine failed: {0}")]
     Engine(String),
 }
 
-/// Returns whether somebody else has the engine's files.
+/// Returns whether the engine failed because its files are locked.
 pub(crate) fn is_locked(error: &sled::Error) -> bool {
     matches!(error, sled::Error::Io(error) if error.to_string().contains("could not acquire lock"))
 }
@@ -88,7 +88,7 @@ fn hint(error: &io::Error) -> &'static str {
 }
 
 impl StoreError {
-    /// Says what the operating system refused.
+    /// Classifies an I/O error at `path`.
     pub(crate) fn io(path: &Path, source: io::Error) -> Self {
         match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
@@ -99,11 +99,11 @@ impl StoreError {
         }
     }
 
-    /// Says what the storage engine refused.
+    /// Classifies an error of the storage engine.
     pub(crate) fn engine(dir: &Path, error: sled::Error) -> Self {
         match error {
             error if is_locked(&error) => Self::InUse { dir: dir.to_owned() },
-            // The engine reads files of a length it wrote itself.
+            // The engine only reads lengths that it wrote, so an early end means truncation.
             sled::Error::Io(source) if source.kind() == io::ErrorKind::UnexpectedEof => {
                 Self::damaged(dir, "a file is truncated")
             }
@@ -112,8 +112,8 @@ impl StoreError {
                 let place = at.map_or_else(|| "a file".to_owned(), |at| format!("page {at:?}"));
                 Self::damaged(dir, format!("{place} has a wrong checksum"))
             }
-            // A bug of the engine, and its own settings file read as those of
-            // another version or none: both are met on damaged files.
+            // Corrupt files cause both: an internal error, or a settings file that seems to belong
+            // to another version or to none.
             sled::Error::ReportableBug(what) | sled::Error::Unsupported(what) => {
                 Self::damaged(dir, what)
             }
@@ -121,7 +121,7 @@ impl StoreError {
         }
     }
 
-    /// Says that what is on the disk is not what was written.
+    /// Creates a [`Self::Damaged`] error.
     pub(crate) fn damaged(dir: &Path, what: impl Into<String>) -> Self {
         Self::Damaged { dir: dir.to_owned(), what: what.into() }
     }
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_system_refuses_is_said_in_the_words_of_an_operator() {
+    fn errors_name_the_folder_and_advise_the_operator() {
         let dir = Path::new("/srv/dela/store");
         let full = || io::Error::from(io::ErrorKind::StorageFull);
         let denied = io::Error::from(io::ErrorKind::PermissionDenied);

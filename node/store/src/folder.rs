@@ -21,13 +21,11 @@ use dela_os::atomic_file::{replace, sync_folder};
 
 use crate::error::StoreError;
 
-/// The format written here. It changes with any change that an older delad
-/// would misread.
+/// The current format version. Increase it for any change that an older delad would misread.
 const FORMAT: u32 = 2;
 
-/// So many opens that did not end count as damage: a machine may be switched
-/// off once or twice during an open, and an engine that panics or is killed for
-/// its memory does it every time.
+/// This many unfinished opens count as damage. A machine may lose power during an open once or
+/// twice, but an engine that panics or runs out of memory does so every time.
 const UNFINISHED_MAX: u32 = 3;
 
 const VERSION: &str = "version";
@@ -35,24 +33,24 @@ const OPENING: &str = "opening";
 const DAMAGED: &str = "damaged";
 const WITNESS: &str = "witness";
 
-/// What was flushed.
+/// How far the change log had been written at the last flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FlushMarker {
-    /// The number that names the store's log of changes.
+    /// The random id of the store's change log.
     pub(crate) origin: u64,
     /// The number of the last change.
     pub(crate) last_change: u64,
 }
 
-/// A folder that this process has to itself.
+/// A store's folder, locked exclusively by this process.
 #[derive(Debug)]
 pub(crate) struct Folder {
     dir: PathBuf,
-    /// Beside the folder, so that it still holds when the folder is moved.
+    /// The lock file is next to the folder, so the lock survives when the folder is moved.
     _lock: File,
 }
 
-fn lock_of(dir: &Path) -> PathBuf {
+fn lock_path(dir: &Path) -> PathBuf {
     let mut path = dir.as_os_str().to_owned();
     path.push(".lock");
     path.into()
@@ -73,25 +71,25 @@ pub fn delete_set_aside(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// What is in a folder, as far as can be told without opening the store.
+/// The state of a folder, judged from its marker files without opening the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Condition {
-    /// Nothing speaks against opening it.
+    /// There is no sign of damage.
     Sound,
-    /// An earlier open did not end.
+    /// An earlier open did not finish.
     Doubtful,
     /// It must be moved aside.
     Damaged,
 }
 
 impl Folder {
-    /// Takes the folder, which is made if it is missing.
+    /// Locks the folder, creating it if necessary.
     pub(crate) fn take(dir: &Path) -> Result<Self, StoreError> {
         if dir.exists() && !dir.is_dir() {
             return Err(StoreError::NotADirectory { dir: dir.to_owned() });
         }
         fs::create_dir_all(dir).map_err(|error| StoreError::io(dir, error))?;
-        let path = lock_of(dir);
+        let path = lock_path(dir);
         let lock = File::create(&path).map_err(|error| StoreError::io(&path, error))?;
         match lock.try_lock() {
             Ok(()) => Ok(Self { dir: dir.to_owned(), _lock: lock }),
@@ -100,9 +98,9 @@ impl Folder {
         }
     }
 
-    /// Returns a folder that the process has to itself which started this one.
-    pub(crate) fn lent(dir: PathBuf) -> Result<Self, StoreError> {
-        let path = lock_of(&dir);
+    /// Returns a folder that the parent process has already locked.
+    pub(crate) fn locked_by_parent(dir: PathBuf) -> Result<Self, StoreError> {
+        let path = lock_path(&dir);
         let lock = File::open(&path).map_err(|error| StoreError::io(&path, error))?;
         Ok(Self { dir, _lock: lock })
     }
@@ -112,15 +110,14 @@ impl Folder {
         self.holds("db")
     }
 
-    /// The files of ours that are true of the same store wherever it lies.
-    pub(crate) const KEPT: [&str; 2] = [VERSION, WITNESS];
+    /// The marker files that are carried over to a compacted copy of the store.
+    pub(crate) const CARRIED_OVER: [&str; 2] = [VERSION, WITNESS];
 
-    /// Returns where it is.
     pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Notes that an open begins, and returns in which condition the folder is.
+    /// Records the start of an open, and returns the folder's condition.
     pub(crate) fn begin(&self) -> Result<Condition, StoreError> {
         if self.holds(DAMAGED) || !self.check_version()? {
             return Ok(Condition::Damaged);
@@ -134,29 +131,28 @@ impl Folder {
         })
     }
 
-    /// Notes that the open ended well.
+    /// Records that the open succeeded.
     pub(crate) fn end(&self) -> Result<(), StoreError> {
         let path = self.dir.join(OPENING);
         fs::remove_file(&path).map_err(|error| StoreError::io(&path, error))
     }
 
-    /// Notes damage that was met while running, so that the next open moves the
-    /// folder aside. Damage may come with a disk that refuses this too; then it
-    /// is met again.
+    /// Records damage found at run time, so that the next open moves the folder aside. If this
+    /// write fails too, the damage will be detected again later.
     pub(crate) fn mark_damaged(&self, what: &str) {
         if let Err(error) = replace(&self.dir.join(DAMAGED), what.as_bytes()) {
             tracing::error!(%error, "cannot mark the store as damaged");
         }
     }
 
-    /// Keeps what was flushed, after the flush. Not synced: a power cut may
-    /// leave an older one or none, which says less and nothing wrong.
-    pub(crate) fn witness(&self, witness: FlushMarker) -> Result<(), StoreError> {
-        let mut bytes = [witness.origin.to_be_bytes(), witness.last_change.to_be_bytes()].concat();
+    /// Writes the flush marker. Call this after the flush. The file is not synced: a power cut may
+    /// leave an older marker or none, which weakens the check but causes no false alarm.
+    pub(crate) fn write_flush_marker(&self, marker: FlushMarker) -> Result<(), StoreError> {
+        let mut bytes = [marker.origin.to_be_bytes(), marker.last_change.to_be_bytes()].concat();
         let checksum = blake3::hash(&bytes);
         bytes.extend(checksum.as_bytes());
         let path = self.dir.join(WITNESS);
-        // Written over in place: one write of less than a sector.
+        // Overwrite in place, with a single write that is smaller than a sector.
         OpenOptions::new()
             .write(true)
             .create(true)
@@ -166,7 +162,7 @@ impl Folder {
             .map_err(|error| StoreError::io(&path, error))
     }
 
-    /// Returns what was flushed, as far as it is known.
+    /// Reads the flush marker. Returns `None` if it is missing or corrupt.
     pub(crate) fn flushed(&self) -> Option<FlushMarker> {
         let bytes = fs::read(self.dir.join(WITNESS)).ok()?;
         let (body, checksum) = bytes.split_at_checked(16)?;
@@ -177,8 +173,8 @@ impl Folder {
         })
     }
 
-    /// Removes the engine's snapshots, from which it would read the state of
-    /// its log; without them it reads the log. Returns whether there were any.
+    /// Deletes the engine's snapshots, which forces it to replay its log. Returns whether there
+    /// were any.
     pub(crate) fn remove_snapshots(&self) -> Result<bool, StoreError> {
         let mut removed = false;
         for name in self.names()? {
@@ -191,8 +187,7 @@ impl Folder {
         Ok(removed)
     }
 
-    /// Moves the folder aside and begins an empty one in its place; returns
-    /// where the old one is now.
+    /// Moves the folder aside and creates an empty one. Returns the old folder's new path.
     pub(crate) fn set_aside(&self) -> Result<PathBuf, StoreError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         let named = |mark: &str| {
@@ -200,7 +195,7 @@ impl Folder {
             name.push(format!(".damaged-{now}{mark}"));
             PathBuf::from(name)
         };
-        // Twice in one second happens only to tests and restart loops.
+        // The name is only taken if this happens twice in a second, in tests or restart loops.
         let aside = core::iter::once(named(""))
             .chain((2..=1_000).map(|again| named(&format!("-{again}"))))
             .find(|path| !path.exists())
@@ -214,11 +209,12 @@ impl Folder {
         Ok(aside)
     }
 
-    /// Returns whether the folder is of a format known here, or empty.
+    /// Returns whether the folder is empty or has a supported format, and updates its version file.
     fn check_version(&self) -> Result<bool, StoreError> {
         let Some(text) = self.read(VERSION)? else {
-            // The version is the first thing written, so what is there without
-            // one was not written by us, unless that very file was lost.
+            // The version file is written first. Files without one therefore belong to another
+            // program, unless they include the engine's log, in which case the version file was
+            // lost.
             let names = self.names()?;
             let foreign = !names.is_empty() && !names.iter().any(|name| name == "db");
             if !foreign {
@@ -230,8 +226,9 @@ impl Folder {
             Ok(found) if found > FORMAT => {
                 Err(StoreError::NewerFormat { dir: self.dir.clone(), found, known: FORMAT })
             }
-            // Its records are read as they lie, and its entities are taken over when the tables
-            // are opened. This comes first: an older delad must not meet what is written then.
+            // Format 1 records are read as they are, and the entity table is migrated when the
+            // tables are opened. The version must be raised first, so that an older delad never
+            // reads migrated data.
             Ok(1) => {
                 self.write(VERSION, &format!("{FORMAT}\n"))?;
                 tracing::warn!(
@@ -260,8 +257,8 @@ impl Folder {
             .map_err(|error| StoreError::io(&self.dir, error))
     }
 
-    /// Returns the text of a file, `None` where there is none. What is no text
-    /// is a damaged file and reads as such.
+    /// Reads a marker file, or returns `None` if it is missing. Invalid UTF-8 is replaced, so that
+    /// a corrupt file fails when it is parsed.
     fn read(&self, name: &str) -> Result<Option<String>, StoreError> {
         let path = self.dir.join(name);
         match fs::read(&path) {

@@ -47,7 +47,7 @@ impl EngineFiles {
         fs::read_dir(self.dir.join(BLOBS))?.map(|entry| Ok(entry?.file_name())).collect()
     }
 
-    /// Syncs the new ones among `blobs`, then the log that refers to them. Returns how many
+    /// Syncs the blobs that are not yet synced, then the log that refers to them. Returns how many
     /// blobs were synced.
     pub(crate) fn sync(&mut self, blobs: Blobs) -> io::Result<usize> {
         let (folder, mut count) = (self.dir.join(BLOBS), 0);

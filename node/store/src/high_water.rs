@@ -13,13 +13,12 @@ use dela_protocol::store::HighWater;
 
 use crate::error::StoreError;
 
-/// Says what the file is, and in which version.
+/// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delahw\0\x01";
 const BODY_BYTES: usize = 8 + 2 * 12;
 const FILE_BYTES: usize = BODY_BYTES + 32;
 
-/// Reads the mark; that of an agency which never signed, where there is no
-/// file.
+/// Reads the mark. Without a file, returns the mark of an agency that has never signed.
 pub(crate) fn read(path: &Path) -> Result<HighWater, StoreError> {
     let bytes = match fs::read(path) {
         Ok(bytes) => bytes,
@@ -29,11 +28,10 @@ pub(crate) fn read(path: &Path) -> Result<HighWater, StoreError> {
     decode(&bytes).map_err(|what| StoreError::HighWater { path: path.to_owned(), what })
 }
 
-/// Writes the mark of an agency at its first start here, unless there is one,
-/// and returns the mark there is.
+/// Creates the mark if the file is missing, and returns the current mark.
 ///
-/// `is_known` says whether the agency was there before: then its mark was lost,
-/// or never restored, and all that is known is that something was published.
+/// `is_known` means that the agency has existed before. Its mark was then lost or never restored,
+/// so the new mark only records that something has been published.
 pub(crate) fn begin(path: &Path, is_known: bool) -> Result<HighWater, StoreError> {
     if !path.exists() {
         let first = Position { epoch: 0, seq: 1 };
@@ -99,7 +97,7 @@ mod tests {
     };
 
     #[test]
-    fn a_known_agency_without_a_mark_has_published_nobody_knows_how_much() {
+    fn a_known_agency_without_a_mark_counts_as_having_published() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("high-water");
         assert_eq!(begin(&path, false).unwrap(), HighWater::default());
@@ -109,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn the_mark_comes_back_and_a_missing_file_is_the_beginning() {
+    fn the_mark_round_trips_and_a_missing_file_reads_as_the_default() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("deep").join("high-water");
         assert_eq!(read(&path).unwrap(), HighWater::default());

@@ -15,28 +15,29 @@ use dela_protocol::record::Position;
 use crate::tables;
 use crate::tables::{TableError, Writes};
 
-/// So many positions are a kilobyte, which is written anew when one of them changes.
+/// The number of positions in a row. A full row is one kilobyte, and is rewritten whenever one of
+/// its positions changes.
 const ROW: u64 = 64;
 
-/// The table that format 1 had for this, by entity.
-const FORMER: &str = "entities";
+/// The table, keyed by entity, that held this index in format 1.
+const FORMAT_1_TABLE: &str = "entities";
 
-/// The place in its row, and the entity.
+/// An offset within the row, followed by an entity id.
 type Cell = [u8; 1 + EntityId::BYTES];
 
-/// An entity and the number of its agency, in the same order as numbers, which compare faster than
-/// bytes.
+/// An entity id and an agency number. The id is split into integers, which sort in the same order
+/// as its bytes and compare faster.
 type Key = (u64, u64, u32);
 
-/// Positions by entity and number of its agency.
+/// The position of the newest record, by entity and agency number.
 #[derive(Debug, Default)]
 pub(crate) struct LatestPositions(BTreeMap<Key, Position>);
 
-/// Entities of one agency whose newest record changes; `None` where there is none any more.
+/// The new positions of one agency's changed entities. `None` means that no record is left.
 pub(crate) type PositionUpdates = BTreeMap<EntityId, Option<Position>>;
 
 impl LatestPositions {
-    /// Reads all rows.
+    /// Builds the index from the stored rows.
     pub(crate) fn read(rows: &sled::Tree) -> Result<Self, TableError> {
         let mut all = Vec::new();
         for entry in rows {
@@ -54,12 +55,12 @@ impl LatestPositions {
         Ok(Self(all.into_iter().collect()))
     }
 
-    /// Returns where the newest record of an agency about an entity stands.
+    /// Returns the position of an agency's newest record about an entity.
     pub(crate) fn position(&self, number: u32, entity: &EntityId) -> Option<Position> {
         self.0.get(&key_of(entity, number)).copied()
     }
 
-    /// Returns entities from this one on, each with the number of an agency and a position.
+    /// Iterates over the entities from `first` on, each with an agency number and a position.
     pub(crate) fn onwards(
         &self,
         first: EntityId,
@@ -70,7 +71,7 @@ impl LatestPositions {
         })
     }
 
-    /// Returns the rows that are to be written for moves.
+    /// Computes the row writes that `moves` require.
     pub(crate) fn rows_after(
         &self,
         number: u32,
@@ -101,7 +102,7 @@ impl LatestPositions {
         Ok(changed.into_iter().map(|(key, row)| (key, value(row))).collect())
     }
 
-    /// Takes in moves whose rows were written.
+    /// Applies `moves` to the index, after their rows have been written.
     pub(crate) fn apply(&mut self, number: u32, moves: &PositionUpdates) {
         for (entity, to) in moves {
             match to {
@@ -112,14 +113,14 @@ impl LatestPositions {
     }
 }
 
-/// Makes rows of the table of format 1, if that is there. It goes once they are on the disk, so
-/// what is broken off is done again.
-pub(crate) fn take_over(db: &sled::Db, rows: &sled::Tree) -> Result<(), TableError> {
-    if !db.tree_names().iter().any(|name| name == FORMER.as_bytes()) {
+/// Migrates the entity table of format 1 to rows, if it exists. The table is dropped only after the
+/// rows are flushed, so an interrupted migration is repeated.
+pub(crate) fn migrate_format_1(db: &sled::Db, rows: &sled::Tree) -> Result<(), TableError> {
+    if !db.tree_names().iter().any(|name| name == FORMAT_1_TABLE.as_bytes()) {
         return Ok(());
     }
     let mut made: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
-    for entry in &db.open_tree(FORMER)? {
+    for entry in &db.open_tree(FORMAT_1_TABLE)? {
         let (key, value) = entry?;
         let (entity, number) = tables::key_entity(&key)?;
         let (key, cell) = cell(number, tables::read_position(&value)?, &entity);
@@ -129,7 +130,7 @@ pub(crate) fn take_over(db: &sled::Db, rows: &sled::Tree) -> Result<(), TableErr
         rows.insert(key, row)?;
     }
     db.flush()?;
-    db.drop_tree(FORMER)?;
+    db.drop_tree(FORMAT_1_TABLE)?;
     db.flush()?;
     Ok(())
 }
@@ -139,7 +140,7 @@ fn key_of(entity: &EntityId, number: u32) -> Key {
     (half(entity.as_bytes().first_chunk()), half(entity.as_bytes().last_chunk()), number)
 }
 
-/// Returns the key of the row of a position, and what stands there for an entity.
+/// Returns the key of the row that covers `position`, and the entity's cell in it.
 fn cell(number: u32, position: Position, entity: &EntityId) -> ([u8; 16], Cell) {
     let place = (position.seq % ROW) as u8;
     let mut cell = [place; size_of::<Cell>()];

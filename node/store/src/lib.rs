@@ -40,7 +40,7 @@ mod versions;
 
 use bundle::{PackedRecord, RecordHeader};
 pub use check::examine;
-use commit::Plan;
+use commit::CommitPlan;
 pub use compaction::{Compacted, compact, compact_grown, serve as serve_compaction};
 use compression::Packer;
 pub use compression::packed_bytes;
@@ -55,41 +55,40 @@ pub use tables::Verified;
 use tables::{Directory, TableError, Tables};
 pub use versions::Version;
 
-/// What keeps other processes from a store, until it is dropped.
+/// An exclusive lock on a store's folder, released on drop.
 #[derive(Debug)]
 pub struct Hold {
     _folder: Folder,
 }
 
-/// Sees to it that no node runs on the store in `dir`, and that none starts.
+/// Locks the store in `dir`, so that no node can start on it. Fails if one is running.
 pub fn hold(dir: &Path) -> Result<Hold, StoreError> {
     Ok(Hold { _folder: Folder::take(dir)? })
 }
 
-/// What can be chosen about a store.
+/// Settings for opening a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
-    /// How many bytes of pages the engine may keep in memory, as they are on
-    /// disk; in memory they take up to three times as much.
+    /// The size of the engine's page cache, in bytes on disk. In memory, the pages take up to three
+    /// times as much.
     pub cache_bytes: u64,
-    /// How many changes the log keeps, 16 bytes each.
+    /// How many changes the log retains, at 16 bytes each.
     pub changes_max: u64,
-    /// Who looks first whether a store can be opened, where that may end the process.
+    /// The program that first opens the store in a subprocess, in case corruption crashes it.
     pub examiner: Option<Program>,
 }
 
 impl Default for Options {
-    /// Enough for all that 25,000 datasets take on disk, and in a node that
-    /// holds more, for the pages that are read again and again. And as many
-    /// changes as the records one expects a node to hold: whoever is further
-    /// behind reads the whole store no slower than the log.
+    /// The cache holds a whole store of 25,000 datasets, or the hot pages of a larger one. The log
+    /// retains as many changes as a node is expected to hold records: for a consumer that is
+    /// further behind, reading the whole store is no slower than reading the log.
     fn default() -> Self {
         Self { cache_bytes: 32 * 1024 * 1024, changes_max: 1_000_000, examiner: None }
     }
 }
 
-/// How often the engine writes by itself. It costs nothing measurable, and
-/// bounds what a crash takes of what nobody promised to keep.
+/// The interval of the engine's background flush. It has no measurable cost, and limits how much
+/// unflushed data a crash loses.
 const FLUSH_EVERY_MS: u64 = 500;
 
 /// The store on disk.
@@ -104,16 +103,16 @@ pub struct SledStore {
     cache_bytes: u64,
 }
 
-/// A store that was opened.
+/// The result of opening a store.
 #[derive(Debug)]
 pub struct Opened {
     /// The store.
     pub store: SledStore,
-    /// Where the former one was moved, if it was damaged.
+    /// The path to which the previous store was moved, if it was damaged.
     pub set_aside: Option<PathBuf>,
 }
 
-/// What the store and its readers share.
+/// The state that the store shares with its readers.
 #[derive(Debug)]
 struct Shared {
     tables: Tables,
@@ -125,8 +124,8 @@ struct Shared {
 }
 
 impl SledStore {
-    /// Opens the store in `dir`, or makes one there. `high_water` is the file
-    /// with the high-water mark, which should lie outside `dir`.
+    /// Opens or creates the store in `dir`. `high_water` is the path of the high-water mark, which
+    /// should be outside `dir`.
     pub fn open(
         dir: &Path,
         high_water: &Path,
@@ -135,7 +134,7 @@ impl SledStore {
         Self::open_with(dir, high_water, federation, Options::default())
     }
 
-    /// Opens the store with other options than the usual.
+    /// Like [`Self::open`], with explicit options.
     pub fn open_with(
         dir: &Path,
         high_water: &Path,
@@ -155,7 +154,8 @@ impl SledStore {
         folder.end()?;
         let (tables, directory, origin) = found;
         let directory = RwLock::new(directory);
-        let packer = Packer::at_once().map_err(|error| StoreError::Engine(error.to_string()))?;
+        let packer =
+            Packer::for_commits().map_err(|error| StoreError::Engine(error.to_string()))?;
         let removals = Removals::beside(high_water)?;
         let shared = Arc::new(Shared { tables, directory, federation, origin, folder, removals });
         let high_water_path = high_water.to_owned();
@@ -176,24 +176,25 @@ impl SledStore {
         Ok(Opened { store, set_aside })
     }
 
-    /// Makes sure that there is a high-water mark, before there is a store, and
-    /// returns it.
+    /// Creates the high-water mark if it is missing, and returns it. Call this before the store is
+    /// created.
     ///
-    /// `is_known` says whether the agency was there before. One that was and has
-    /// no mark had its keys restored without its data: it has published, nobody
-    /// here knows how far, and its catalogue must come back first.
+    /// `is_known` means that the agency has existed before. If it has no mark, its keys were
+    /// restored without its data. It has then published up to an unknown position, and must recover
+    /// its catalogue before it signs.
     pub fn begin(high_water: &Path, is_known: bool) -> Result<HighWater, StoreError> {
         high_water::begin(high_water, is_known)
     }
 
-    /// Keeps the acts by which a federation is founded beside the high-water mark,
-    /// before there is a store; what a founding that was cut short left there goes.
+    /// Writes a federation's founding acts next to the high-water mark, before the store exists.
+    /// Replaces any acts that an interrupted founding left.
     pub fn begin_acts(high_water: &Path, acts: &[Vec<u8>]) -> Result<(), StoreError> {
         Acts::beside(high_water).begin(acts)
     }
 
-    /// Has whoever follows the log of changes look at an entry again whose record is what
-    /// it was: it is shown now, or no longer is. For who owns the store, as every change.
+    /// Logs a change for an entry whose visibility has changed although its record has not, so that
+    /// consumers of the change log read it again. Like every write, this is only for the store's
+    /// owner.
     pub fn note(
         &self,
         agency: &AgencyId,
@@ -207,8 +208,7 @@ impl SledStore {
         Ok(())
     }
 
-    /// Notes whether the next start is to write the store anew, since it takes much more room than
-    /// what it holds needs.
+    /// Requests a compaction at the next start if the store is much larger than its records need.
     pub fn note_growth(&self) {
         let held = self.shared.directory().catalogues.iter().map(|catalogue| catalogue.bytes).sum();
         let dir = self.shared.folder.dir();
@@ -232,17 +232,17 @@ impl core::fmt::Debug for SledStore {
     }
 }
 
-/// How long the engine may take to let go of a store that was dropped: it writes what it
-/// had in memory, 32 MB at most.
-const LET_GO_WITHIN: Duration = Duration::from_secs(5);
+/// How long the engine may take to unlock a dropped store. It first writes its buffered data, 32 MB
+/// at most.
+const UNLOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How often to look.
-const LET_GO_POLL: Duration = Duration::from_millis(5);
+/// The polling interval while waiting for the unlock.
+const UNLOCK_POLL: Duration = Duration::from_millis(5);
 
 type LoadedTables = (Tables, Directory, u64);
 
-/// Opens the tables; where they are damaged, in the gentlest way that helps:
-/// without the engine's snapshots, then with an empty folder.
+/// Opens the tables. If they are damaged, retries without the engine's snapshots, and as a last
+/// resort moves the folder aside and starts an empty store.
 fn open_or_set_aside(
     folder: &Folder,
     federation: &FederationId,
@@ -250,8 +250,8 @@ fn open_or_set_aside(
 ) -> Result<(LoadedTables, Option<PathBuf>), StoreError> {
     let condition = folder.begin()?;
     if condition != Condition::Damaged {
-        // Also after an open that did not end: the engine replaces its snapshots
-        // whole, and without one it may take its whole log for torn and erase it.
+        // Try with the snapshots first, even after an unfinished open. The engine replaces them
+        // atomically, and without one it may treat its whole log as torn and erase it.
         let deep = condition == Condition::Doubtful;
         match attempt(folder, federation, options, deep) {
             Err(StoreError::Damaged { what, .. }) => {
@@ -260,12 +260,12 @@ fn open_or_set_aside(
             other => return other.map(|found| (found, None)),
         }
     }
-    // What helps against half a snapshot cannot help where there was none.
-    let gentler = match condition {
+    // A retry can only help if there were snapshots to delete.
+    let had_snapshots = match condition {
         Condition::Sound | Condition::Doubtful => folder.remove_snapshots()?,
         Condition::Damaged => false,
     };
-    if gentler {
+    if had_snapshots {
         // The log may be damaged as well, so everything is read once.
         match attempt(folder, federation, options, true) {
             Err(StoreError::Damaged { what, .. }) => {
@@ -280,8 +280,8 @@ fn open_or_set_aside(
     Ok((found, Some(aside)))
 }
 
-/// Opens the tables. The engine panics on some kinds of damage, also on threads of
-/// its own: that ends the examiner, and not the node.
+/// Makes one attempt to open the tables. Some corruption makes the engine panic, even on its
+/// background threads, so the examiner subprocess tries first and crashes in place of the node.
 fn attempt(
     folder: &Folder,
     federation: &FederationId,
@@ -292,7 +292,7 @@ fn attempt(
     if let Some(program) = options.examiner
         && folder.holds_store()
     {
-        check::ask(program, dir, federation, deep)?;
+        check::run_in_subprocess(program, dir, federation, deep)?;
     }
     let open = || -> Result<LoadedTables, TableError> {
         let tables = Tables::open(open_engine(dir, options.cache_bytes)?)?;
@@ -306,24 +306,24 @@ fn attempt(
         .map_err(|error| error.of(dir))
 }
 
-/// Opens the engine. The folder is ours alone, by a lock of our own: who still holds the
-/// engine's files is the last thread of a store that was just dropped, and lets go.
+/// Opens the engine, retrying while its files are locked. The caller holds the folder's lock, so
+/// the only possible holder is a background thread of a just dropped store, which will exit.
 fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
     let engine = sled::Config::new().path(dir).cache_capacity(cache_bytes);
     let engine = engine.flush_every_ms(Some(FLUSH_EVERY_MS));
     let begun = Instant::now();
     loop {
         match engine.open() {
-            Err(error) if error::is_locked(&error) && begun.elapsed() < LET_GO_WITHIN => {
-                thread::sleep(LET_GO_POLL);
+            Err(error) if error::is_locked(&error) && begun.elapsed() < UNLOCK_TIMEOUT => {
+                thread::sleep(UNLOCK_POLL);
             }
             opened => return opened,
         }
     }
 }
 
-/// Returns the number that names this store, which it gets when it is made, and
-/// checks that nothing that was flushed is missing.
+/// Returns the store's random id, which is generated for a new store, and checks that no flushed
+/// change is missing.
 fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     const ORIGIN: &str = "origin";
     let (flushed, trees) = (folder.flushed(), tables.trees()?);
@@ -349,7 +349,7 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
 }
 
 impl TableError {
-    /// Says in which folder it happened.
+    /// Converts this into a [`StoreError`] that names the folder.
     fn of(self, dir: &Path) -> StoreError {
         match self {
             Self::Engine(error) => StoreError::engine(dir, error),
@@ -359,7 +359,8 @@ impl TableError {
 }
 
 impl Shared {
-    /// Translates an error, and notes damage for the next start.
+    /// Converts an error. If it indicates corruption, marks the store as damaged for the next
+    /// start.
     fn check_damage<T>(&self, result: Result<T, TableError>) -> Result<T, StoreError> {
         result.map_err(|error| {
             let error = error.of(self.folder.dir());
@@ -413,8 +414,8 @@ impl Shared {
         self.check_damage(walk())
     }
 
-    /// Returns the records after `after` whose labels are wanted, until they
-    /// exceed `bytes_max`; at least one if there is one.
+    /// Returns the records after `after` whose headers pass `is_wanted`, up to `bytes_max` in
+    /// total. The first match is returned whatever its size.
     fn records_after(
         &self,
         agency: &AgencyId,
@@ -482,7 +483,7 @@ impl Store for SledStore {
         let after = after.max(checked.unwrap_or(Position::START));
         let is_wanted = |label: RecordHeader| label.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
-        // They are checked now, and searched then.
+        // Cache the records, because the search indexer reads them once they are verified.
         if let Some(number) = self.shared.number(agency) {
             let mut recent = self.shared.tables.recent();
             for record in &records {
@@ -555,13 +556,14 @@ impl Store for SledStore {
         let files = self.files.get_mut().unwrap_or_else(PoisonError::into_inner);
         let blobs = files.blobs().map_err(failed)?;
         shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
-        // Before the witness and the high-water mark, which must never be ahead of the disk.
+        // Sync before the flush marker and the high-water mark are written, since they must never
+        // be ahead of the disk.
         files.sync(blobs).map_err(failed)?;
-        shared.folder.witness(FlushMarker { origin: shared.origin, last_change: last })
+        shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change: last })
     }
 }
 
-/// What was written and is not to be seen yet.
+/// A commit that is written but not yet visible to readers.
 #[derive(Debug)]
 struct PendingCommit {
     number: u32,
@@ -570,10 +572,10 @@ struct PendingCommit {
 }
 
 impl SledStore {
-    /// Writes a batch into its tables.
+    /// Writes a batch to the tables. [`Self::show`] must follow.
     fn write(&mut self, batch: Batch) -> Result<PendingCommit, StoreError> {
         let shared = &self.shared;
-        let plan = Plan::of(
+        let plan = CommitPlan::of(
             &batch,
             &shared.tables,
             &shared.directory(),
@@ -584,7 +586,7 @@ impl SledStore {
         let added = batch.put.iter().chain(&batch.judged).map(|(record, _)| record);
         let (agency, changed) = (batch.catalogue.id(), plan.removed.iter().chain(added));
         shared.removals.observe(&agency, changed);
-        // While an agency is new, no reader may see its number without its id.
+        // For a new agency, hold the lock so that no reader sees its number without its id.
         let directory = plan.new_agency.map(|agency| (shared.directory_mut(), agency));
         shared.check_damage(plan.write(&shared.tables))?;
         if let Some((mut directory, agency)) = directory {
@@ -596,8 +598,8 @@ impl SledStore {
         Ok(PendingCommit { number, catalogue: batch.catalogue, last_change })
     }
 
-    /// Lets readers see what was written: how far a catalogue is checked decides
-    /// what is shown of it, so its changes must not be followed before.
+    /// Makes a commit visible. The catalogue's `checked` position determines which records readers
+    /// see, so it must be updated together with the end of the change log.
     fn show(&self, written: PendingCommit) {
         let PendingCommit { number, catalogue, last_change } = written;
         self.shared.directory_mut().set_catalogue(number, catalogue, last_change);

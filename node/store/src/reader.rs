@@ -19,23 +19,22 @@ use crate::tables::{TableError, Verified};
 use crate::versions::Version;
 use crate::{Shared, tables, versions};
 
-/// Reads from the store, from any thread.
+/// A read-only handle to the store, usable from any thread.
 #[derive(Debug, Clone)]
 pub struct Reader {
     shared: Arc<Shared>,
 }
 
-/// Something in the index changed: a record about an entity came, or the last
-/// one went.
+/// An entry of the change log: an entity got a new record, or lost its last one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Change {
-    /// Its number in this store's log; the first is 1.
+    /// Its sequence number in this store's log, starting at 1.
     pub number: u64,
-    /// When, by this node's clock.
+    /// The time of the change, by this node's clock.
     pub at: Timestamp,
-    /// Whose catalogue.
+    /// The agency whose catalogue changed.
     pub agency: AgencyId,
-    /// What.
+    /// The entity that changed.
     pub entity: EntityId,
 }
 
@@ -44,8 +43,8 @@ impl Reader {
         Self { shared }
     }
 
-    /// Returns the number that names this store's log of changes. It differs
-    /// after the store was lost, so that who followed the old log notices.
+    /// Returns the random id of this store's change log. A recreated store has a new id, so that
+    /// consumers of the old log notice.
     pub fn origin(&self) -> u64 {
         self.shared.origin
     }
@@ -61,8 +60,8 @@ impl Reader {
         self.shared.directory().catalogues.clone()
     }
 
-    /// Returns the state of every agency's catalogue, and the number of the last
-    /// change that is taken in there.
+    /// Returns the state of every agency's catalogue, and the number of the last change that this
+    /// state includes.
     pub fn catalogues_through(&self) -> (Vec<Arc<Catalogue>>, u64) {
         let directory = self.shared.directory();
         (directory.catalogues.clone(), directory.last_change)
@@ -73,8 +72,7 @@ impl Reader {
         self.shared.directory().of(agency).cloned()
     }
 
-    /// Returns the newest record about an entity, also where it is a
-    /// withdrawal.
+    /// Returns the newest record about an entity, which may be a withdrawal.
     pub fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
         self.shared.check_damage(self.find_newest(entity, |_| true))
     }
@@ -90,8 +88,8 @@ impl Reader {
             if !self.shared.is_shown(number, record.position(), standing) {
                 continue;
             }
-            // What is shown was verified, and so found to be about the entity
-            // it names; only in a record of a later kind no IRI proves that.
+            // Verification has proved that a visible record is about the entity that it names. A
+            // record of an unknown, newer kind has no IRI to prove that, so it is only a fallback.
             match record.kind() {
                 RecordKind::Later(_) => later = later.or(Some(record)),
                 _ => return Ok(Some(record)),
@@ -100,7 +98,7 @@ impl Reader {
         Ok(later)
     }
 
-    /// Returns the newest record that an agency has about an entity of its own.
+    /// Returns an agency's newest record about one of its entities.
     pub fn newest_of(
         &self,
         agency: &AgencyId,
@@ -110,15 +108,15 @@ impl Reader {
         self.shared.check_damage(self.find_newest(entity, |found| found == number))
     }
 
-    /// Returns whose an entity is, without reading what was said of it.
+    /// Returns the agency that owns an entity, without reading the record.
     pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
         let first = self.shared.tables.newest().onwards(*entity).next();
         let (_, number, _) = first.filter(|(found, ..)| found == entity)?;
         self.shared.agency(number)
     }
 
-    /// Returns what this node saw of an entity before its newest record, the
-    /// newest first; none of what a node that came later could not see.
+    /// Returns the entity's versions before `newest`, newest first. Only versions that this node
+    /// has held are included.
     pub fn versions(&self, newest: &Record) -> Result<Vec<Version>, StoreError> {
         self.shared.check_damage(self.find_versions(newest))
     }
@@ -134,8 +132,7 @@ impl Reader {
         Ok(found)
     }
 
-    /// Returns all records held of an agency, by position. After an error there
-    /// is nothing more.
+    /// Returns an agency's visible records in order of position. Iteration ends after an error.
     pub fn records(&self, agency: &AgencyId) -> impl Iterator<Item = Result<Record, StoreError>> {
         self.records_where(agency, None)
     }
@@ -174,19 +171,18 @@ impl Reader {
         })
     }
 
-    /// Returns every entity of which something is held, also a withdrawal, each
-    /// once.
+    /// Returns each entity that has a record, even if it is a withdrawal, once.
     pub fn entities(&self) -> impl Iterator<Item = EntityId> {
         self.entities_after(None)
     }
 
-    /// Returns the same by id, from the one that follows `after`.
+    /// Like [`Self::entities`], in order of id and starting after `after`.
     pub fn entities_after(&self, after: Option<EntityId>) -> impl Iterator<Item = EntityId> {
         let first = after.unwrap_or(EntityId::from_bytes([0; EntityId::BYTES]));
         self.entities_from(first).filter(move |entity| Some(*entity) != after)
     }
 
-    /// Each is looked up anew, so that who reads slowly keeps no commit waiting.
+    /// Takes the lock again for each entity, so that a slow consumer never blocks a commit.
     fn entities_from(&self, first: EntityId) -> impl Iterator<Item = EntityId> {
         let mut before = None;
         core::iter::from_fn(move || {
@@ -207,7 +203,7 @@ impl Reader {
         onwards.take_while(|entity| entity.to_string().starts_with(digits)).take(limit).collect()
     }
 
-    /// Returns changes after the one of that number, in order, at most `limit`.
+    /// Returns up to `limit` changes after change `number`, in order.
     pub fn changes_after(&self, number: u64, limit: usize) -> Result<Vec<Change>, StoreError> {
         self.shared.check_damage(self.find_changes(number, limit))
     }
@@ -241,15 +237,13 @@ impl Reader {
         Ok(changes)
     }
 
-    /// Returns the number of the last change that can be followed; 0 before the
-    /// first.
+    /// Returns the number of the last visible change, or 0 if there is none.
     pub fn last_change(&self) -> Result<u64, StoreError> {
         Ok(self.shared.directory().last_change)
     }
 
-    /// Returns the number of the oldest change still in the log; of the next
-    /// one to come, while the log is empty. Who has followed only to before the
-    /// one before it has missed some, and must read everything.
+    /// Returns the number of the oldest change in the log, or 1 if the log is empty. A consumer
+    /// whose next change is older than this has missed changes, and must read the whole store.
     pub fn first_change(&self) -> Result<u64, StoreError> {
         let first = self.shared.tables.trees().and_then(|trees| Ok(trees.changes.first()?));
         let first = first
@@ -257,19 +251,19 @@ impl Reader {
         Ok(self.shared.check_damage(first)?.map_or(1, |commit| commit.first))
     }
 
-    /// Returns when the newest change was; `None` before the first.
+    /// Returns the time of the newest change, if any.
     pub fn changed_at(&self) -> Result<Option<Timestamp>, StoreError> {
         let last = self.shared.tables.last_commit();
         Ok(self.shared.check_damage(last)?.map(|commit| commit.at))
     }
 
-    /// Returns the number of the first change at `moment` or later that is still
-    /// in the log; of the next one to come, if there is none.
+    /// Returns the number of the first logged change at or after `moment`. If there is none,
+    /// returns the number that the next change will get.
     pub fn first_change_since(&self, moment: Timestamp) -> Result<u64, StoreError> {
         self.shared.check_damage(self.find_first_since(moment))
     }
 
-    /// Searches by halves: numbers and times of the log grow together.
+    /// Uses binary search, since the log's times never decrease.
     fn find_first_since(&self, moment: Timestamp) -> Result<u64, TableError> {
         let newest = self.shared.tables.last_commit()?;
         let trees = self.shared.tables.trees()?;
@@ -279,7 +273,7 @@ impl Reader {
         let mut high = newest.map_or(low, |commit| commit.last() + 1);
         while low < high {
             let middle = low.midpoint(high).to_be_bytes();
-            // What is dropped meanwhile lies before the rest of the log.
+            // Entries that were pruned during the search precede the rest of the log.
             let Some(entry) = log.range(..=middle).next_back() else {
                 low = u64::from_be_bytes(middle) + 1;
                 continue;
@@ -295,8 +289,7 @@ impl Reader {
         Ok(low)
     }
 
-    /// Reads the whole store and returns how much there is, or the first thing
-    /// that is not as it was written.
+    /// Reads and checks the whole store. Returns its counts, or the first damage found.
     pub fn verify(&self) -> Result<Verified, StoreError> {
         self.shared.verify()
     }
@@ -315,7 +308,7 @@ impl Reader {
 }
 
 impl Shared {
-    /// Returns whether a record that is kept with this standing may be shown.
+    /// Returns whether a record stored with this standing is visible to readers.
     fn is_shown(&self, number: u32, position: Position, standing: Standing) -> bool {
         match standing {
             Standing::Verified => true,

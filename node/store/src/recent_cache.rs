@@ -10,22 +10,23 @@ use dela_protocol::limits::{CHECKS_BYTES, CHECKS_MAX};
 use dela_protocol::record::{Position, Record};
 use dela_protocol::store::Standing;
 
-/// What is being checked, as much that was, and as much that the search may be behind.
+/// Space for three rounds of signature checks: the one in progress, the one before it, and one more
+/// by which the indexer may lag.
 const BYTES_MAX: usize = 3 * CHECKS_MAX * CHECKS_BYTES;
 
-/// The number of an agency, and a position.
+/// An agency number and a position.
 type RecordKey = (u32, Position);
 
 #[derive(Debug, Default)]
 pub(crate) struct RecentCache {
     records: BTreeMap<RecordKey, (Record, Standing)>,
-    /// In the order in which they came, with their lengths; also those that were taken out.
+    /// The keys in insertion order, with record lengths. Includes entries that have been taken.
     order: VecDeque<(RecordKey, usize)>,
     bytes: usize,
 }
 
 impl RecentCache {
-    /// Takes one out: it is read once, so a node at rest keeps nothing here.
+    /// Removes and returns a record. Each is read only once, so the cache of an idle node is empty.
     pub(crate) fn take(&mut self, number: u32, position: Position) -> Option<(Record, Standing)> {
         self.records.remove(&(number, position))
     }

@@ -28,7 +28,7 @@ use crate::{Reader, StoreError};
 /// The folder, beside the high-water mark.
 const FOLDER: &str = "removal-statements";
 
-/// The ending of a marker file.
+/// The file name suffix of a marker.
 const MARKER: &str = ".erase";
 
 /// The removals of all agencies.
@@ -47,13 +47,13 @@ struct State {
     revisions: BTreeMap<AgencyId, u64>,
     /// The agencies whose records await erasure, each with the revision of its last change.
     marked: BTreeMap<AgencyId, u64>,
-    /// Whether a peer waits for the erasure of records that no signed removal covers.
+    /// Whether a peer is waiting for the erasure of records that no signed removal covers.
     is_requested: bool,
     /// The position of each catalogue at the last erasure since the start.
     erased: BTreeMap<AgencyId, Position>,
 }
 
-/// The state at the beginning of an erasure.
+/// A snapshot of the state at the start of an erasure.
 #[derive(Debug, Clone)]
 pub struct Erasure {
     marked: BTreeMap<AgencyId, u64>,
@@ -77,7 +77,8 @@ pub struct CoveredRecords {
 }
 
 impl Removals {
-    /// Reads the folder beside a high-water mark. A damaged file is skipped: peers return it.
+    /// Reads the folder next to the high-water mark. A damaged file is skipped, since peers will
+    /// send its removals again.
     pub(crate) fn beside(high_water: &Path) -> Result<Self, StoreError> {
         let folder = atomic_file::folder_of(high_water).join(FOLDER);
         let state = read(&folder).map_err(|error| StoreError::io(&folder, error))?;
@@ -117,12 +118,12 @@ impl Removals {
     pub fn has_room(&self) -> bool {
         let state = self.state();
         let total: usize = state.sets.values().map(|(set, _)| set.removals().len()).sum();
-        // One place is kept for the node's own agency.
+        // One slot is reserved for the node's own agency.
         state.sets.len() + 1 < REMOVAL_AGENCIES_MAX && total < REMOVALS_MAX
     }
 
-    /// Changes an agency's set. `change` runs without a lock, and again if another change came in
-    /// between.
+    /// Updates an agency's set optimistically: `change` runs without the lock, and is retried after
+    /// a concurrent update.
     pub fn change<T>(&self, agency: &Agency, change: impl Fn(&mut RemovalSet) -> T) -> T {
         let id = agency.id();
         loop {
@@ -204,7 +205,7 @@ impl Removals {
         self.state().marked.clone()
     }
 
-    /// Returns whether a peer waits for an erasure.
+    /// Returns whether a peer is waiting for an erasure.
     pub fn is_erasure_requested(&self) -> bool {
         self.state().is_requested
     }
@@ -218,7 +219,7 @@ impl Removals {
         is_erased
     }
 
-    /// Notes what an erasure that begins now will cover.
+    /// Takes a snapshot of the agencies and positions that an erasure starting now will cover.
     pub fn begin_erasure(&self, reader: &Reader) -> Erasure {
         let catalogues = reader.catalogues();
         let heads = catalogues.iter().map(|it| (it.id(), it.head.as_ref().map(Head::position)));
@@ -233,7 +234,7 @@ impl Removals {
         for (agency, revision) in erasure.marked {
             if state.marked.get(&agency) == Some(&revision) {
                 state.marked.remove(&agency);
-                // A marker that stays only causes another erasure at the next start.
+                // If the deletion fails, the marker only causes another erasure at the next start.
                 fs::remove_file(self.marker(&agency)).ok();
             }
         }

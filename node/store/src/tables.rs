@@ -39,7 +39,7 @@ use crate::recent_cache::RecentCache;
 /// The name of the table of records.
 pub(crate) const RECORDS: &str = "records";
 
-/// Values by the key of a position; `None` where one goes.
+/// Pending writes by record key. `None` deletes the entry.
 pub(crate) type Writes = BTreeMap<[u8; 16], Option<Vec<u8>>>;
 
 /// The open engine.
@@ -70,23 +70,23 @@ impl Trees {
     }
 }
 
-/// The trees of the engine, and what is kept of them in memory.
+/// The engine's trees, with the in-memory index and cache.
 #[derive(Debug)]
 pub(crate) struct Tables {
     /// `None` if the engine could not be opened again after a rewrite.
     pub(crate) engine: RwLock<Option<Arc<Trees>>>,
-    /// A commit has it to itself, so who holds it finds the records that it names. It is taken
-    /// after the [`Directory`], never before.
+    /// A commit holds the write lock, so a reader with the lock finds every record that the index
+    /// refers to. Lock order: the [`Directory`] first, then this.
     newest: RwLock<LatestPositions>,
     recent: Mutex<RecentCache>,
 }
 
-/// Why a table could not be read: the engine, or bytes that we did not write.
+/// A failure to read or write a table.
 #[derive(Debug)]
 pub(crate) enum TableError {
     /// The engine failed.
     Engine(sled::Error),
-    /// The tables do not agree, or hold what we would not write.
+    /// The tables are inconsistent, or hold invalid data.
     Damaged(String),
 }
 
@@ -96,36 +96,33 @@ impl From<sled::Error> for TableError {
     }
 }
 
-/// How much a store was found to hold.
+/// The counts from a successful check of a store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Verified {
-    /// Agencies.
+    /// The number of agencies.
     pub agencies: u64,
-    /// Records, withdrawals included.
+    /// The number of records, including withdrawals.
     pub records: u64,
 }
 
-/// Which agency has which number. Numbers are never given twice, and agencies
-/// are not forgotten, so a copy in memory stays true: 100 bytes for each.
+/// The in-memory mapping between agency ids and numbers, at 100 bytes per agency. It never goes
+/// stale, because numbers are not reused and agencies are not deleted.
 #[derive(Debug, Default)]
 pub(crate) struct Directory {
     pub(crate) numbers: BTreeMap<AgencyId, u32>,
     pub(crate) ids: Vec<AgencyId>,
-    /// The state of their catalogues, by number: reading one out of its table
-    /// costs a signature.
+    /// The catalogues by agency number, cached because decoding one verifies a signature.
     pub(crate) catalogues: Vec<Arc<Catalogue>>,
-    /// The number of the last change that may be followed: those after it may
-    /// be in their table already, but not yet what they are to be read with.
+    /// The number of the last visible change. Later changes may already be in the table, but
+    /// `catalogues` does not reflect them yet.
     pub(crate) last_change: u64,
 }
 
 impl Directory {
-    /// Returns the number of an agency.
     pub(crate) fn number(&self, agency: &AgencyId) -> Option<u32> {
         self.numbers.get(agency).copied()
     }
 
-    /// Returns the agency of a number.
     pub(crate) fn id(&self, number: u32) -> Option<AgencyId> {
         self.ids.get(usize::try_from(number).ok()?).copied()
     }
@@ -135,24 +132,21 @@ impl Directory {
         u32::try_from(self.ids.len()).unwrap_or(u32::MAX)
     }
 
-    /// Adds an agency under the next number.
+    /// Adds an agency with the next number.
     pub(crate) fn add(&mut self, agency: AgencyId) {
         self.numbers.insert(agency, self.next());
         self.ids.push(agency);
     }
 
-    /// Returns the state of the catalogue of that number.
     pub(crate) fn catalogue(&self, number: u32) -> Option<&Arc<Catalogue>> {
         self.catalogues.get(usize::try_from(number).ok()?)
     }
 
-    /// Returns the state of an agency's catalogue.
     pub(crate) fn of(&self, agency: &AgencyId) -> Option<&Arc<Catalogue>> {
         self.number(agency).and_then(|number| self.catalogue(number))
     }
 
-    /// Takes the new state of the catalogue of that number, and lets the changes
-    /// that led to it be followed.
+    /// Stores the new state of a catalogue, and makes the changes up to `last_change` visible.
     pub(crate) fn set_catalogue(&mut self, number: u32, catalogue: Catalogue, last_change: u64) {
         self.last_change = last_change;
         let Ok(index) = usize::try_from(number) else { return };
@@ -164,10 +158,10 @@ impl Directory {
 }
 
 impl Tables {
-    /// Opens all trees.
+    /// Opens all trees, migrates format 1 and loads the in-memory index.
     pub(crate) fn open(db: sled::Db) -> Result<Self, TableError> {
         let trees = Trees::open(db)?;
-        latest::take_over(&trees.db, &trees.rows)?;
+        latest::migrate_format_1(&trees.db, &trees.rows)?;
         Ok(Self {
             newest: RwLock::new(LatestPositions::read(&trees.rows)?),
             recent: Mutex::default(),
@@ -195,7 +189,7 @@ impl Tables {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads which agency has which number.
+    /// Reads the agency numbers. [`Self::check`] fills in the catalogues.
     pub(crate) fn directory(&self) -> Result<Directory, TableError> {
         let mut pairs = Vec::new();
         for entry in &self.trees()?.agencies {
@@ -216,7 +210,7 @@ impl Tables {
         Ok(directory)
     }
 
-    /// Reads what is known of the catalogue of that number.
+    /// Reads the state of the catalogue with this agency number.
     pub(crate) fn catalogue(
         &self,
         number: u32,
@@ -230,8 +224,8 @@ impl Tables {
             .map_err(|error| TableError::Damaged(format!("a catalogue cannot be read: {error}")))
     }
 
-    /// Reads all small tables once, so that damage shows at the start; with
-    /// `deep`, all records too, and whether they are those the catalogues count.
+    /// Reads all small tables, so that damage is detected at startup, and loads the catalogues into
+    /// `directory`. With `deep`, also reads all records and checks them against their catalogues.
     pub(crate) fn check(
         &self,
         directory: &mut Directory,
@@ -262,7 +256,7 @@ impl Tables {
         Ok(verified)
     }
 
-    /// Checks that the newest record of every entity is there.
+    /// Checks that the newest record of every entity exists.
     fn check_entities(&self) -> Result<(), TableError> {
         let newest = self.newest();
         let all = newest.onwards(EntityId::from_bytes([0; EntityId::BYTES]));
@@ -278,7 +272,7 @@ impl Tables {
         Ok(())
     }
 
-    /// Checks the records of a catalogue, which may change meanwhile.
+    /// Checks the records of a catalogue, and retries if it changed during the check.
     fn check_catalogue(
         &self,
         number: u32,
@@ -315,7 +309,7 @@ impl Tables {
         Ok(count)
     }
 
-    /// Reads the first bundle of an agency that ends at a position or after it.
+    /// Reads the agency's first bundle whose last position is within the bound `from`.
     pub(crate) fn bundle(
         &self,
         number: u32,
@@ -331,10 +325,11 @@ impl Tables {
         first.map(|(key, value)| Bundle::read(&key, &value)).transpose()
     }
 
-    /// Reads the records of an agency after a position; after an error there is nothing more.
+    /// Iterates over an agency's bundles with the records after a position. Iteration ends after an
+    /// error.
     ///
-    /// Each bundle is looked up anew: a commit moves records that it does not change to other
-    /// keys, and a scan of the engine that is under way would pass them by.
+    /// Each bundle is a separate lookup, because a commit can move unchanged records to other keys,
+    /// where a range scan in progress would miss them.
     pub(crate) fn bundles_after(
         &self,
         number: u32,
@@ -349,7 +344,7 @@ impl Tables {
         })
     }
 
-    /// Reads the record at a position, and what is known of its signature.
+    /// Reads the record at a position, with the verification state of its signature.
     pub(crate) fn record(
         &self,
         number: u32,
@@ -363,7 +358,8 @@ impl Tables {
         packed.map(|packed| Ok((packed.unpack()?, packed.label.standing))).transpose()
     }
 
-    /// Reads the newest records about an entity, of the agencies whose numbers are wanted.
+    /// Reads each agency's newest record about an entity, for the agency numbers that pass
+    /// `is_wanted`.
     pub(crate) fn records_about(
         &self,
         entity: &EntityId,
@@ -381,22 +377,22 @@ impl Tables {
         })
     }
 
-    /// Returns the newest commit in the log of changes.
+    /// Returns the newest entry of the change log.
     pub(crate) fn last_commit(&self) -> Result<Option<Commit>, TableError> {
         self.trees()?.changes.last()?.map(|(key, value)| commit(&key, &value)).transpose()
     }
 }
 
-/// What one commit changed.
+/// The change log's entry for one commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Commit {
     /// The number of its first change.
     pub(crate) first: u64,
-    /// When it was made.
+    /// The time of the commit.
     pub(crate) at: Timestamp,
     /// The number of the agency.
     pub(crate) agency: u32,
-    /// What changed; never empty.
+    /// The changed entities; never empty.
     pub(crate) entities: Vec<EntityId>,
 }
 
@@ -406,7 +402,7 @@ impl Commit {
         self.first.saturating_add(u64::try_from(self.entities.len()).unwrap_or(0)) - 1
     }
 
-    /// Returns the value under which it is kept.
+    /// Encodes the value for the `changes` table.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut value = self.at.as_millis().to_be_bytes().to_vec();
         value.extend(self.agency.to_be_bytes());
@@ -430,7 +426,7 @@ impl Commit {
     }
 }
 
-/// Reads a commit in the log of changes.
+/// Decodes an entry of the `changes` table.
 pub(crate) fn commit(key: &[u8], value: &[u8]) -> Result<Commit, TableError> {
     Commit::decode(key, value).ok_or_else(|| damaged("the change log is invalid"))
 }
@@ -443,7 +439,7 @@ pub(crate) fn record_key(number: u32, position: Position) -> [u8; 16] {
     key
 }
 
-/// Reads the number of the agency out of the key of a record.
+/// Decodes the agency number in a record key.
 pub(crate) fn key_number(key: &[u8]) -> Result<u32, TableError> {
     key.first_chunk()
         .copied()
@@ -451,7 +447,7 @@ pub(crate) fn key_number(key: &[u8]) -> Result<u32, TableError> {
         .ok_or_else(|| damaged("a record's key is invalid"))
 }
 
-/// Reads the position out of the key of a record.
+/// Decodes the position in a record key.
 pub(crate) fn key_position(key: &[u8]) -> Result<Position, TableError> {
     key.get(4..).map_or_else(|| Err(damaged("a record's key is invalid")), read_position)
 }
@@ -464,7 +460,7 @@ pub(crate) fn entity_key(entity: &EntityId, number: u32) -> [u8; 20] {
     key
 }
 
-/// Reads the key of an entity.
+/// Decodes an entity key into the entity id and the agency number.
 pub(crate) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
     let (entity, number) =
         key.split_at_checked(16).ok_or_else(|| damaged("an entity's key is invalid"))?;
@@ -474,7 +470,7 @@ pub(crate) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
         .ok_or_else(|| damaged("an entity's key is invalid"))
 }
 
-/// Returns the bytes of a position.
+/// Encodes a position.
 pub(crate) fn position_value(position: Position) -> [u8; 12] {
     let mut value = [0; 12];
     value[..4].copy_from_slice(&position.epoch.to_be_bytes());
@@ -482,7 +478,7 @@ pub(crate) fn position_value(position: Position) -> [u8; 12] {
     value
 }
 
-/// Reads the bytes of a position.
+/// Decodes a position.
 pub(crate) fn read_position(value: &[u8]) -> Result<Position, TableError> {
     let (epoch, seq) = value.split_at_checked(4).ok_or_else(|| damaged("a position is invalid"))?;
     match (array(epoch), array(seq)) {
@@ -497,7 +493,7 @@ fn missing() -> TableError {
     damaged("an entity's record is missing")
 }
 
-/// Says that a table holds what we would not write.
+/// Creates a [`TableError::Damaged`].
 pub(crate) fn damaged(what: &str) -> TableError {
     TableError::Damaged(what.to_owned())
 }
@@ -529,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn a_commit_comes_back_and_what_is_no_commit_is_refused() {
+    fn a_commit_round_trips_and_invalid_bytes_are_rejected() {
         let commit = Commit {
             first: 7,
             at: Timestamp::from_millis(5),

@@ -4,11 +4,10 @@ use dela_protocol::store::conformance::{Publisher, at};
 
 use super::*;
 
-/// The search follows the log of changes on a thread of its own. If it saw that
-/// a record was found to hold before the record is shown, it would look, find
-/// nothing, and never look again.
+/// The search indexer reads the change log on its own thread. If it saw the change for a verified
+/// record before the record was visible, it would find nothing and never retry.
 #[test]
-fn no_change_can_be_followed_before_what_it_leads_to_is_shown() {
+fn a_change_is_not_visible_before_its_record() {
     let folder = tempfile::tempdir().unwrap();
     let publisher = Publisher::numbered(1);
     let path = |name: &str| folder.path().join(name);

@@ -11,26 +11,26 @@ use dela_protocol::time::Timestamp;
 use crate::tables;
 use crate::tables::TableError;
 
-/// How many are kept of an entity: a dataset that is described anew every day
-/// shows three weeks, in one kilobyte.
+/// How many versions are kept per entity: three weeks of a dataset that is updated daily, in one
+/// kilobyte.
 pub(crate) const KEPT_MAX: usize = 20;
 
-/// The bytes of one: a position, a time and a record id.
+/// The encoded size of a version: a position, a time and a record id.
 const BYTES: usize = 12 + 8 + RecordId::BYTES;
 
-/// A record that another one replaced.
+/// A superseded record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Version {
-    /// Where it stood.
+    /// Its position.
     pub position: Position,
-    /// When its agency says it was signed.
+    /// The time of signing, as stated by its agency.
     pub issued_at: Timestamp,
     /// Its id.
     pub record: RecordId,
 }
 
 impl Version {
-    /// Returns what names a record.
+    /// Extracts the identifying fields of a record.
     pub(crate) fn of(record: &Record) -> Self {
         let (position, issued_at) = (record.position(), record.issued_at());
         Self { position, issued_at, record: record.id() }
@@ -53,20 +53,19 @@ impl Version {
     }
 }
 
-/// Returns the value under which versions are kept: by position, only the newest
-/// of them.
+/// Encodes the newest [`KEPT_MAX`] versions, in order of position.
 pub(crate) fn encode(mut versions: Vec<Version>) -> Vec<u8> {
     versions.sort_unstable_by_key(|version| version.position);
     versions.dedup();
-    let passed_over = versions.len().saturating_sub(KEPT_MAX);
+    let skipped = versions.len().saturating_sub(KEPT_MAX);
     let mut value = Vec::with_capacity(versions.len() * BYTES);
-    for version in versions.iter().skip(passed_over) {
+    for version in versions.iter().skip(skipped) {
         version.encode(&mut value);
     }
     value
 }
 
-/// Reads versions, the newest last.
+/// Decodes versions, oldest first.
 pub(crate) fn decode(value: &[u8]) -> Result<Vec<Version>, TableError> {
     let versions = value.chunks(BYTES).map(Version::decode).collect::<Option<_>>();
     versions.ok_or_else(|| tables::damaged("an entity's version history is invalid"))
