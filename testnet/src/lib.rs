@@ -4,24 +4,21 @@
 //! client` is `dela`, so one build is enough. All operations and checks use the public HTTP API.
 
 use std::ffi::OsString;
-use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+pub use dela_demo::{cluster, node, sample, up};
+use dela_demo::{print, say};
 use dela_node::subprocess::Program;
 
 pub mod attacker;
 pub mod bench;
 pub mod chance;
-pub mod cluster;
 pub mod machine;
-pub mod node;
 pub mod proxy;
 pub mod questions;
-pub mod sample;
 pub mod scenario;
 pub mod simulate;
-pub mod up;
 
 /// Run many Dela nodes on this machine
 #[derive(Debug, Parser)]
@@ -79,15 +76,4 @@ pub fn run(program: Program, arguments: impl IntoIterator<Item = OsString>) -> E
             ExitCode::FAILURE
         }
     }
-}
-
-/// Tells the person at the keyboard something that is not data.
-#[expect(clippy::print_stderr, reason = "talk goes to stderr, and this is where it is said")]
-fn say(text: &str) {
-    eprintln!("{text}");
-}
-
-/// Prints data on stdout. Who reads it may have read enough; that ends nothing.
-fn print(text: &str) {
-    drop(writeln!(std::io::stdout(), "{text}"));
 }

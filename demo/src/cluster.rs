@@ -21,11 +21,13 @@ pub use member::{KEY_FILES, Member, REPLACEABLE, memory};
 use crate::sample::Sample;
 
 /// How often a node is asked whether what is waited for has come.
-pub(crate) const POLL: Duration = Duration::from_millis(20);
+#[doc(hidden)]
+pub const POLL: Duration = Duration::from_millis(20);
 
 /// How long a node may take to answer for the first time, and the cluster to
 /// agree: generous, for machines that are busy with something else.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+#[doc(hidden)]
+pub const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Nodes that know each other. They are stopped when this is dropped.
 #[derive(Debug)]

@@ -35,7 +35,7 @@ macro_rules! file {
         SampleFile {
             dataset: $dataset,
             name: $name,
-            bytes: include_bytes!(concat!("../samples/files/", $name)),
+            bytes: include_bytes!(concat!("../../testnet/samples/files/", $name)),
         }
     };
 }
@@ -64,12 +64,22 @@ type Known = (&'static str, &'static str, &'static str, &'static [SampleFile]);
 
 /// The agencies with a catalogue, in the order in which they are started.
 const SAMPLES: [Known; 3] = [
-    ("Havsviks kommun", "havsvik", include_str!("../samples/havsviks-kommun.ttl"), HAVSVIK),
-    ("Tallmarkstrafiken", "tallmark", include_str!("../samples/tallmarkstrafiken.ttl"), TALLMARK),
+    (
+        "Havsviks kommun",
+        "havsvik",
+        include_str!("../../testnet/samples/havsviks-kommun.ttl"),
+        HAVSVIK,
+    ),
+    (
+        "Tallmarkstrafiken",
+        "tallmark",
+        include_str!("../../testnet/samples/tallmarkstrafiken.ttl"),
+        TALLMARK,
+    ),
     (
         "Is- och farledsverket",
         "isfarled",
-        include_str!("../samples/is-och-farledsverket.ttl"),
+        include_str!("../../testnet/samples/is-och-farledsverket.ttl"),
         ISFARLED,
     ),
 ];
@@ -85,7 +95,7 @@ pub struct SampleNote {
 
 /// Returns what the sample agencies know, in the order in which they say it.
 pub fn notes() -> Vec<SampleNote> {
-    let notes = serde_json::from_str(include_str!("../samples/notes.json"));
+    let notes = serde_json::from_str(include_str!("../../testnet/samples/notes.json"));
     notes.expect("the notes among the samples can be read")
 }
 
