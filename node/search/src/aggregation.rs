@@ -21,27 +21,26 @@ use time::OffsetDateTime;
 
 use crate::{Search, SearchError, Term, schema};
 
-/// How many bits there are to count.
+/// The number of bits in a set of quality marks.
 const BITS: usize = 64;
 
-/// The last year in which datasets are counted. A later one is a slip of the
-/// pen, and must not cost a count of its own.
+/// The last year that gets a counter. A later year is a typing error, and must not grow the cache.
 const YEAR_MAX: u32 = 2_100;
 
-/// Datasets, added up.
+/// Summed statistics of a set of datasets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tally {
     /// How many datasets there are.
     pub datasets: u64,
     /// How many distributions they have.
     pub distributions: u64,
-    /// How many data services there are beside.
+    /// The number of data services, which are not counted as datasets.
     pub data_services: u64,
-    /// How many dataset series there are beside.
+    /// The number of dataset series, which are not counted as datasets.
     pub dataset_series: u64,
-    /// How many datasets say no licence.
+    /// How many datasets state no licence.
     pub without_licence: u64,
-    /// How many datasets say no format.
+    /// How many datasets state no format.
     pub without_format: u64,
     /// How many datasets have each bit of [`Marks::dataset`](dela_catalogue::quality::Marks).
     pub of_datasets: [u64; BITS],
@@ -51,7 +50,7 @@ pub struct Tally {
     pub ratings: [u64; Rating::ALL.len()],
     /// How many datasets have each category of high-value data, by its code.
     pub high_value: BTreeMap<String, u64>,
-    /// How many datasets were last changed in which year, from 1970 to 2100.
+    /// How many datasets were last modified in each year, from 1970 to 2100.
     pub years: BTreeMap<u32, u64>,
 }
 
@@ -74,14 +73,14 @@ impl Default for Tally {
 }
 
 impl Tally {
-    /// Returns how many datasets have a bit.
+    /// Returns how many datasets have the quality mark with this bit number.
     pub fn count(&self, bit: u32) -> u64 {
         let place = usize::try_from(bit).unwrap_or(usize::MAX);
         self.of_datasets.get(place).copied().unwrap_or_default()
     }
 }
 
-/// What each agency offers, added up.
+/// The statistics of each agency, and their total.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Tallies {
     all: Tally,
@@ -89,8 +88,8 @@ pub struct Tallies {
 }
 
 impl Tallies {
-    /// Returns the sums of an agency, or of all; `None` for an agency of which
-    /// nothing can be found.
+    /// Returns an agency's statistics, or the total if `agency` is `None`. An agency without
+    /// indexed entries has none.
     pub fn of(&self, agency: Option<&AgencyId>) -> Option<&Tally> {
         match agency {
             None => Some(&self.all),
@@ -99,32 +98,30 @@ impl Tallies {
     }
 }
 
-/// The sums as they were last made, and of which state of the index.
+/// The cached statistics, with the index generation that they were computed from.
 #[derive(Debug, Default)]
 pub(crate) struct CachedTallies(Mutex<Option<(u64, Arc<Tallies>)>>);
 
 impl Search {
-    /// Adds up the datasets of each agency, unless nothing has changed since that
-    /// was done.
+    /// Returns the statistics of each agency. They are cached until the index changes.
     pub fn tallies(&self) -> Result<Arc<Tallies>, SearchError> {
         let searcher = self.inner.reader.searcher();
         let generation = searcher.generation().generation_id();
-        // Held while adding up: who asks meanwhile waits for the sums instead of
-        // making them, too.
-        let mut kept = self.inner.tallies.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((of, tallies)) = &*kept
+        // The lock is held during the computation, so that concurrent callers wait for its result.
+        let mut cached = self.inner.tallies.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((of, tallies)) = &*cached
             && *of == generation
         {
             return Ok(Arc::clone(tallies));
         }
         let tallies =
             Arc::new(self.inner.check_damage(searcher.search(&AllQuery, &TallyCollector))?);
-        *kept = Some((generation, Arc::clone(&tallies)));
+        *cached = Some((generation, Arc::clone(&tallies)));
         Ok(tallies)
     }
 }
 
-/// Adds up whatever the query finds.
+/// A collector that sums the statistics of all matching entries.
 struct TallyCollector;
 
 impl Collector for TallyCollector {
@@ -168,7 +165,10 @@ impl Collector for TallyCollector {
         false
     }
 
-    fn merge_fruits(&self, segments: Vec<tantivy::Result<Parts>>) -> tantivy::Result<Tallies> {
+    fn merge_fruits(
+        &self,
+        segments: Vec<tantivy::Result<SegmentSums>>,
+    ) -> tantivy::Result<Tallies> {
         let mut tallies = Tallies::default();
         for segment in segments {
             for (agency, part) in segment? {
@@ -181,11 +181,11 @@ impl Collector for TallyCollector {
 }
 
 /// The sums of each agency in one segment.
-type Parts = Vec<(AgencyId, Tally)>;
+type SegmentSums = Vec<(AgencyId, Tally)>;
 
 struct TallyOfSegment {
     kind: Option<StrColumn>,
-    /// The numbers that the segment gives to datasets, services and series.
+    /// The segment's term ordinals for the kinds dataset, data service and series.
     kinds: [Option<u64>; 3],
     agency: Option<StrColumn>,
     licence: Option<StrColumn>,
@@ -195,26 +195,26 @@ struct TallyOfSegment {
     marks: Column<u64>,
     form_marks: Column<u64>,
     points: Column<u64>,
-    /// The sums of each agency, by its number in the segment.
-    parts: Vec<Option<Box<Part>>>,
+    /// The sums of each agency, by its term ordinal.
+    parts: Vec<Option<Box<AgencySums>>>,
 }
 
 /// The sums of an agency in one segment.
 #[derive(Default)]
-struct Part {
+struct AgencySums {
     tally: Tally,
-    /// How many datasets have each category, by its number in the segment.
+    /// How many datasets have each high-value category, by its term ordinal.
     high_value: BTreeMap<u64, u64>,
 }
 
 impl SegmentCollector for TallyOfSegment {
-    type Fruit = tantivy::Result<Parts>;
+    type Fruit = tantivy::Result<SegmentSums>;
 
     fn collect(&mut self, doc: DocId, _: Score) {
         let Some(agency) = first(self.agency.as_ref(), doc) else { return };
         let slot = usize::try_from(agency).ok().and_then(|agency| self.parts.get_mut(agency));
         let Some(slot) = slot else { return };
-        let Part { tally, high_value } = &mut **slot.get_or_insert_default();
+        let AgencySums { tally, high_value } = &mut **slot.get_or_insert_default();
         let kind = first(self.kind.as_ref(), doc);
         let [dataset, service, series] = self.kinds.map(|known| kind.is_some() && kind == known);
         tally.data_services += u64::from(service);
@@ -245,11 +245,11 @@ impl SegmentCollector for TallyOfSegment {
         }
     }
 
-    fn harvest(self) -> tantivy::Result<Parts> {
-        let mut parts = Parts::new();
+    fn harvest(self) -> tantivy::Result<SegmentSums> {
+        let mut parts = SegmentSums::new();
         for (number, part) in (0..).zip(self.parts) {
             let Some(part) = part else { continue };
-            let Part { mut tally, high_value } = *part;
+            let AgencySums { mut tally, high_value } = *part;
             for (term, count) in high_value {
                 if let Some(code) = value(self.high_value.as_ref(), term)? {
                     tally.high_value.insert(code, count);
@@ -264,20 +264,20 @@ impl SegmentCollector for TallyOfSegment {
     }
 }
 
-/// Returns the number of the first value a document has.
+/// Returns the term ordinal of a document's first value.
 fn first(column: Option<&StrColumn>, doc: DocId) -> Option<u64> {
     column?.ords().first(doc)
 }
 
-/// Returns the value that has a number in the segment.
+/// Returns the value with this term ordinal.
 fn value(column: Option<&StrColumn>, number: u64) -> tantivy::Result<Option<String>> {
     let Some(column) = column else { return Ok(None) };
     let mut text = String::new();
     Ok(column.ord_to_str(number, &mut text)?.then_some(text))
 }
 
-/// Returns the year of a moment in seconds since 1970; `None` for the beginning
-/// itself, which stands for what cannot be read, and for what lies far ahead.
+/// Returns the year of a Unix time. Returns `None` for 0, which marks an unreadable date, and for
+/// years after [`YEAR_MAX`].
 fn year(seconds: u64) -> Option<u32> {
     let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
     let year = OffsetDateTime::from_unix_timestamp(seconds).ok()?.year();
@@ -291,7 +291,7 @@ fn count_bits(counts: &mut [u64; BITS], bits: u64) {
 }
 
 impl Tally {
-    /// Adds what another part of the index has.
+    /// Adds the counts of `other`.
     fn add(&mut self, other: &Self) {
         self.datasets += other.datasets;
         self.distributions += other.distributions;

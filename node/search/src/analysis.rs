@@ -10,19 +10,17 @@ use tantivy::tokenizer::{
     StopWordFilter, TextAnalyzer, TokenizerManager,
 };
 
-/// The longest word: Swedish ones reach 50 letters, and what is longer is an
-/// address or a key.
+/// The length limit for a word. Swedish words reach 50 letters; anything longer is a URL or a key.
 pub(crate) const WORD_BYTES_MAX: usize = 100;
 
-/// The longest part of a title that decides its place in the alphabet.
+/// How many characters of a title its sort key has.
 const SORT_CHARS_MAX: usize = 60;
 
 /// The name of the analyzer that yields Swedish stems.
 pub(crate) const SWEDISH: &str = "dela_sv";
 /// The name of the analyzer that yields English stems.
 pub(crate) const ENGLISH: &str = "dela_en";
-/// The name of the analyzer that yields words as they are written, in lower
-/// case.
+/// The name of the analyzer that yields unstemmed words in lower case.
 pub(crate) const WORDS: &str = "dela_words";
 
 /// Returns the analyzers by name.
@@ -51,7 +49,7 @@ fn stems(language: Language) -> TextAnalyzer {
     }
 }
 
-/// Takes a user's text apart, as documents were.
+/// The analyzers for query text, which match those that documents are indexed with.
 pub(crate) struct Analysis {
     words: TextAnalyzer,
     swedish: TextAnalyzer,
@@ -60,7 +58,6 @@ pub(crate) struct Analysis {
 }
 
 impl Analysis {
-    /// Returns an analysis.
     pub(crate) fn new() -> Self {
         let folded = TextAnalyzer::builder(SimpleTokenizer::default())
             .filter(RemoveLongFilter::limit(WORD_BYTES_MAX))
@@ -80,8 +77,7 @@ impl Analysis {
         all(&mut self.words, text)
     }
 
-    /// Returns the words of a text, in lower case, and where they stand: ranges of
-    /// bytes.
+    /// Returns the words of a text in lower case, each with its byte range.
     pub(crate) fn tokens(&mut self, text: &str) -> Vec<(String, Range<usize>)> {
         let mut words = Vec::new();
         self.words.token_stream(text).process(&mut |token| {
@@ -112,8 +108,7 @@ impl Analysis {
         all(&mut self.folded, text)
     }
 
-    /// Returns the words of a text that lose their dots and accents, without
-    /// them, with spaces between.
+    /// Returns the non-ASCII words of a text without their diacritics, separated by spaces.
     pub(crate) fn folded(&mut self, text: &str) -> String {
         let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_ascii());
         words.flat_map(|word| all(&mut self.folded, word)).collect::<Vec<_>>().join(" ")
@@ -126,15 +121,15 @@ fn all(analyzer: &mut TextAnalyzer, text: &str) -> Vec<String> {
     words
 }
 
-/// Returns a word from its end.
+/// Reverses a word, so that suffixes can be searched as prefixes.
 pub(crate) fn reversed(word: &str) -> String {
     word.chars().rev().collect()
 }
 
-/// Joins letters and dots that stand as characters of their own, as in the file
-/// names of some systems: they would part words.
+/// Composes letters with the combining diacritics that follow them, as found in the file names of
+/// some systems. The tokenizer would otherwise split words there.
 pub(crate) fn composed(text: &str) -> Cow<'_, str> {
-    // All of them begin with this byte.
+    // In UTF-8, all these combining marks begin with this byte.
     if !text.as_bytes().contains(&0xcc) {
         return Cow::Borrowed(text);
     }
@@ -165,9 +160,8 @@ pub(crate) fn composed(text: &str) -> Cow<'_, str> {
     Cow::Owned(joined)
 }
 
-/// Returns the bytes that put titles in the order of the Swedish alphabet: å, ä
-/// and ö after z, other accents without weight, case and punctuation ignored.
-/// A title without a letter or digit comes last.
+/// Returns a key that sorts titles in Swedish alphabetical order: å, ä and ö come after z, and
+/// other accents, case and punctuation are ignored. A title without a letter or digit comes last.
 pub(crate) fn sort_key(title: &str) -> String {
     let mut key = String::new();
     let lower = composed(title).to_lowercase();
@@ -194,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn titles_stand_in_the_order_of_the_swedish_alphabet() {
+    fn titles_sort_in_swedish_alphabetical_order() {
         let mut titles =
             ["Örter", "zink", "Älvar", "Ångfartyg", "\"Allmänning\"", "idé", "Ideon", "2024", "…"];
         titles.sort_by_key(|title| sort_key(title));
@@ -205,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_found_in_any_writing() {
+    fn analysis_normalises_case_inflection_and_diacritics() {
         let mut analysis = Analysis::new();
         assert_eq!(analysis.words("Vägnät, GTFS-RT!"), ["vägnät", "gtfs", "rt"]);
         assert_eq!(analysis.swedish("vägarna"), analysis.swedish("väg"));

@@ -14,10 +14,10 @@ use crate::schema::DocumentBuilder;
 use crate::writer::MEMORY_BYTES;
 use crate::{Document, Search, SearchError, Term, analysis};
 
-/// How many values of each facet are counted out: as many as we return.
+/// How many values of each facet are returned, the same as in Dela's search.
 const FACET_VALUES: usize = 50;
 
-/// The engine of an index, alone.
+/// Direct access to the tantivy index behind a [`Search`].
 pub struct Baseline {
     search: Search,
     reader: IndexReader,
@@ -25,7 +25,7 @@ pub struct Baseline {
     facets: Aggregations,
 }
 
-/// Documents as the engine takes them.
+/// Documents converted to tantivy's format.
 pub struct Prepared(Vec<TantivyDocument>);
 
 impl core::fmt::Debug for Baseline {
@@ -41,7 +41,7 @@ impl core::fmt::Debug for Prepared {
 }
 
 impl Baseline {
-    /// Returns the engine of an index, which sees what is committed by now.
+    /// Creates a baseline that searches the committed state of `search`.
     pub fn of(search: &Search) -> Result<Self, SearchError> {
         let inner = &search.inner;
         let fields = inner.fields;
@@ -64,8 +64,8 @@ impl Baseline {
         Ok(Self { search: search.clone(), reader: inner.reader.clone(), parser, facets })
     }
 
-    /// Finds the best hits for words, counts them all and counts out the facets,
-    /// all as the engine does it; returns how many hits there are.
+    /// Collects the top hits, the total and the facets with tantivy's own collectors, and returns
+    /// the total.
     pub fn query(&self, words: &str, limit: usize) -> Result<usize, SearchError> {
         let query = self.parser.parse_query(words);
         let query = query.map_err(|error| SearchError::Engine(error.to_string()))?;
@@ -77,13 +77,13 @@ impl Baseline {
         Ok(count)
     }
 
-    /// Makes documents ready for the engine.
+    /// Converts documents to tantivy's format.
     pub fn prepare(&self, documents: &[Document]) -> Prepared {
-        let mut filler = DocumentBuilder::verbatim(self.search.inner.fields);
-        Prepared(documents.iter().map(|document| filler.fill(document)).collect())
+        let mut builder = DocumentBuilder::verbatim(self.search.inner.fields);
+        Prepared(documents.iter().map(|document| builder.fill(document)).collect())
     }
 
-    /// Has the engine index documents with its own analyzers, commit, and end its merges.
+    /// Indexes documents with tantivy's own analyzers, commits, and waits for the merges.
     pub fn index(&self, prepared: Prepared) -> Result<(), SearchError> {
         let inner = &self.search.inner;
         let mut index = inner.index.clone();

@@ -10,24 +10,22 @@ use dela_protocol::api::DatasetKind;
 
 use crate::{Condition, Search, SearchError, Selection, Term, schema};
 
-/// How many values of one property are kept: more than anybody reads, and all
-/// the licences and formats that are known.
+/// How many values of a property are cached. It covers all known licences and formats.
 const VALUES_MAX: usize = 100;
 
-/// How many agencies' counts are kept: those that people look at while nothing
-/// changes. Each has at most some 50 KB.
-const AGENCIES_KEPT_MAX: usize = 64;
+/// How many agencies' counts are cached between changes of the index, at up to 50 KB each.
+const CACHED_AGENCIES_MAX: usize = 64;
 
-/// How datasets divide by one property.
+/// The dataset counts for one property.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Values {
-    /// How many different values there are.
+    /// The number of distinct values.
     pub distinct: u64,
-    /// The most frequent of them, with how many datasets have each.
+    /// The most frequent values, each with its number of datasets.
     pub most_frequent: Vec<(String, u64)>,
 }
 
-/// How datasets divide.
+/// Dataset counts by licence, format and theme.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Division {
     /// By the keys of their licences.
@@ -38,11 +36,11 @@ pub struct Division {
     pub theme: Values,
 }
 
-/// The counts as they were last made, and of which state of the index.
+/// The cache of [`Search::division`].
 #[derive(Debug, Default)]
 pub(crate) struct BreakdownCache(Mutex<CachedBreakdowns>);
 
-/// The counts of agencies, and of all, made of one state of the index.
+/// The counts by agency id, or `None` for all agencies, computed from one index generation.
 #[derive(Debug, Default)]
 struct CachedBreakdowns {
     of: u64,
@@ -50,27 +48,27 @@ struct CachedBreakdowns {
 }
 
 impl Search {
-    /// Counts how the datasets of an agency, by its id, or of all divide, unless
-    /// nothing has changed since that was done.
+    /// Counts the datasets of the agency with this id, or of all agencies, by licence, format and
+    /// theme. The result is cached until the index changes.
     pub fn division(&self, agency: Option<&str>) -> Result<Arc<Division>, SearchError> {
         let generation = self.inner.reader.searcher().generation().generation_id();
         let whose = agency.map(str::to_owned);
         {
-            let mut kept = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
-            if kept.of != generation {
-                *kept = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
+            let mut cached = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
+            if cached.of != generation {
+                *cached = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
             }
-            if let Some(division) = kept.divisions.get(&whose) {
+            if let Some(division) = cached.divisions.get(&whose) {
                 return Ok(Arc::clone(division));
             }
         }
         let division = Arc::new(self.divide(agency)?);
-        let mut kept = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.of == generation {
-            if kept.divisions.len() > AGENCIES_KEPT_MAX {
-                kept.divisions.clear();
+        let mut cached = self.inner.divisions.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if cached.of == generation {
+            if cached.divisions.len() > CACHED_AGENCIES_MAX {
+                cached.divisions.clear();
             }
-            kept.divisions.insert(whose, Arc::clone(&division));
+            cached.divisions.insert(whose, Arc::clone(&division));
         }
         Ok(division)
     }

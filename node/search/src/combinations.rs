@@ -5,8 +5,8 @@
 //! two thirds of the time of the slowest searches. Most entries share their combination with others
 //! (CSV and JSON, for instance), so hits are counted by combination number instead.
 //!
-//! Invariant: an entry's number stands for exactly its values. For an entry without a number, the
-//! values are read from the engine.
+//! Invariant: a combination number identifies exactly an entry's values. For an entry without a
+//! number, the values are read from the engine.
 
 use std::collections::HashMap;
 
@@ -14,18 +14,18 @@ use foldhash::fast::RandomState;
 use tantivy::DocId;
 use tantivy::columnar::Column;
 
-/// How many combinations of a segment get a number: each search goes through all of them, and
-/// keywords are hardly ever the same twice.
+/// How many combinations in a segment get a number. Each search iterates over all of them, and some
+/// fields, such as keywords, rarely repeat a combination.
 const COMBINATIONS_MAX: u16 = 2_048;
 
-/// The most values in one, which all languages of the EU are within. So what publishers write
-/// takes about half a megabyte at most, beside two bytes for each entry.
+/// The maximum number of values in a combination, enough for all EU languages. This limits the
+/// memory to about half a megabyte, plus two bytes per entry.
 const VALUES_MAX: usize = 32;
 
-/// Stands for the combinations that have no number.
+/// The number for entries whose combination is not numbered.
 const OTHER: u16 = COMBINATIONS_MAX;
 
-/// Which values go together, and in which entries.
+/// The distinct value combinations of a column, and the combination of each entry.
 #[derive(Debug, Default)]
 pub(crate) struct Combinations {
     of_entries: Vec<u16>,
@@ -33,7 +33,8 @@ pub(crate) struct Combinations {
 }
 
 impl Combinations {
-    /// Reads a column, unless each entry has one value: those the engine finds at once.
+    /// Numbers the combinations of a column. The result is empty if every entry has exactly one
+    /// value, because the engine reads such columns quickly.
     pub(crate) fn of(column: &Column<u64>) -> Self {
         if column.get_cardinality().is_full() {
             return Self::default();
@@ -58,12 +59,12 @@ impl Combinations {
         Self { of_entries: of_entries.collect(), values }
     }
 
-    /// Returns the place of an entry's combination among [`Self::values`], if it has one.
+    /// Returns the index of an entry's combination in [`Self::values`], if it has one.
     pub(crate) fn number(&self, entry: DocId) -> Option<usize> {
         self.of_entries.get(entry as usize).copied().filter(|it| *it != OTHER).map(usize::from)
     }
 
-    /// Returns the values of each, by their numbers in the segment.
+    /// Returns the term ordinals of each combination.
     pub(crate) fn values(&self) -> &[Box<[u64]>] {
         &self.values
     }

@@ -1,9 +1,9 @@
 //! Splits a Swedish compound into two parts that the catalogue knows, and searches for those.
 //!
-//! The last part names the thing and the first its subject: `leverantörs` + `fakturor`. A part is
-//! known if a title has it as a word or within a compound, or if it has synonyms.
+//! The last part is the head of the compound and the first modifies it: `leverantörs` + `fakturor`.
+//! A part is known if a title has it as a word or within a compound, or if it has synonyms.
 //!
-//! Invariant: a word that titles have is found by a single part only if that part is long.
+//! Invariant: a word that occurs in titles is matched by a single part only if that part is long.
 
 use tantivy::query::{BooleanQuery, Query};
 
@@ -39,7 +39,7 @@ const LAST: f32 = 0.5;
 const WITHIN: f32 = 4.0;
 const BOTH: f32 = 8.0;
 
-/// Returns the ways to find a word by its parts.
+/// Returns the alternatives that match a word by its parts.
 pub(crate) fn ways(
     word: &str,
     (is_title_word, has_synonyms): (bool, bool),
@@ -66,7 +66,7 @@ pub(crate) fn ways(
     Ok(ways.into_iter().map(Alternative::Scored).collect())
 }
 
-/// Returns the best split of a word. The first part is without its linking `s`.
+/// Returns the best split of a word, with the linking `s` removed from the first part.
 fn split<'w>(
     word: &'w str,
     vocabulary: &mut Vocabulary<'_>,

@@ -18,38 +18,38 @@ use tantivy::schema::IndexRecordOption;
 use crate::schema::Fields;
 use crate::{SearchError, Term, query_parser};
 
-/// What hits must fulfil.
+/// A condition that hits must satisfy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Condition {
-    /// Nothing: all fulfil it.
+    /// Matches every entry.
     Everything,
-    /// These words occur, found as the search box finds them.
+    /// These words occur, matched as in a normal search.
     Words(String),
     /// These words occur in the title.
     Title(String),
-    /// These words follow each other, as they are written.
+    /// These words occur as an unstemmed phrase.
     Phrase {
         /// The words.
         text: String,
         /// Whether only the title counts.
         in_title: bool,
     },
-    /// A word begins so.
+    /// A word begins with this prefix.
     Beginning {
-        /// How.
+        /// The prefix.
         text: String,
         /// Whether only the title counts.
         in_title: bool,
     },
-    /// It is this entry.
+    /// The entry has this id.
     Id(EntityId),
     /// It has this value.
     Is(Term, String),
-    /// It has a value that begins so.
+    /// It has a value with this prefix.
     Begins(Term, String),
     /// It has any value.
     Has(Term),
-    /// Its record was signed then.
+    /// Its record was signed within this time range.
     Signed(Bound<Timestamp>, Bound<Timestamp>),
     /// All of these hold.
     All(Vec<Self>),
@@ -60,14 +60,14 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// Returns the engine's query.
+    /// Converts the condition to a tantivy query.
     pub(crate) fn query(&self, fields: &Fields) -> Result<Box<dyn Query>, SearchError> {
         Ok(match self {
             // Tantivy panics on a range without bounds.
             Self::Everything | Self::Signed(Bound::Unbounded, Bound::Unbounded) => {
                 Box::new(AllQuery)
             }
-            // Nothing but signs: there is nothing that could be found.
+            // Text with only punctuation matches nothing.
             Self::Words(text) => {
                 query_parser::query(text, fields)?.unwrap_or_else(|| Box::new(EmptyQuery))
             }
@@ -102,8 +102,8 @@ impl Condition {
     }
 }
 
-/// Returns the query for all conditions at once. The engine takes away only
-/// from something, so where all are negative it begins with everything.
+/// Returns the conjunction of conditions. Tantivy can only subtract from positive matches, so if
+/// all conditions are negated, it starts from all entries.
 fn all_of(all: &[Condition], fields: &Fields) -> Result<Box<dyn Query>, SearchError> {
     let mut clauses = Vec::with_capacity(all.len() + 1);
     for condition in all {
@@ -118,8 +118,7 @@ fn all_of(all: &[Condition], fields: &Fields) -> Result<Box<dyn Query>, SearchEr
     Ok(Box::new(BooleanQuery::new(clauses)))
 }
 
-/// Returns the query for one value. Whoever filters does not mean to change the
-/// order.
+/// Returns a filter query for one term. Its score is 0, so it does not affect the ranking.
 fn is(term: IndexTerm) -> Box<dyn Query> {
     let one = TermQuery::new(term, IndexRecordOption::Basic);
     Box::new(ConstScoreQuery::new(Box::new(one), 0.0))

@@ -12,30 +12,31 @@ use tantivy::query::{Bm25Weight, EmptyScorer, EnableScoring, Explanation, Query,
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
 
-/// A word that is found in two places counts a little more than in one.
+/// The weight of the alternatives other than the best, so that a word that matches in two fields
+/// scores a little more than in one.
 const TIE_BREAKER: Score = 0.1;
 
-/// So many entries that follow each other are scored together: 16 kB for each word.
+/// How many consecutive entries are scored together. The window takes 16 kB per word.
 const WINDOW: DocId = 2_048;
 
-/// So many hits of a way are read at a time: as many as the engine packs together.
+/// How many hits of an alternative are read at a time: one of the engine's posting blocks.
 const BLOCK: usize = 128;
 
-/// One way to find a word.
+/// One way in which a word can match.
 #[derive(Debug)]
 pub(crate) enum Alternative {
-    /// As a term of a field that has frequencies: by BM25, times this.
+    /// A term of a field with frequencies, scored by BM25 times this boost.
     Term(Term, Score),
-    /// As the beginning of terms, which all count this.
+    /// Any term with this prefix, with a constant score.
     Beginning(Term, Score),
-    /// As any of these terms, or of the terms that begin so, which all count this. This is several
-    /// times faster than scoring them.
+    /// Any of these terms or prefixes, with a constant score. This is several times faster than
+    /// BM25.
     Present(Vec<(Term, Reach)>, Score),
-    /// By a query that says what its hits count.
+    /// A query that computes its own scores.
     Scored(Box<dyn Query>),
 }
 
-/// Which terms of the index a term stands for.
+/// Whether a term matches exactly or as a prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reach {
     Itself,
@@ -63,7 +64,7 @@ impl Alternative {
                     EnableScoring::Enabled { statistics_provider, .. } => {
                         Bm25Weight::for_terms(statistics_provider, core::slice::from_ref(term))?
                     }
-                    // Nobody looks at them, so any will do.
+                    // The scores are unused, so any weight works.
                     EnableScoring::Disabled { .. } => Bm25Weight::for_one_term(1, 1, 1.0),
                 };
                 AlternativeWeight::Term(term.clone(), bm25, *boost)
@@ -77,7 +78,7 @@ impl Alternative {
     }
 }
 
-/// Finds what any of some ways finds.
+/// A query that matches if any of its alternatives does.
 #[derive(Debug, Clone)]
 pub(crate) struct BlockDisMax {
     ways: Arc<[Alternative]>,
@@ -89,7 +90,7 @@ impl BlockDisMax {
         Self { ways: ways.into_iter().collect(), bonus: 0.0 }
     }
 
-    /// Lets each hit count so much more.
+    /// Adds a constant to the score of each hit.
     pub(crate) fn plus(self, bonus: Score) -> Self {
         Self { bonus, ..self }
     }
@@ -105,7 +106,7 @@ impl Query for BlockDisMax {
     }
 }
 
-/// An [`Alternative`] in one state of the index.
+/// An [`Alternative`] bound to the statistics of one searcher.
 enum AlternativeWeight {
     Term(Term, Bm25Weight, Score),
     Constant(Vec<(Term, Reach)>, Score),
@@ -135,7 +136,8 @@ impl AlternativeWeight {
     }
 }
 
-/// Returns the entries that have one of these terms, if the segment has any of them.
+/// Returns the entries that have any of these terms, or `None` if the segment has none of the
+/// terms.
 fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<Option<Bits>> {
     let mut found = None;
     for (term, reach) in wanted {
@@ -163,7 +165,7 @@ fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<
     Ok(found)
 }
 
-/// A set of small numbers.
+/// A bit set.
 struct Bits(Vec<u64>);
 
 impl Bits {
@@ -177,7 +179,7 @@ impl Bits {
         }
     }
 
-    /// Returns those from `first` on.
+    /// Iterates over the members from `first` on.
     fn onwards(&self, first: u32) -> impl Iterator<Item = u32> {
         let mut at = first / u64::BITS;
         let mut bits =
@@ -237,7 +239,7 @@ enum AlternativeScorer {
     Scored(Box<dyn Scorer>),
 }
 
-/// The hits that were last read of a source, in their order; the first may be in the window already.
+/// The hits last read from an alternative, in order. The first ones may already be in the window.
 type Block = Vec<(DocId, Score)>;
 
 impl AlternativeScorer {
@@ -249,7 +251,8 @@ impl AlternativeScorer {
         }
     }
 
-    /// Adds the next hits from `target` on, which is after all that it has given; none at its end.
+    /// Appends the next hits from `target` on, or nothing at the end. `target` must be after all
+    /// hits returned so far.
     fn read(&mut self, target: DocId, block: &mut Block) {
         match self {
             Self::Term(postings, lengths, bm25) => {
@@ -279,17 +282,17 @@ struct BlockDisMaxScorer {
     sources: Vec<(AlternativeScorer, Block)>,
     size: u32,
     bonus: Score,
-    /// Where the window begins.
+    /// The first entry of the window.
     first: DocId,
-    /// The hits, by their places in the window.
+    /// The hits, as offsets in the window.
     found: Bits,
-    /// The best score of each, and the sum of all.
+    /// The best score and the sum of all scores, for each offset.
     scores: Vec<(Score, Score)>,
     doc: DocId,
 }
 
 impl BlockDisMaxScorer {
-    /// Goes to the first hit from `target` on, and scores the window that begins with it.
+    /// Moves to the first hit from `target` on, and scores the window that starts there.
     fn move_window(&mut self, target: DocId) {
         self.sources.retain_mut(|(source, block)| {
             block.drain(..block.partition_point(|(doc, _)| *doc < target));
@@ -365,11 +368,11 @@ mod tests {
     use super::*;
     use crate::query_parser::beginning_with;
 
-    /// Each is a word of the entries whose number it divides: in all, in whole blocks, in one block,
-    /// at the edges of windows and far apart.
+    /// An entry contains each divisor of its number as a word. This gives terms that occur
+    /// everywhere, in whole blocks, in one block, at window edges and far apart.
     const DIVISORS: [DocId; 8] = [1, 3, 17, 64, 701, WINDOW - 1, WINDOW, 2 * WINDOW + 1];
 
-    fn as_the_engine_has_it(way: &Alternative) -> Box<dyn Query> {
+    fn to_tantivy_query(way: &Alternative) -> Box<dyn Query> {
         match way {
             Alternative::Term(term, boost) => {
                 let term = TermQuery::new(term.clone(), IndexRecordOption::WithFreqs);
@@ -388,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn hits_and_scores_are_those_of_the_engine_however_far_is_skipped() {
+    fn hits_and_scores_match_tantivy_for_any_seek_distance() {
         let mut schema = Schema::builder();
         let field = schema.add_text_field("text", TEXT);
         let index = Index::create_in_ram(schema.build());
@@ -411,9 +414,7 @@ mod tests {
             let best = BlockDisMax::of([
                 Alternative::term(field, &words[0], 4.0),
                 Alternative::beginning(field, &words[1][..1], 1.5),
-                Alternative::Scored(as_the_engine_has_it(&Alternative::term(
-                    field, &words[2], 2.0,
-                ))),
+                Alternative::Scored(to_tantivy_query(&Alternative::term(field, &words[2], 2.0))),
                 Alternative::term(field, &words[3], 0.3),
                 Alternative::any_of(
                     ["701", "6", "17"].map(|it| Term::from_field_text(field, it)),
@@ -421,7 +422,7 @@ mod tests {
                 ),
             ])
             .plus(2.0);
-            let ways = best.ways.iter().map(as_the_engine_has_it).collect();
+            let ways = best.ways.iter().map(to_tantivy_query).collect();
             let mut theirs = scorer(&DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
             let mut expected = Vec::new();
             while theirs.doc() != TERMINATED {

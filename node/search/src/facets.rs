@@ -21,28 +21,28 @@ use crate::combinations::Combinations;
 use crate::term::{TABLE, YES};
 use crate::{Filter, Filters, Term};
 
-/// How many values of a facet are returned: more than fit beside a list of
-/// hits, and what clients of CKAN get.
+/// How many values of a facet are returned: more than fit next to a list of hits, and the number
+/// that CKAN clients expect.
 pub(crate) const VALUES_MAX: usize = 50;
 
-/// So many hits are counted together, column by column, which the engine reads faster.
-const HITS_AT_ONCE: usize = 512;
+/// How many hits are counted in a batch, column by column, which the engine reads faster.
+const BATCH_HITS: usize = 512;
 
-/// For how many sets of filters counts are remembered: all there is, and the first clicks from
-/// there. Each takes eight bytes for every value in every segment.
+/// How many filter sets have their counts cached: enough for the unfiltered list and the first
+/// clicks from it. Each takes eight bytes per value and segment.
 const BROWSED_MAX: usize = 8;
 
-/// Which values there are of a term, numbered in their order, the same in all segments. The
-/// engine numbers them in each segment anew.
+/// Global ordinals for the values of a term, in sorted order. The engine's ordinals are only valid
+/// within a segment.
 #[derive(Debug)]
 pub(crate) struct Numbering {
-    /// Where each value stands first: the segment, and its number there.
+    /// For each global ordinal, the first segment that has the value, and its ordinal there.
     values: Vec<(usize, u64)>,
-    /// For each segment, the numbers that those of the segment stand for.
+    /// For each segment, the map from its ordinals to the global ones.
     of_segments: Vec<Vec<usize>>,
-    /// For each segment, what its documents say; to open these took a tenth of a query.
+    /// Each segment's column. They are cached because opening them took a tenth of a query's time.
     columns: Vec<Option<StrColumn>>,
-    /// The same, as it is counted.
+    /// Each segment's value combinations, by which hits are counted.
     combinations: Vec<Arc<Combinations>>,
 }
 
@@ -85,8 +85,8 @@ impl Numbering {
         drop(streams);
         let combinations = readers.iter().zip(&columns).map(|(segment, column)| {
             let Some(column) = column else { return Arc::default() };
-            let kept = combined.entry((segment.segment_id(), term));
-            Arc::clone(kept.or_insert_with(|| Arc::new(Combinations::of(column.ords()))))
+            let cached = combined.entry((segment.segment_id(), term));
+            Arc::clone(cached.or_insert_with(|| Arc::new(Combinations::of(column.ords()))))
         });
         Ok(Self { values, of_segments, combinations: combinations.collect(), columns })
     }
@@ -95,11 +95,11 @@ impl Numbering {
         self.columns.get(segment)?.as_ref()
     }
 
-    /// Returns the most frequent values with their counts, at most so many.
+    /// Returns up to `most` of the most frequent values, with their counts.
     fn most_frequent(&self, counts: &[u64], most: usize) -> tantivy::Result<Vec<(String, u64)>> {
         let counted = counts.iter().zip(&self.values).enumerate();
         let counted = counted.filter(|(_, (count, _))| **count > 0);
-        // Values of one frequency stand in the order of their numbers, which is theirs.
+        // Ties are broken by ordinal, which is the order of the values.
         let mut best: Vec<_> =
             counted.map(|(number, (count, place))| (Reverse(*count), number, *place)).collect();
         if best.len() > most {
@@ -107,7 +107,7 @@ impl Numbering {
             best.truncate(most);
         }
         best.sort_unstable();
-        // The engine reads values fastest in their order.
+        // The engine reads values fastest in ordinal order.
         let mut places: Vec<_> =
             best.iter().enumerate().map(|(rank, (.., place))| (*place, rank)).collect();
         places.sort_unstable();
@@ -128,8 +128,8 @@ impl Numbering {
     }
 }
 
-/// The numberings as they were last made, and of which state of the index. To compare the values
-/// of all segments anew for each query took a third of its time.
+/// The global ordinals of the current index generation. Merging the values of all segments for each
+/// query took a third of its time.
 #[derive(Debug, Default)]
 pub(crate) struct NumberingCache(Mutex<State>);
 
@@ -140,14 +140,14 @@ struct State {
     combined: CombinationCache,
 }
 
-/// What is read once of a segment, and kept as long as it is there.
+/// The value combinations of each segment, cached for as long as the segment exists.
 type CombinationCache = BTreeMap<(SegmentId, Term), Arc<Combinations>>;
 
 impl NumberingCache {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let State { generation: of, numberings, combined } = &mut *kept;
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let State { generation: of, numberings, combined } = &mut *cached;
         if *of != generation {
             numberings.clear();
             combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
@@ -164,26 +164,26 @@ impl NumberingCache {
 
 /// Counts the values of all facets.
 pub(crate) struct Facets<'a> {
-    /// What is counted, each with the filter on it; empty where there is none.
+    /// For each counted term, the values of its filter (empty if there is none) and its ordinals.
     terms: Vec<(&'a [String], Arc<Numbering>)>,
 }
 
-/// Counts by the numbers of values, for each term.
+/// For each term, the count of each value by ordinal.
 pub(crate) type Counts = Vec<Vec<u64>>;
 
 impl<'a> Facets<'a> {
-    /// Counts in what `searcher` shows.
+    /// Creates a collector for the segments of `searcher`.
     pub(crate) fn new(
         terms: impl IntoIterator<Item = (Term, &'a [String])>,
-        kept: &NumberingCache,
+        cached: &NumberingCache,
         searcher: &Searcher,
     ) -> tantivy::Result<Self> {
         let terms = terms.into_iter();
-        let terms = terms.map(|(term, filter)| Ok((filter, kept.of(term, searcher)?)));
+        let terms = terms.map(|(term, filter)| Ok((filter, cached.of(term, searcher)?)));
         Ok(Self { terms: terms.collect::<tantivy::Result<_>>()? })
     }
 
-    /// Returns the most frequent values of each term with their counts, at most so many.
+    /// Returns up to `most` of the most frequent values of each term, with their counts.
     pub(crate) fn most_frequent(
         &self,
         counts: &Counts,
@@ -194,9 +194,9 @@ impl<'a> Facets<'a> {
     }
 }
 
-/// The counts of searches without words, the latest first, by segment and how much of it is
-/// removed. Their hits are as many as the index is large; a segment never changes otherwise, so
-/// only what came since is counted.
+/// Cached facet counts for searches without words, most recently used first. Such searches match
+/// most of the index. A segment changes only through deletions, so counts are keyed by segment id
+/// and number of deleted entries, and only new or changed segments are counted.
 #[derive(Debug, Default)]
 pub(crate) struct BrowseCountCache(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
 
@@ -212,7 +212,8 @@ impl BrowseCountCache {
         searcher: &Searcher,
     ) -> tantivy::Result<Counts> {
         let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let before = all().iter().find(|(of, _)| of == filters).map(|(_, kept)| Arc::clone(kept));
+        let before =
+            all().iter().find(|(of, _)| of == filters).map(|(_, cached)| Arc::clone(cached));
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
         let (mut now, mut segments) = (BySegment::new(), Vec::new());
         for (ordinal, segment) in (0..).zip(searcher.segment_readers()) {
@@ -274,7 +275,7 @@ impl Collector for Facets<'_> {
     }
 }
 
-/// Counts by the numbers that values have in a segment, for each term.
+/// A segment's ordinal, and its counts by its own term ordinals.
 type SegmentCounts = (SegmentOrdinal, Counts);
 
 /// One facet in one segment.
@@ -283,13 +284,13 @@ struct FacetCounter {
     combinations: Arc<Combinations>,
     /// `None` without a filter.
     allowed: Option<AllowedValues>,
-    /// The hits whose combination has a number, by that.
+    /// The hit counts by combination number.
     by_combination: Vec<u64>,
-    /// The others, by their values.
+    /// The counts of the remaining hits, by term ordinal.
     by_value: Vec<u64>,
 }
 
-/// What a filter lets through, by the numbers of a segment.
+/// The term ordinals and combinations of a segment that pass a filter.
 struct AllowedValues {
     values: BTreeSet<u64>,
     combinations: Vec<bool>,
@@ -328,7 +329,7 @@ impl FacetCounter {
         })
     }
 
-    fn lets_through(&self, hit: DocId) -> bool {
+    fn passes_filter(&self, hit: DocId) -> bool {
         let Some(allowed) = &self.allowed else { return true };
         match self.combinations.number(hit) {
             Some(number) => allowed.combinations.get(number) == Some(&true),
@@ -362,7 +363,7 @@ impl FacetCounter {
         add(&mut self.by_value, &values, 1);
     }
 
-    /// Returns all hits by their values.
+    /// Returns the hit counts by term ordinal.
     fn into_counts(mut self) -> Vec<u64> {
         let counted = self.combinations.values().iter().zip(self.by_combination);
         for (values, hits) in counted.filter(|(_, hits)| *hits > 0) {
@@ -372,7 +373,7 @@ impl FacetCounter {
     }
 }
 
-/// Counts so many hits for each of these values.
+/// Adds `hits` to the count of each of these values.
 fn add(counts: &mut [u64], values: &[u64], hits: u64) {
     for value in values {
         if let Some(count) = usize::try_from(*value).ok().and_then(|at| counts.get_mut(at)) {
@@ -386,7 +387,7 @@ pub(crate) struct FacetsOfSegment {
     ordinal: SegmentOrdinal,
     columns: Vec<FacetCounter>,
     is_narrowed: bool,
-    /// Those that are not counted yet.
+    /// The batch of hits that are not yet counted.
     hits: Vec<DocId>,
 }
 
@@ -396,7 +397,7 @@ impl FacetsOfSegment {
             let mut stopped = vec![Vec::new(); self.columns.len()];
             self.hits.retain(|hit| {
                 let each = self.columns.iter().zip(&mut stopped);
-                let mut stopping = each.filter(|(column, _)| !column.lets_through(*hit));
+                let mut stopping = each.filter(|(column, _)| !column.passes_filter(*hit));
                 let Some((_, by_it)) = stopping.next() else { return true };
                 by_it.extend(stopping.next().is_none().then_some(*hit));
                 false
@@ -413,7 +414,7 @@ impl SegmentCollector for FacetsOfSegment {
 
     fn collect(&mut self, doc: DocId, _: Score) {
         self.hits.push(doc);
-        if self.hits.len() >= HITS_AT_ONCE {
+        if self.hits.len() >= BATCH_HITS {
             self.count();
         }
     }

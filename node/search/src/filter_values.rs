@@ -134,7 +134,8 @@ impl Search {
         Ok(found)
     }
 
-    /// Returns the keys and published spellings of a term, each after its [`comparable`] form.
+    /// Returns the keys and published spellings of a term, each paired with its [`comparable`]
+    /// form.
     fn comparable_values(&self, term: Term) -> Result<Vec<(String, String)>, SearchError> {
         let mut values = BTreeSet::new();
         for field in self.inner.fields.filtered_by(term) {

@@ -10,8 +10,7 @@ use crate::pagination::SortPosition;
 use crate::schema::DocumentBuilder;
 use crate::{Document, analysis, query_parser, schema};
 
-/// What somebody typed, and the cursor of a page: as text, and as the bytes in
-/// one.
+/// Parses the input as a query, and as a page cursor both in text and in decoded form.
 pub fn search(data: &[u8]) {
     cursor(&BASE64URL_NOPAD.encode(data), data);
     let Ok(typed) = core::str::from_utf8(data) else { return };
@@ -30,7 +29,7 @@ pub fn search(data: &[u8]) {
     drop((analysis::composed(typed), analysis::sort_key(typed)));
 }
 
-/// A cursor that is read is written as the same text, for the query it names.
+/// Checks that a valid cursor round-trips, and is rejected for another query.
 fn cursor(text: &str, bytes: &[u8]) {
     let Some((&[_, required], rest)) = bytes.split_first_chunk() else { return };
     let Some(fingerprint) = rest.first_chunk().map(|bytes| u64::from_be_bytes(*bytes)) else {
@@ -42,7 +41,7 @@ fn cursor(text: &str, bytes: &[u8]) {
     }
 }
 
-/// What DCAT says of a dataset, as it is indexed.
+/// Converts a dataset's DCAT properties to an index document.
 pub fn search_document(resource: Resource) {
     let (_, fields) = schema::schema();
     let document = Document {

@@ -9,14 +9,14 @@ use crate::query_parser::{
     ENDING_CHARS_MIN, PREFIX_CHARS_MIN, QUERY_BYTES_MAX, STEM_CHARS_MIN, WORDS_MAX,
 };
 
-/// Finds the words of a search in texts, as the search finds them: as stems, as
-/// beginnings, and as the ends of long words.
+/// Finds a query's words in texts with the same rules as the search: by stem, by prefix, and by the
+/// suffix of a long word.
 pub struct Highlighter {
     analysis: Analysis,
     words: Vec<Word>,
 }
 
-/// A word of a search, in the forms in which it is found.
+/// A query word, in the forms by which it matches.
 struct Word {
     swedish: Option<String>,
     english: Option<String>,
@@ -31,8 +31,7 @@ impl core::fmt::Debug for Highlighter {
 }
 
 impl Highlighter {
-    /// Takes the words of a search apart. What is too long to be searched for
-    /// marks nothing.
+    /// Parses a query. One that exceeds the length limit highlights nothing.
     pub fn new(typed: &str) -> Self {
         let mut analysis = Analysis::new();
         let typed = if typed.len() > QUERY_BYTES_MAX { "" } else { typed };
@@ -47,8 +46,7 @@ impl Highlighter {
         self.words.is_empty()
     }
 
-    /// Returns where in a text the words stand: ranges of bytes, in order, none
-    /// overlapping.
+    /// Returns the byte ranges of the matching words in `text`, in order and without overlaps.
     pub fn marks(&mut self, text: &str) -> Vec<Range<usize>> {
         if self.words.is_empty() {
             return Vec::new();
@@ -58,11 +56,11 @@ impl Highlighter {
         for (word, range) in tokens {
             let swedish = self.analysis.swedish(&word);
             let english = self.analysis.english(&word);
-            let is_meant = |asked: &Word| {
-                (swedish.is_some() && asked.swedish == swedish)
-                    || (english.is_some() && asked.english == english)
-                    || word.starts_with(&asked.beginning)
-                    || asked.ending.as_ref().zip(swedish.as_ref()).is_some_and(|(ending, stem)| {
+            let is_meant = |wanted: &Word| {
+                (swedish.is_some() && wanted.swedish == swedish)
+                    || (english.is_some() && wanted.english == english)
+                    || word.starts_with(&wanted.beginning)
+                    || wanted.ending.as_ref().zip(swedish.as_ref()).is_some_and(|(ending, stem)| {
                         stem.len() > ending.len() && stem.ends_with(ending)
                     })
             };

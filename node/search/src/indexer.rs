@@ -18,58 +18,56 @@ use dela_protocol::id::EntityId;
 
 use crate::{Document, Search, SearchError, Writer};
 
-/// The least time between two commits.
+/// The minimum time between two commits.
 pub const COMMIT_INTERVAL: Duration = Duration::from_millis(500);
 
-/// With so many changes since the last commit, more are likely to follow: a node catches up. What
-/// it takes to write and to merge many small pieces is better spent on getting there.
+/// More changes than this since the last commit suggest that the node is catching up. Commits are
+/// then deferred, because writing and merging many small segments would slow it down.
 const MANY: u64 = 1_000;
 
-/// So many are committed once nothing has come for so long,
+/// While the node catches up, changes are committed after a pause of this length.
 pub const PAUSE: Duration = Duration::from_millis(250);
 
-/// or so long after the last commit.
+/// The maximum time between two commits while changes are pending.
 pub const COMMIT_INTERVAL_MAX: Duration = Duration::from_secs(5);
 
-/// A commit to a large index takes longer: the least time between two grows by itself with so many
-/// entries.
+/// Commits to a large index take longer, so the minimum time between them grows by
+/// [`COMMIT_INTERVAL`] for every this many entries.
 const COMMIT_INTERVAL_PER: u64 = 100_000;
 
-/// How long to wait after an error before the next try, unless something new
-/// comes.
+/// The delay before a retry after an error. A new change ends it early.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The engine does not tell when merges end. So that is looked for a second after the last change,
-/// and then after twice as long each time, so many times: for an hour, which no merge takes.
-const LOOKS_FOR_MERGES: u32 = 12;
+/// How many times an idle indexer polls for finished merges, which the engine does not report. The
+/// interval starts at one second and doubles, so the polls cover an hour, longer than any merge.
+const MERGE_POLLS: u32 = 12;
 
 /// How many changes are read from the log at a time.
 const CHANGES_PER_STEP: usize = 500;
 
-/// Whatever went wrong with the source.
+/// An error from a [`Source`].
 pub type SourceError = Box<dyn core::error::Error + Send + Sync>;
 
-/// What is followed: a log of changes, and what the changed things are now.
+/// The input of the indexer: a change log, and the current state of each entity.
 pub trait Source: Send + 'static {
-    /// Returns the number that names the log: another log, another number.
+    /// Returns the id of the log, which changes if the log is replaced.
     fn origin(&self) -> u64;
 
-    /// Returns the number of the oldest change that can be had; that of the next
-    /// one, while there is none.
+    /// Returns the number of the oldest change in the log, or of the next change if the log is
+    /// empty.
     fn first_change(&self) -> Result<u64, SourceError>;
 
     /// Returns the number of the last change; 0 before the first.
     fn last_change(&self) -> Result<u64, SourceError>;
 
-    /// Returns changes after the one of that number, in order, at most `limit`.
+    /// Returns up to `limit` changes after change `number`, in order.
     fn changes_after(&self, number: u64, limit: usize)
     -> Result<Vec<(u64, EntityId)>, SourceError>;
 
-    /// Returns everything there is to index, each once.
+    /// Returns every entity to index, once.
     fn entities(&self) -> Box<dyn Iterator<Item = EntityId> + '_>;
 
-    /// Returns what there is to index about an entity now; `None` if it is gone
-    /// or is not to be found by searching.
+    /// Returns an entity's current document, or `None` if it is deleted or not searchable.
     fn document(&self, entity: &EntityId) -> Result<Option<Document>, SourceError>;
 
     /// Like [`Self::document`], with the keys of the specifications that the entity follows.
@@ -81,69 +79,69 @@ pub trait Source: Send + 'static {
     }
 }
 
-/// Why the index could not follow.
+/// A failure to update the index.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexerError {
-    /// What is followed could not be read.
+    /// The source could not be read.
     #[error("cannot read the store to update the search index: {0}")]
     Source(SourceError),
     /// The search index could not be written.
     #[error(transparent)]
     Search(#[from] SearchError),
-    /// The system gave no thread.
+    /// The indexer's thread could not be started.
     #[error("cannot start the search indexer thread: {0}")]
     Thread(std::io::Error),
 }
 
-/// What a step came to.
+/// The outcome of [`Follower::step`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// There is more to do at once.
+    /// More changes are waiting.
     More,
-    /// Everything is read; it is to be committed at this moment.
+    /// All changes are read, and their commit is due at this time.
     CommitAt(Instant),
-    /// Everything is indexed and can be found.
+    /// All changes are committed and searchable.
     Idle,
 }
 
-/// Follows a source step by step.
+/// The indexer's state machine, which applies a source's changes one step at a time.
 #[derive(Debug)]
 pub struct Follower<S> {
     source: S,
     writer: Writer,
-    /// How far the log was read.
+    /// The number of the last change read.
     read: u64,
-    /// When something was last read.
+    /// The time at which a change was last read.
     read_at: Instant,
-    /// When the last commit was, of this process.
+    /// The time of this process's last commit.
     committed_at: Option<Instant>,
     rebuilds: u64,
 }
 
 impl<S: Source> Follower<S> {
-    /// Begins where the index left off; anew, if that was with another log.
+    /// Resumes at the index's cursor, or starts over if the index was built from another log.
     pub fn new(source: S, search: &Search) -> Result<Self, IndexerError> {
         let mut writer = search.writer()?;
         let read = writer.follow(source.origin())?;
         Ok(Self { source, writer, read, read_at: Instant::now(), committed_at: None, rebuilds: 0 })
     }
 
-    /// Returns how far the log can be searched.
+    /// Returns the number of the last searchable change.
     pub fn indexed(&self) -> u64 {
         self.writer.cursor()
     }
 
-    /// Returns how far the log was read.
+    /// Returns the number of the last change read.
     pub fn read(&self) -> u64 {
         self.read
     }
 
-    /// Returns whether so much was read since the last commit that more is likely to follow.
+    /// Returns whether more than [`MANY`] changes are uncommitted.
     fn has_many(&self) -> bool {
         self.read.saturating_sub(self.writer.cursor()) > MANY
     }
 
-    /// Returns when what was read is to be committed.
+    /// Returns the time at which the next commit is due.
     fn due(&self, now: Instant) -> Instant {
         let Some(at) = self.committed_at else { return now };
         let times =
@@ -155,17 +153,19 @@ impl<S: Source> Follower<S> {
         (self.read_at + PAUSE).clamp(soonest, at + COMMIT_INTERVAL_MAX)
     }
 
-    /// Returns how often everything was read anew, because the log did not reach
-    /// back far enough.
+    /// Returns how many times the index was rebuilt because the log lacked the changes that it
+    /// needed.
     pub fn rebuilds(&self) -> u64 {
         self.rebuilds
     }
 
-    /// Takes one step; `now` is by any clock that does not go back.
+    /// Reads one batch of changes, and commits if that is due. `now` must come from a monotonic
+    /// clock.
     pub fn step(&mut self, now: Instant) -> Result<Step, IndexerError> {
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         let first = self.source.first_change().map_err(IndexerError::Source)?;
-        // A log that ends before what was read is not the one that was read.
+        // Rebuild if changes were pruned unread, or if the log ends before the cursor and so must
+        // be another log.
         if self.read > last || self.read.saturating_add(1) < first {
             self.rebuild()?;
             self.committed_at = Some(now);
@@ -191,7 +191,7 @@ impl<S: Source> Follower<S> {
         Ok(if drained { Step::CommitAt(due) } else { Step::More })
     }
 
-    /// Puts what changed, each thing once.
+    /// Reindexes each changed entity once.
     fn apply(&mut self, changes: &[(u64, EntityId)]) -> Result<(), IndexerError> {
         let entities: BTreeSet<&EntityId> = changes.iter().map(|(_, entity)| entity).collect();
         for entity in entities {
@@ -206,10 +206,10 @@ impl<S: Source> Follower<S> {
         Ok(())
     }
 
-    /// Reads everything anew. A crash meanwhile makes it begin again, because
-    /// the cursor stays at 0 until all is there.
+    /// Rebuilds the whole index. The cursor stays at 0 until the end, so after a crash the rebuild
+    /// starts over.
     fn rebuild(&mut self) -> Result<(), IndexerError> {
-        // What changes while everything is read is read again from the log.
+        // Changes made during the rebuild are replayed from the log afterwards.
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         self.rebuilds += 1;
         self.writer.clear()?;
@@ -234,22 +234,22 @@ pub struct Indexer {
     thread: Option<JoinHandle<()>>,
 }
 
-/// Tells the indexer that something changed, from any thread.
+/// A handle for waking the indexer and waiting for it, usable from any thread.
 #[derive(Debug, Clone)]
 pub struct Notifier {
     shared: Arc<Shared>,
 }
 
-/// How far the indexer is.
+/// The indexer's progress.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Indexed {
     /// The number of the last change that can be searched.
     pub change: u64,
     /// The number of the last change that was read.
     pub read: u64,
-    /// Whether everything known when it was last told so can be searched.
+    /// Whether all changes up to the last notification are searchable.
     pub current: bool,
-    /// Why it does not get on, while it does not.
+    /// The error of the last step, if it failed.
     pub failure: Option<String>,
 }
 
@@ -264,8 +264,8 @@ struct State {
     notified: bool,
     stopping: bool,
     indexed: Indexed,
-    /// How far the log was read when somebody waited for more in vain.
-    stands_at: Option<u64>,
+    /// The value of `indexed.read` at which a wait last timed out without progress.
+    stalled_at: Option<u64>,
     /// How many erasures of deleted documents were requested, and how many of those are done.
     erasures: (u64, u64),
 }
@@ -281,14 +281,14 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits so long at most, and returns whether there was nothing to do in all that time.
-    fn rests_for(&self, time: Duration) -> bool {
+    /// Waits for a notification or a stop request. Returns whether the wait timed out.
+    fn stays_idle_for(&self, time: Duration) -> bool {
         let is_idle = |state: &mut State| !state.notified && !state.stopping;
         let waited = self.changed.wait_timeout_while(self.lock(), time, is_idle);
         waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
     }
 
-    /// Waits until there is something to do; false when it is time to stop.
+    /// Waits for a notification or the deadline. Returns false if the indexer must stop.
     fn wait(&self, until: Option<Instant>) -> bool {
         let mut state = self.lock();
         loop {
@@ -322,10 +322,10 @@ impl Shared {
     }
 }
 
-/// Lets searches see what is merged while nothing changes.
+/// Polls for finished merges while the indexer is idle, so that searches use the merged segments.
 fn settle(writer: &mut Writer, shared: &Shared) {
-    for look in 0..LOOKS_FOR_MERGES {
-        if !shared.rests_for(Duration::from_secs(1 << look)) {
+    for look in 0..MERGE_POLLS {
+        if !shared.stays_idle_for(Duration::from_secs(1 << look)) {
             return;
         }
         if let Err(error) = writer.settle() {
@@ -346,7 +346,7 @@ fn erase(writer: &mut Writer, shared: &Shared, requested: u64) -> Option<Instant
 }
 
 impl Indexer {
-    /// Starts to follow.
+    /// Starts the indexer's thread.
     pub fn start<S: Source>(source: S, search: &Search) -> Result<Self, IndexerError> {
         let mut follower = Follower::new(source, search)?;
         let shared = Arc::new(Shared::default());
@@ -376,17 +376,17 @@ impl Indexer {
         Ok(Self { shared, thread: Some(thread.map_err(IndexerError::Thread)?) })
     }
 
-    /// Returns what tells it that something changed.
+    /// Returns a handle for reporting changes to the indexer.
     pub fn notifier(&self) -> Notifier {
         Notifier { shared: Arc::clone(&self.shared) }
     }
 
-    /// Returns how far it is.
+    /// Returns the indexer's progress.
     pub fn indexed(&self) -> Indexed {
         self.shared.lock().indexed.clone()
     }
 
-    /// Stops; what is not yet committed is read again at the next start.
+    /// Stops the thread. Uncommitted changes are read again at the next start.
     pub fn stop(mut self) {
         self.end();
     }
@@ -409,7 +409,7 @@ impl Drop for Indexer {
 }
 
 impl Notifier {
-    /// Says that something changed.
+    /// Wakes the indexer after a change.
     pub fn notify(&self) {
         let mut state = self.shared.lock();
         state.notified = true;
@@ -417,12 +417,13 @@ impl Notifier {
         self.shared.changed.notify_all();
     }
 
-    /// Returns how far the indexer is.
+    /// Returns the indexer's progress.
     pub fn indexed(&self) -> Indexed {
         self.shared.lock().indexed.clone()
     }
 
-    /// Has the indexer catch up, and then erase the words of deleted documents from its files.
+    /// Requests that the indexer catch up and then erase the words of deleted documents from its
+    /// files.
     #[doc(hidden)]
     pub fn request_erasure(&self) {
         self.shared.lock().erasures.0 += 1;
@@ -436,32 +437,32 @@ impl Notifier {
         requested == done
     }
 
-    /// Waits until the change of that number can be searched, at most `timeout`;
-    /// returns whether it can.
+    /// Waits up to `timeout` for a change to become searchable, and returns whether it is.
     pub fn wait_for(&self, change: u64, timeout: Duration) -> bool {
         self.wait_until(timeout, |indexed| indexed.change >= change)
     }
 
-    /// Waits until the change of that number was read, at most `timeout`. Where nothing was read
-    /// in that time, since the index fails or is built anew, nobody waits until it goes on.
+    /// Waits up to `timeout` for the indexer to read a change. If it makes no progress in that
+    /// time, because it is failing or rebuilding, later calls return at once until it does.
     pub fn wait_for_reading(&self, change: u64, timeout: Duration) {
         let before = {
             let state = self.shared.lock();
-            if state.stands_at == Some(state.indexed.read) {
+            if state.stalled_at == Some(state.indexed.read) {
                 return;
             }
             state.indexed.read
         };
         if !self.wait_until(timeout, |indexed| indexed.read >= change) {
             let mut state = self.shared.lock();
-            state.stands_at = Some(before).filter(|before| *before == state.indexed.read);
+            state.stalled_at = Some(before).filter(|before| *before == state.indexed.read);
         }
     }
 
-    fn wait_until(&self, timeout: Duration, is_so: impl Fn(&Indexed) -> bool) -> bool {
+    fn wait_until(&self, timeout: Duration, is_reached: impl Fn(&Indexed) -> bool) -> bool {
         let state = self.shared.lock();
         let changed = &self.shared.changed;
-        let waited = changed.wait_timeout_while(state, timeout, |state| !is_so(&state.indexed));
-        is_so(&waited.unwrap_or_else(PoisonError::into_inner).0.indexed)
+        let waited =
+            changed.wait_timeout_while(state, timeout, |state| !is_reached(&state.indexed));
+        is_reached(&waited.unwrap_or_else(PoisonError::into_inner).0.indexed)
     }
 }

@@ -71,10 +71,10 @@ pub use value_index::{FileValues, ValueIndex, ValueMatch};
 use value_ranking::RankedValues;
 pub use writer::Writer;
 
-/// The most hits on one page: what clients of CKAN ask for.
+/// The maximum number of hits on a page, which CKAN clients request.
 pub const LIMIT_MAX: usize = 1_000;
 
-/// The most values in one filter, and the longest value.
+/// The maximum number of values in a filter, and the maximum length of each.
 const FILTER_VALUES_MAX: usize = 200;
 const FILTER_BYTES_MAX: usize = 1_024;
 
@@ -89,13 +89,13 @@ struct Inner {
     index: Index,
     reader: IndexReader,
     fields: Fields,
-    /// What there is, added up.
+    /// Cached statistics per agency.
     tallies: aggregation::CachedTallies,
-    /// How it divides.
+    /// Cached counts by licence, format and theme.
     divisions: breakdown::BreakdownCache,
-    /// Which values there are to count.
+    /// Cached global ordinals of facet values.
     numberings: facets::NumberingCache,
-    /// How they were counted without words.
+    /// Cached facet counts of searches without words.
     browsed: facets::BrowseCountCache,
     values: ValueIndex,
 }
@@ -103,16 +103,16 @@ struct Inner {
 /// Why a search was refused or failed.
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
-    /// A longer text than anybody asks for.
+    /// The query text exceeds the length limit.
     #[error("the query is {bytes} bytes long, but the limit is {}", query_parser::QUERY_BYTES_MAX)]
     TooLong {
         /// Its length.
         bytes: usize,
     },
-    /// More words than anybody asks for.
+    /// The query has too many words.
     #[error("the query has more than {} words", query_parser::WORDS_MAX)]
     TooManyWords,
-    /// A filter with more or longer values than there can be.
+    /// A filter has too many values, or one that is too long.
     #[error(
         "a filter on {facet} exceeds the limit of {FILTER_VALUES_MAX} values of \
          {FILTER_BYTES_MAX} bytes each"
@@ -121,16 +121,16 @@ pub enum SearchError {
         /// The facet.
         facet: &'static str,
     },
-    /// A cursor of another query, or none at all.
+    /// The cursor is malformed or belongs to another query.
     #[error("the cursor does not belong to this query: request the first page without a cursor")]
     BadCursor,
-    /// Another writer has the index.
+    /// Another writer holds the index's lock.
     #[error("the search index in {} is being written to by another process", dir.display())]
     InUse {
         /// The folder.
         dir: PathBuf,
     },
-    /// The index is not as it was written.
+    /// The index is corrupt.
     #[error(
         "the search index in {} is damaged ({what}): restart delad to rebuild it",
         dir.display()
@@ -138,15 +138,15 @@ pub enum SearchError {
     Damaged {
         /// The folder.
         dir: PathBuf,
-        /// What was found.
+        /// A description of the damage.
         what: String,
     },
-    /// The operating system refused.
+    /// A file operation failed.
     #[error("{}: {source}", path.display())]
     Io {
-        /// Of which file or folder.
+        /// The file or folder.
         path: PathBuf,
-        /// What it said.
+        /// The operating system's error.
         source: std::io::Error,
     },
     /// The search engine failed.
@@ -154,47 +154,47 @@ pub enum SearchError {
     Engine(String),
 }
 
-/// A dataset, as it is indexed.
+/// A catalogue entry to be indexed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Document {
     /// Its id.
     pub id: EntityId,
-    /// Who publishes it.
+    /// The publishing agency.
     pub agency: AgencyId,
-    /// What it is.
+    /// The kind of entry.
     pub kind: DatasetKind,
     /// Its DCAT properties, with its uploaded files as distributions.
     pub resource: Resource,
     /// The agency's name.
     pub agency_name: String,
-    /// When it was last changed, as it says itself, else when it was signed.
+    /// Its stated modification date, or else the time of signing.
     pub modified: String,
-    /// What it meets of what is asked of a good description.
+    /// The metadata quality criteria that it meets.
     pub marks: Marks,
     /// When its record was signed or, if that is later, when its files last changed.
     pub signed_at: Timestamp,
     /// The tables in its files, which are found by their titles and columns.
     pub tables: Vec<TableOutline>,
-    /// What it says, where it is a note.
+    /// The note's content, if the entry is a note.
     pub note: Option<Note>,
 }
 
-/// What is searched for.
+/// A search request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Query {
-    /// What somebody typed; any text will do.
+    /// The user's text. Any text is valid.
     pub words: String,
-    /// Which of the words must be there.
+    /// Which of the words must match.
     pub matching: Matching,
-    /// What it is narrowed to.
+    /// The filters.
     pub filters: Filters,
-    /// In which order.
+    /// The sort order.
     pub sort: Sort,
-    /// How many hits on the page, at most [`LIMIT_MAX`].
+    /// The page size, at most [`LIMIT_MAX`].
     pub limit: usize,
-    /// Where the page begins: `next` of the page before it.
+    /// The cursor: `next` from the previous page.
     pub after: Option<String>,
-    /// Whether to count how the hits divide.
+    /// Whether to count facets.
     pub facets: bool,
 }
 
@@ -204,25 +204,25 @@ pub enum Matching {
     /// All of them, as programs expect.
     #[default]
     All,
-    /// As many as leave enough hits, also by other names: as people ask.
+    /// As many as still give enough hits, with synonyms. This suits natural-language queries.
     Most,
 }
 
-/// What was found.
+/// One page of search results.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hits {
-    /// How many hits there are in all.
+    /// The total number of hits.
     pub total: u64,
     /// How many of them have all words, and not only synonyms. By relevance, they come first.
     pub with_all_words: u64,
     /// The hits of this page.
     pub ids: Vec<EntityId>,
-    /// How the hits divide. The counts of a facet ignore the filter on it.
-    /// Agencies are labelled by their ids: their names are not known here.
+    /// The facet counts. Each facet ignores its own filter. Agencies are labelled by id, because
+    /// the index does not know their names.
     pub facets: Vec<Facet>,
-    /// What to pass as `after` for the next page, if there is one.
+    /// The cursor for the next page, if there is one.
     pub next: Option<String>,
-    /// What was searched for instead, where the words as typed find nothing.
+    /// The corrected query that was used because the typed words matched nothing.
     pub corrected: Option<String>,
 }
 
@@ -233,8 +233,8 @@ impl core::fmt::Debug for Search {
 }
 
 impl Search {
-    /// Opens the index in `dir`, or makes one there. An index that is damaged or
-    /// of another version is replaced by an empty one.
+    /// Opens or creates the index in `dir`. An index that is damaged or has another version is
+    /// replaced by an empty one.
     pub fn open(dir: &Path) -> Result<Self, SearchError> {
         if fs::read_to_string(dir.join(VERSION_FILE)).ok() == Some(version()) {
             match open_existing(dir) {
@@ -245,10 +245,10 @@ impl Search {
                 Err(error) => return Err(error),
             }
         }
-        make(dir)
+        create_empty(dir)
     }
 
-    /// Returns the writer, of which there can be one.
+    /// Returns the writer. Only one can exist at a time.
     pub fn writer(&self) -> Result<Writer, SearchError> {
         Writer::new(self.clone())
     }
@@ -277,8 +277,8 @@ impl Search {
     pub fn query_with_values(&self, query: &Query) -> Result<(Hits, Vec<ValueMatch>), SearchError> {
         query.check_filters()?;
         let (hits, values) = match query.matching {
-            Matching::All => self.strictly(query)?,
-            Matching::Most => self.leniently(query)?,
+            Matching::All => self.match_all_words(query)?,
+            Matching::Most => self.match_most_words(query)?,
         };
         let values = hits.ids.iter().flat_map(|id| values.of(id)).collect();
         Ok((hits, values))
@@ -290,7 +290,7 @@ impl Search {
     }
 
     /// Finds the entries that have all words.
-    fn strictly(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
+    fn match_all_words(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
         let inner = &self.inner;
         let page = |found| -> Result<Hits, SearchError> {
             let hits = self.page_of(query, found, 0)?;
@@ -320,7 +320,7 @@ impl Search {
     }
 
     /// Finds the entries that match all words and, if they are few, those that match most.
-    fn leniently(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
+    fn match_most_words(&self, query: &Query) -> Result<(Hits, RankedValues), SearchError> {
         let Some(question) = self.expand(query)? else {
             let hits = self.page_of(query, None, 0)?;
             return Ok((Hits { with_all_words: hits.total, ..hits }, RankedValues::default()));
@@ -330,7 +330,7 @@ impl Search {
         // A later page keeps the level of the first, whatever has been indexed since.
         let before = query.after.as_deref().map(SortPosition::required).transpose()?;
         let mut found = page(before.map_or(top, |level| level.clamp(1, top)))?;
-        // In another order than by relevance, poorer hits would be mixed with the best.
+        // In any other order than relevance, partial matches would be mixed with the best hits.
         let enough = if query.sort == Sort::Relevance { ENOUGH } else { 1 };
         // A binary search finds the strictest level with enough hits. Level 1 is the last resort.
         let mut open = 1..if before.is_none() && found.total < enough { top } else { 1 };
@@ -353,7 +353,7 @@ impl Search {
         Ok((found, question.values))
     }
 
-    /// Returns how many entries fulfil all filters.
+    /// Returns how many entries match all filters.
     pub fn count(&self, filters: &Filters) -> Result<u64, SearchError> {
         let inner = &self.inner;
         let clauses = filters.terms().map(|(term, values)| {
@@ -364,8 +364,8 @@ impl Search {
         Ok(u64::try_from(count).unwrap_or(u64::MAX))
     }
 
-    /// Returns a page of what `found` finds; of everything where there are no words.
-    /// Cursors are those of the words as typed, with how many of them are required.
+    /// Returns one page of the hits of `found`, or of all entries if it is `None`. The cursor
+    /// records the typed query's fingerprint and the number of required words.
     fn page_of(
         &self,
         query: &Query,
@@ -374,7 +374,7 @@ impl Search {
     ) -> Result<Hits, SearchError> {
         let inner = &self.inner;
         let sort = match query.sort {
-            // Nothing can be more relevant than anything else.
+            // Without words, all hits have the same relevance.
             Sort::Relevance if found.is_none() => Sort::Modified,
             sort => sort,
         };
@@ -399,7 +399,7 @@ impl Search {
         let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
         let both = (page, facets);
         let (hits, counts) = if is_narrowed || !has_words {
-            // The facets apply their own filters, each but one.
+            // The facet collector applies these filters itself, since each facet ignores its own.
             let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
             let others = others.fold(query.filters.clone(), Filters::without).with_table(false);
             let counted = filtered(&*found, &others, &inner.fields);
@@ -419,8 +419,8 @@ impl Search {
     }
 }
 
-/// Returns the page, which was asked for with one hit too many to see whether
-/// there is another.
+/// Builds the result from a page that was collected with one extra hit, which shows whether there
+/// is a next page.
 fn hits_of(
     found: CollectedPage,
     limit: usize,
@@ -462,7 +462,7 @@ fn filtered(found: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQu
 }
 
 impl Query {
-    /// Refuses filters that are larger than there can be.
+    /// Rejects filters that exceed the size limits.
     fn check_filters(&self) -> Result<(), SearchError> {
         for (term, values) in self.filters.terms() {
             if values.len() > FILTER_VALUES_MAX
@@ -474,8 +474,7 @@ impl Query {
         Ok(())
     }
 
-    /// Returns a number that tells the hits of one query from those of another,
-    /// so that a cursor is not taken for a place in other hits.
+    /// Returns a hash of the query, with which a cursor from another query is detected.
     fn fingerprint(&self) -> u64 {
         let mut hasher = blake3::Hasher::new();
         let mut part = |text: &str| {
@@ -501,8 +500,8 @@ impl Query {
     }
 }
 
-/// Says which version of the schema an index has. It is written last when one is
-/// made, and removed when damage is met.
+/// The file with the index's schema version. It is written last when an index is created, and
+/// deleted when damage is detected.
 const VERSION_FILE: &str = "version";
 
 fn version() -> String {
@@ -529,11 +528,11 @@ fn open_existing(dir: &Path) -> Result<Search, SearchError> {
     Search::of(dir, index, fields)
 }
 
-/// Makes an empty index in place of whatever is there.
-fn make(dir: &Path) -> Result<Search, SearchError> {
+/// Creates an empty index in `dir`, replacing the folder's contents.
+fn create_empty(dir: &Path) -> Result<Search, SearchError> {
     let io = |source| SearchError::Io { path: dir.to_owned(), source };
     if dir.exists() {
-        // Only what is an index beyond doubt is removed: it can be made again.
+        // Delete the folder only if it clearly holds an index, which can be rebuilt.
         let names = fs::read_dir(dir).and_then(|entries| {
             entries.map(|entry| entry.map(|entry| entry.file_name())).collect::<Result<Vec<_>, _>>()
         });
@@ -565,7 +564,7 @@ fn make(dir: &Path) -> Result<Search, SearchError> {
 impl Search {
     fn of(dir: &Path, mut index: Index, fields: Fields) -> Result<Self, SearchError> {
         index.set_tokenizers(token_cache::tokenizers());
-        // The writer reloads: it knows when there is something new.
+        // The writer reloads the reader after each commit.
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into();
         let reader = reader.map_err(|error| SearchError::Engine(error.to_string()))?;
         let inner = Inner {
@@ -584,7 +583,8 @@ impl Search {
 }
 
 impl Inner {
-    /// Translates an error; after damage, the next start makes the index again.
+    /// Converts an error. If it indicates corruption, marks the index for a rebuild at the next
+    /// start.
     fn check_damage<T>(&self, result: Result<T, TantivyError>) -> Result<T, SearchError> {
         result.map_err(|error| match error {
             TantivyError::LockFailure(..) => SearchError::InUse { dir: self.dir.clone() },

@@ -16,13 +16,13 @@ use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader, Term};
 use crate::schema::specification_key;
 use crate::{Query, Search, SearchError, filtered, query_parser, schema};
 
-/// An id as the index has it: in two halves.
+/// An entity id as two halves, the way the index stores it.
 type Id = (u64, u64);
 
-/// Some of what was found.
+/// One page of matching ids.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listing {
-    /// How much there is in all, on this page and others.
+    /// The total number of matches on all pages.
     pub total: u64,
     /// The ids of this page, ascending.
     pub ids: Vec<EntityId>,
@@ -30,21 +30,21 @@ pub struct Listing {
     pub more: bool,
 }
 
-/// Which part of what is found is wanted.
+/// The part of the matches to list.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Part<'a> {
-    /// Only these, ascending; `None` for all.
+    /// Restricts the matches to these ids, which must be sorted.
     pub among: Option<&'a [EntityId]>,
-    /// Only what follows this id.
+    /// Lists only ids greater than this one.
     pub after: Option<EntityId>,
-    /// How many of those to pass over.
+    /// How many of those to skip.
     pub skip: usize,
-    /// How many of the rest.
+    /// The maximum number of ids to return.
     pub limit: usize,
 }
 
 impl Search {
-    /// Lists what a query finds, by id; its order, page and facets do not count.
+    /// Lists a query's matches in order of id. Its sort order, paging and facets are ignored.
     pub fn list(&self, query: &Query, part: Part<'_>) -> Result<Listing, SearchError> {
         let inner = &self.inner;
         query.check_filters()?;
@@ -82,7 +82,7 @@ fn whole((high, low): Id) -> EntityId {
     EntityId::from_bytes(id.to_be_bytes())
 }
 
-/// Collects the lowest ids after one.
+/// Collects the lowest ids that are greater than `after`.
 struct Ids {
     among: Option<Arc<[Id]>>,
     after: Option<Id>,
@@ -123,7 +123,7 @@ impl Collector for Ids {
     }
 }
 
-/// Collects in one segment.
+/// The collector for one segment.
 struct IdsOfSegment {
     among: Option<Arc<[Id]>>,
     after: Option<Id>,
@@ -131,7 +131,7 @@ struct IdsOfSegment {
     high: Column<u64>,
     low: Column<u64>,
     total: u64,
-    /// The lowest so far, the highest of them on top.
+    /// A max-heap of the lowest ids so far.
     lowest: BinaryHeap<Id>,
 }
 

@@ -16,22 +16,22 @@ use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 use crate::SearchError;
 use crate::query_expansion::ALL_WORDS;
 
-/// The longest cursor: the sort key of a title, an id, and what it was for.
+/// The length limit for a cursor, which holds a title's sort key, an id and a query fingerprint.
 const CURSOR_CHARS_MAX: usize = 512;
 
 const VERSION: u8 = 2;
 
-/// A place in the order of hits.
+/// A position in the order of hits.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SortPosition {
-    /// What hits are sorted by, as bytes that sort in the order of the hits.
+    /// The sort key, as bytes that compare in the order of the hits.
     key: Vec<u8>,
     id: (u64, u64),
 }
 
 impl SortPosition {
-    /// Returns the cursor that stands for this place in the hits of the query
-    /// with this fingerprint, which have so many of its words.
+    /// Encodes this position as a cursor, with the query's fingerprint and its number of required
+    /// words.
     pub(crate) fn cursor(&self, fingerprint: u64, required: usize) -> String {
         let mut bytes = vec![VERSION, u8::try_from(required).unwrap_or(u8::MAX)];
         bytes.extend(fingerprint.to_be_bytes());
@@ -41,13 +41,13 @@ impl SortPosition {
         BASE64URL_NOPAD.encode(&bytes)
     }
 
-    /// Returns how many words the hits have that a cursor stands in.
+    /// Returns the number of required words that a cursor records.
     pub(crate) fn required(cursor: &str) -> Result<usize, SearchError> {
         let bytes = decoded(cursor)?;
         bytes.get(1).map(|required| usize::from(*required)).ok_or(SearchError::BadCursor)
     }
 
-    /// Reads a cursor, which must be one of the same query.
+    /// Decodes a cursor. Fails if it belongs to another query.
     pub(crate) fn read(cursor: &str, fingerprint: u64) -> Result<Self, SearchError> {
         let bytes = decoded(cursor)?;
         let (&[version, _], rest) = bytes.split_first_chunk().ok_or(SearchError::BadCursor)?;
@@ -61,7 +61,7 @@ impl SortPosition {
         }
     }
 
-    /// Returns the id of the hit that stands there.
+    /// Returns the id of the hit at this position.
     pub(crate) fn entity(&self) -> EntityId {
         let id = (u128::from(self.id.0) << 64) | u128::from(self.id.1);
         EntityId::from_bytes(id.to_be_bytes())
@@ -80,7 +80,7 @@ fn decoded(cursor: &str) -> Result<Vec<u8>, SearchError> {
     BASE64URL_NOPAD.decode(cursor.as_bytes()).map_err(|_| SearchError::BadCursor)
 }
 
-/// Collects the hits that come next after a place, and counts all.
+/// Collects the hits that follow a position, and counts all hits.
 pub(crate) struct Page {
     pub(crate) sort: Sort,
     pub(crate) after: Option<SortPosition>,
@@ -88,9 +88,9 @@ pub(crate) struct Page {
     pub(crate) limit: usize,
 }
 
-/// What was found.
+/// The result of the [`Page`] collector.
 pub(crate) struct CollectedPage {
-    /// How many hits there are in all, also before the place.
+    /// The total number of hits, including those before the cursor.
     pub(crate) total: u64,
     /// How many of them have the bonus for all words. Only a page by relevance has scores.
     pub(crate) with_all_words: u64,
@@ -146,11 +146,11 @@ impl Collector for Page {
     }
 }
 
-/// What hits are sorted by, as a number that grows in the order of the hits.
+/// The source of a segment's sort keys, which are numbers that increase in the order of the hits.
 enum Order {
     Score,
     Modified(Column<u64>),
-    /// The place of the title among those of the segment.
+    /// The title's term ordinal in the segment.
     Title(Option<StrColumn>),
 }
 
@@ -166,10 +166,11 @@ impl Order {
         }
     }
 
-    /// Returns the least key and id that come after a place.
+    /// Converts a cursor position to a key and id in this segment. Without an id, all hits with
+    /// that key come after the position.
     fn threshold(&self, place: &SortPosition) -> tantivy::Result<(u64, Option<(u64, u64)>)> {
         let Self::Title(column) = self else {
-            // A cursor that was tampered with leads to some page, to no error.
+            // A tampered cursor yields an arbitrary page, not an error.
             let key = place.key.as_slice().try_into().map_or(u64::MAX, u64::from_be_bytes);
             return Ok((key, Some(place.id)));
         };
@@ -192,7 +193,7 @@ impl Order {
     }
 }
 
-/// Returns how many titles come before `title`, and whether it is one itself.
+/// Returns how many of the segment's titles sort before `title`, and whether the segment has it.
 fn rank(column: &StrColumn, title: &[u8]) -> tantivy::Result<(u64, bool)> {
     if let Some(ord) = column.dictionary().term_ord(title)? {
         return Ok((ord, true));
@@ -208,7 +209,7 @@ fn rank(column: &StrColumn, title: &[u8]) -> tantivy::Result<(u64, bool)> {
     Ok((low, false))
 }
 
-/// Collects in one segment.
+/// The collector for one segment.
 pub(crate) struct PageOfSegment {
     order: Order,
     after: Option<(u64, Option<(u64, u64)>)>,
@@ -217,7 +218,7 @@ pub(crate) struct PageOfSegment {
     limit: usize,
     total: u64,
     with_all_words: u64,
-    /// The best so far, the worst of them on top.
+    /// The best hits so far, in a heap with the worst on top.
     best: BinaryHeap<(u64, (u64, u64))>,
 }
 
@@ -234,7 +235,7 @@ impl SegmentCollector for PageOfSegment {
         self.total += 1;
         self.with_all_words += u64::from(score >= ALL_WORDS);
         let key = self.order.key(doc, score);
-        // Ids are looked up only where they matter.
+        // Reject by key first, to avoid reading the id.
         let worst = if self.best.len() < self.limit { None } else { self.best.peek() };
         if worst.is_some_and(|worst| key > worst.0) || self.limit == 0 {
             return;
@@ -269,7 +270,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cursor_comes_back_for_its_own_query_only() {
+    fn a_cursor_is_valid_only_for_its_own_query() {
         let id = EntityId::from_bytes([7; 16]);
         let place = SortPosition::of(b"luftkvalitet", &id);
         let cursor = place.cursor(5, 3);

@@ -97,7 +97,8 @@ impl PlaceKeys {
         let resource = &document.resource;
         let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
         let mut names: Vec<&String> = publishers.map(|name| &name.text).collect();
-        // An agency that passes on another's data does not make it local.
+        // Use the agency's name only as a fallback: republishing another body's data does not make
+        // it local.
         if names.is_empty() {
             names.push(&document.agency_name);
         }
@@ -216,7 +217,7 @@ impl Place {
         Ok((has_own || has_wider).then_some(place))
     }
 
-    /// Returns the ways to find the entries that are from or about it.
+    /// Returns the alternatives that match entries from or about this place.
     pub(crate) fn ways(&self, fields: &Fields) -> Vec<Alternative> {
         let (term, related) =
             (|key: &str| Term::from_field_text(fields.place, key), RELATED.into());
@@ -242,7 +243,7 @@ impl Place {
         ways
     }
 
-    /// Returns the ways to find entries that cover it among other places: its county's, and
+    /// Returns the alternatives that match entries about a wider area: its county's entries, and
     /// national tables by region.
     pub(crate) fn wider_ways(&self, vocabulary: &mut Vocabulary<'_>) -> Vec<Alternative> {
         let fields = vocabulary.fields;
@@ -259,13 +260,14 @@ impl Place {
     }
 }
 
-/// Returns the way to find a word of a place's name, and no longer word that begins with it.
+/// Returns the alternative that matches a word of a place's name, but no longer word that begins
+/// with it.
 pub(crate) fn as_typed(word: &str, fields: &Fields) -> Alternative {
     let terms = word_fields(fields).into_iter().flat_map(|field| with_genitive(field, word));
     Alternative::any_of(terms, 0.0)
 }
 
-/// Returns the way to find all words of a name in one field.
+/// Returns the alternative that matches all words of a name in one field.
 fn with_all(name: &[String], field: Field, score: f32) -> Alternative {
     if let [only] = name {
         return Alternative::any_of(with_genitive(field, only), score);

@@ -28,20 +28,20 @@ use crate::value_ranking::RankedValues;
 use crate::vocabulary::{Vocabulary, Word};
 use crate::{SearchError, analysis, compounds, places, query_parser, spelling};
 
-/// With this many hits, those that lack a word are left out.
+/// With this many hits, entries that lack a word are left out.
 pub(crate) const ENOUGH: u64 = 20;
 
 /// The bonus of an entry that has all words. No other entry can score this much.
 pub(crate) const ALL_WORDS: f32 = 16_384.0;
 
 /// The score for matching a word at all, so that two middling words outrank a rare one.
-const THERE: f32 = 10.0;
+const MATCH_BONUS: f32 = 10.0;
 
 /// The weight of a synonym if titles have the word itself, if they do not, and if it means the
 /// same. Rare words weigh much, so with more a rare synonym would outrank the typed word.
-const MEANT_BESIDE: f32 = 0.4;
-const MEANT_INSTEAD: f32 = 0.9;
-const MEANT_SAME: f32 = 0.8;
+const SYNONYM_WITH_WORD: f32 = 0.4;
+const SYNONYM_WITHOUT_WORD: f32 = 0.9;
+const SYNONYM_EXACT: f32 = 0.8;
 
 /// The score of a Swedish translation within a compound, before its weight.
 const TRANSLATION_WITHIN: f32 = 8.0;
@@ -54,7 +54,7 @@ const ROOT_CHARS_MIN: usize = 3;
 
 type Clause = Box<dyn Query>;
 
-/// A question, word by word.
+/// The clauses of an expanded query.
 pub(crate) struct ExpandedQuery {
     /// The words that name the topic, each with its alternatives.
     topics: Vec<Clause>,
@@ -77,7 +77,7 @@ struct PlaceClauses {
 }
 
 impl ExpandedQuery {
-    /// Takes a question apart; `None` if it has no words.
+    /// Expands a query. Returns `None` if it has no words.
     pub(crate) fn read(
         typed: &str,
         searcher: &Searcher,
@@ -163,12 +163,12 @@ impl QueryExpander<'_> {
     fn question(&mut self, typed: &str, values: &ValueIndex) -> tantivy::Result<ExpandedQuery> {
         let (fields, reading) = (self.vocabulary.fields, self.read(typed, values)?);
         let whole_name = self.named_by(typed, EXACT_BOOST)?;
-        let (mut topics, mut as_typed, mut said) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut topics, mut as_typed, mut searched) = (Vec::new(), Vec::new(), Vec::new());
         let mut words = reading.words.iter().enumerate();
         for chunk in typed.split_whitespace() {
             let count = self.vocabulary.analysis.words(chunk).len();
             // An identifier among other words, unless it is a plain word or number itself.
-            let own_name = if count > 1 { self.named_by(chunk, THERE)? } else { None };
+            let own_name = if count > 1 { self.named_by(chunk, MATCH_BONUS)? } else { None };
             let name = whole_name.as_ref().or(own_name.as_ref());
             let (mut expanded, mut exact) = (Vec::new(), Vec::new());
             for (position, word) in words.by_ref().take(count) {
@@ -188,22 +188,22 @@ impl QueryExpander<'_> {
                 if word.is_wanted && (place.is_none() || !reading.has_topic) {
                     let mut ways = self.ways(&text, &word.meant, place)?;
                     ways.extend(in_values());
-                    let there = if expanded.is_empty() { THERE } else { 0.0 };
+                    let there = if expanded.is_empty() { MATCH_BONUS } else { 0.0 };
                     expanded.push(BlockDisMax::of(ways).plus(there));
                 }
-                said.push(text);
+                searched.push(text);
             }
             topics.extend(chunk_clause(expanded, name));
             as_typed.extend(chunk_clause(exact, name));
         }
-        let is_corrected = said.iter().ne(reading.words.iter().map(|word| &word.text));
+        let is_corrected = searched.iter().ne(reading.words.iter().map(|word| &word.text));
         Ok(ExpandedQuery {
             topics,
             place: self.place_clauses(&reading),
             as_typed,
             named: reading.values.named(fields),
             values: reading.values,
-            corrected: is_corrected.then(|| said.join(" ")),
+            corrected: is_corrected.then(|| searched.join(" ")),
         })
     }
 
@@ -218,7 +218,7 @@ impl QueryExpander<'_> {
             words.push(Word {
                 text: text.clone(),
                 meant,
-                is_wanted: !self.only_asks(text, &all),
+                is_wanted: !self.is_question_word(text, &all),
                 is_capitalised: written.starts_with(char::is_uppercase),
                 is_place: false,
             });
@@ -258,7 +258,7 @@ impl QueryExpander<'_> {
         }
         let local = BlockDisMax::of(local);
         wider.push(Alternative::Scored(Box::new(local.clone())));
-        Some(PlaceClauses { local, covering: BlockDisMax::of(wider).plus(THERE) })
+        Some(PlaceClauses { local, covering: BlockDisMax::of(wider).plus(MATCH_BONUS) })
     }
 
     /// Returns the query for the entries that a text names exactly, if there are any.
@@ -268,12 +268,12 @@ impl QueryExpander<'_> {
         Ok((searcher.search(&*named, &Count)? > 0).then_some(named))
     }
 
-    /// Returns whether a word only asks (`hur`, `many`) or joins others. Some English ones
-    /// are things in Swedish (`is`, `by`), so the others decide which language it is.
-    fn only_asks(&mut self, word: &str, question: &[&str]) -> bool {
+    /// Returns whether a word is a question word (`hur`, `many`) or a stop word. Some English ones
+    /// are Swedish nouns (`is`, `by`), so the other words determine the language.
+    fn is_question_word(&mut self, word: &str, question: &[&str]) -> bool {
         let analysis = &mut self.vocabulary.analysis;
         let mut empty = |word: &str| {
-            let [swedish, english] = Synonyms::known().only_asks(word);
+            let [swedish, english] = Synonyms::known().is_question_word(word);
             let swedish = swedish || analysis.swedish(word).is_none();
             [swedish, english || analysis.english(word).is_none()]
         };
@@ -292,9 +292,10 @@ impl QueryExpander<'_> {
         }
     }
 
-    /// Returns the nearest word in the index, if nothing has the one that was typed.
+    /// Returns the nearest indexed word, if the typed one matches nothing.
     fn nearest(&mut self, word: &Word, reading: &Reading) -> tantivy::Result<Option<String>> {
-        // In a question a word may be missing, so a short one is not bent into another.
+        // A query with several words still matches without one of them, so short words are not
+        // corrected.
         let is_short = reading.wanted > 1 && word.text.chars().count() < CORRECTED_CHARS_MIN;
         if !word.is_wanted
             || word.is_place
@@ -312,7 +313,7 @@ impl QueryExpander<'_> {
         if is_known { Ok(None) } else { spelling::nearest(&word.text, searcher, fields) }
     }
 
-    /// Returns the ways to find a word: as it is typed, by other names, and by its parts.
+    /// Returns the alternatives for a word: as typed, by its synonyms, and by its parts.
     fn ways(
         &mut self,
         word: &str,
@@ -327,10 +328,10 @@ impl QueryExpander<'_> {
         }
         let is_title_word = self.vocabulary.is_in_titles(word)?;
         for other in meant {
-            self.other_name(other, is_title_word, &mut ways);
+            self.add_synonym(other, is_title_word, &mut ways);
         }
         if !is_title_word {
-            ways.extend(self.with_its_vowel(word));
+            ways.extend(self.with_restored_vowel(word));
         }
         ways.extend(compounds::ways(
             word,
@@ -340,12 +341,12 @@ impl QueryExpander<'_> {
         Ok(ways)
     }
 
-    /// Adds the ways to find a synonym or translation of a word.
-    fn other_name(&mut self, other: &Synonym, is_title_word: bool, ways: &mut Vec<Alternative>) {
+    /// Adds the alternatives for a synonym or translation of a word.
+    fn add_synonym(&mut self, other: &Synonym, is_title_word: bool, ways: &mut Vec<Alternative>) {
         let weight = match (other.kinship, is_title_word) {
-            (Kinship::Same, _) => MEANT_SAME,
-            (_, true) => MEANT_BESIDE,
-            (_, false) => MEANT_INSTEAD,
+            (Kinship::Same, _) => SYNONYM_EXACT,
+            (_, true) => SYNONYM_WITH_WORD,
+            (_, false) => SYNONYM_WITHOUT_WORD,
         };
         let Fields { title, keyword, body, title_words, endings, .. } = *self.vocabulary.fields;
         let mut stems = |stem: fn(&mut Analysis, &str) -> Option<String>, unless: Kinship| {
@@ -379,9 +380,9 @@ impl QueryExpander<'_> {
         }
     }
 
-    /// Swedish words lose a vowel when they are inflected: `vattnet` is `vatten`, `cyklar`
-    /// is `cykel`.
-    fn with_its_vowel(&self, word: &str) -> Option<Alternative> {
+    /// Matches the base form of a Swedish word that has lost a vowel through inflection: `vatten`
+    /// for `vattnet`, and `cykel` for `cyklar`.
+    fn with_restored_vowel(&self, word: &str) -> Option<Alternative> {
         const ENDINGS: [&str; 8] = ["arna", "erna", "ets", "et", "en", "ar", "er", "or"];
         let bare = ENDINGS.iter().find_map(|ending| word.strip_suffix(ending))?;
         let last = bare.chars().next_back().filter(|last| "nrl".contains(*last))?;
@@ -389,8 +390,9 @@ impl QueryExpander<'_> {
         let is_lost = begin.chars().next_back().is_some_and(|before| !"aeiouyåäö".contains(before));
         let is_long = begin.chars().count() >= ROOT_CHARS_MIN;
         let field = self.vocabulary.fields.title_words;
-        (is_lost && is_long)
-            .then(|| Alternative::beginning(field, &format!("{begin}e{last}"), MEANT_INSTEAD))
+        (is_lost && is_long).then(|| {
+            Alternative::beginning(field, &format!("{begin}e{last}"), SYNONYM_WITHOUT_WORD)
+        })
     }
 }
 
@@ -406,7 +408,7 @@ fn chunk_clause(words: Vec<BlockDisMax>, name: Option<&Clause>) -> Option<Clause
     })
 }
 
-/// Returns the way to find stems that occur in one field; `None` if there are none.
+/// Returns the alternative that matches all these stems in one field, or `None` if there are none.
 fn together(field: Field, stems: &[String], boost: f32) -> Option<Alternative> {
     let count = u16::try_from(stems.len()).ok()?;
     let each = boost / f32::from(count.max(1));

@@ -29,22 +29,20 @@ use crate::dismax::{Alternative, BlockDisMax, Reach};
 use crate::schema::{Fields, exact_key};
 use crate::{SearchError, analysis};
 
-/// The longest text: as long as an address, and longer than any question.
+/// The length limit for a query, which leaves room for a URL.
 pub(crate) const QUERY_BYTES_MAX: usize = 8 * 1024;
 
-/// The most words: each costs a dozen lookups.
+/// The maximum number of words in a query. Each costs a dozen lookups.
 pub(crate) const WORDS_MAX: usize = 32;
 
-/// Beginnings shorter than this are not completed: they begin half of all
-/// words.
+/// The minimum length for prefix matching. A single letter would match too many words.
 pub(crate) const PREFIX_CHARS_MIN: usize = 2;
 
-/// A stem this long stands for the word in the search for beginnings:
-/// `vägar` finds `vägnät`.
+/// A stem of this length replaces the word in prefix matching, so that `vägar` finds `vägnät`.
 pub(crate) const STEM_CHARS_MIN: usize = 3;
 
-/// The shortest stem that is looked for at the ends of words: shorter ones are
-/// endings of their own (`-het`, `-ning` is stemmed away).
+/// The minimum stem length for suffix matching. Shorter stems coincide with grammatical endings,
+/// such as `-het`.
 pub(crate) const ENDING_CHARS_MIN: usize = 4;
 
 /// A shorter word does not count as present in a longer one that begins with it: `bor` is not in
@@ -55,7 +53,7 @@ pub(crate) const EXACT_BOOST: f32 = 50.0;
 pub(crate) const TITLE_BOOST: f32 = 4.0;
 pub(crate) const KEYWORD_BOOST: f32 = 2.0;
 const NAME_BOOST: f32 = 2.0;
-/// What a word loses that is only found without its dots.
+/// The weight of a match that only succeeds without diacritics.
 const FOLDED_BOOST: f32 = 0.3;
 const TITLE_PREFIX: f32 = 1.5;
 const NAME_PREFIX: f32 = 1.0;
@@ -64,7 +62,7 @@ const ENDING: f32 = 0.8;
 
 type Clause = Box<dyn Query>;
 
-/// Returns the query for what was typed; `None` if that has no words.
+/// Builds the query for a user's text. Returns `None` if it has no words.
 pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, SearchError> {
     if words.len() > QUERY_BYTES_MAX {
         return Err(SearchError::TooLong { bytes: words.len() });
@@ -87,7 +85,7 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
             None => {}
         }
     }
-    // Nothing but stop words: then they are what is asked for.
+    // If there are only stop words, they are the search terms.
     if required.is_empty() {
         required = core::mem::take(&mut optional);
     }
@@ -134,7 +132,7 @@ pub(crate) fn title(text: &str, fields: &Fields) -> Result<Clause, SearchError> 
     Ok(Box::new(BooleanQuery::intersection(words)))
 }
 
-/// Returns the query for words that follow each other, as they are written.
+/// Returns the query for an unstemmed phrase.
 pub(crate) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clause, SearchError> {
     let words = Builder::new(fields).bounded(text)?;
     Ok(best(places(in_title, fields).filter_map(|(field, boost)| {
@@ -150,7 +148,7 @@ pub(crate) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clau
     })))
 }
 
-/// Returns the query for words that begin so, however short that is.
+/// Returns the query for a word prefix of any length.
 pub(crate) fn beginning(
     text: &str,
     in_title: bool,
@@ -158,7 +156,7 @@ pub(crate) fn beginning(
 ) -> Result<Clause, SearchError> {
     let mut words = Builder::new(fields).bounded(text)?;
     let Some(last) = words.pop() else { return Ok(Box::new(EmptyQuery)) };
-    // `luft-kval*` is two words, of which the last goes on.
+    // `luft-kval*` is two words, of which only the last is a prefix.
     let mut all: Vec<Clause> = Vec::new();
     for word in &words {
         all.push(phrase(word, in_title, fields)?);
@@ -169,7 +167,7 @@ pub(crate) fn beginning(
     Ok(Box::new(BooleanQuery::intersection(all)))
 }
 
-/// Returns where words stand as they are written, and what they count there.
+/// Returns the fields with unstemmed words, each with its boost.
 fn places(in_title: bool, fields: &Fields) -> impl Iterator<Item = (Field, f32)> {
     let title = (fields.title_words, TITLE_BOOST);
     let others = [(fields.name_words, NAME_BOOST), (fields.body_words, 1.0)];
@@ -186,7 +184,7 @@ impl<'a> Builder<'a> {
         Self { fields, analysis: Analysis::new() }
     }
 
-    /// Takes a text apart, unless it is longer than anybody's question.
+    /// Splits a text into words, and enforces the limits on length and word count.
     fn bounded(&mut self, text: &str) -> Result<Vec<String>, SearchError> {
         if text.len() > QUERY_BYTES_MAX {
             return Err(SearchError::TooLong { bytes: text.len() });
@@ -195,8 +193,7 @@ impl<'a> Builder<'a> {
         if words.len() > WORDS_MAX { Err(SearchError::TooManyWords) } else { Ok(words) }
     }
 
-    /// Returns the query for one word of the title: as a stem, or as it is
-    /// written.
+    /// Returns the query for one word in the title, stemmed or unstemmed.
     fn title_word(&mut self, word: &str) -> Clause {
         let Fields { title, title_words, .. } = *self.fields;
         let mut ways = vec![Alternative::term(title_words, word, 1.0)];
@@ -217,7 +214,7 @@ impl<'a> Builder<'a> {
         self.analysis.swedish(word).is_none() || self.analysis.english(word).is_none()
     }
 
-    /// Returns the query for what stood between two spaces.
+    /// Returns the query for a whitespace-separated chunk of text, whose words are `parts`.
     fn chunk(&mut self, chunk: &str, parts: &[String]) -> Option<Clause> {
         if parts.is_empty() {
             return None;
@@ -263,7 +260,7 @@ impl<'a> Builder<'a> {
         Alternative::Present(terms, 0.0)
     }
 
-    /// Returns the ways to find one word, by where it stands and how.
+    /// Returns the alternatives for one word, by field and kind of match.
     pub(crate) fn ways(&mut self, word: &str) -> Vec<Alternative> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
         let mut ways = Vec::new();
@@ -312,16 +309,15 @@ fn best(ways: impl IntoIterator<Item = Alternative>) -> Clause {
     Box::new(BlockDisMax::of(ways))
 }
 
-/// Returns the query for terms that begin so.
+/// Returns the filter query for terms with this prefix.
 pub(crate) fn beginning_with(field: Field, beginning: &str) -> Clause {
-    // No character comes after the last of Unicode, and terms sort as their
-    // characters do.
+    // Terms sort by code point, so `char::MAX` ends the range.
     let end = format!("{beginning}{}", char::MAX);
     let range = RangeQuery::new(
         Bound::Included(Term::from_field_text(field, beginning)),
         Bound::Included(Term::from_field_text(field, &end)),
     );
-    // Whoever filters by it does not mean to change the order.
+    // A filter must not affect the ranking.
     Box::new(ConstScoreQuery::new(Box::new(range), 0.0))
 }
 
@@ -331,6 +327,6 @@ pub(crate) fn one_of(fields: impl Iterator<Item = Field>, values: &[String]) -> 
         .flat_map(|field| values.iter().map(move |value| Term::from_field_text(field, value)));
     let values =
         terms.map(|term| -> Clause { Box::new(TermQuery::new(term, IndexRecordOption::Basic)) });
-    // Whoever filters does not mean to change the order.
+    // A filter must not affect the ranking.
     Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::union(values.collect())), 0.0))
 }

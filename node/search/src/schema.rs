@@ -22,14 +22,13 @@ use crate::term::{TABLE, YES};
 use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
-/// Grows with every change of what is indexed or how: an index of another
-/// version is built anew.
+/// The schema version. Increase it whenever indexing changes, so that existing indexes are rebuilt.
 pub(crate) const VERSION: u32 = 12;
 
-/// How many words of addresses are kept of one entry: those of a hundred files.
+/// How many URL words are indexed per entry, enough for a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
 
-/// Text of one weight.
+/// The Swedish and English stem fields of one weight.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct WeightedFields {
     pub(crate) swedish: Field,
@@ -37,8 +36,8 @@ pub(crate) struct WeightedFields {
 }
 
 impl WeightedFields {
-    /// Returns the fields for the Swedish and for the English stems of a text, unless it says that
-    /// it is in the other language.
+    /// Returns the Swedish and the English field for a text. Each is `None` if the text is tagged
+    /// with the other language.
     fn of(self, text: &Text) -> [Option<Field>; 2] {
         let language = text.language.as_deref().and_then(|tag| tag.split('-').next());
         let is_not = |other| !language.is_some_and(|language| language.eq_ignore_ascii_case(other));
@@ -52,7 +51,7 @@ pub(crate) struct Fields {
     pub(crate) id: Field,
     pub(crate) id_high: Field,
     pub(crate) id_low: Field,
-    /// Whatever names the dataset exactly beside its id, as [`exact_key`]: IRI, identifiers.
+    /// The entry's IRI and identifiers, hashed with [`exact_key`].
     pub(crate) exact: Field,
     pub(crate) title: WeightedFields,
     pub(crate) keyword: WeightedFields,
@@ -60,8 +59,8 @@ pub(crate) struct Fields {
     pub(crate) title_words: Field,
     pub(crate) name_words: Field,
     pub(crate) body_words: Field,
-    /// Stems of long words of titles and keywords, from their ends: Swedish
-    /// puts the word that matters last.
+    /// The reversed stems of long words in titles and keywords. The head of a Swedish compound
+    /// comes last.
     pub(crate) endings: Field,
     /// The keys of the municipalities and counties that it is from or about.
     pub(crate) place: Field,
@@ -162,8 +161,8 @@ pub(crate) fn schema() -> (Schema, Fields) {
         TextOptions::default().set_indexing_options(indexing)
     };
     let text = |analyzer: &str| indexed(analyzer, IndexRecordOption::WithFreqs);
-    // Positions cost a tenth, so only words as they are written have them: those
-    // are what phrases are made of.
+    // Positions make the index a tenth larger, so only the unstemmed fields, which phrase queries
+    // use, have them.
     let words = || indexed(analysis::WORDS, IndexRecordOption::WithFreqsAndPositions);
     let whole = |tokenizer: &str| {
         TextOptions::default().set_indexing_options(
@@ -206,7 +205,8 @@ pub(crate) fn schema() -> (Schema, Fields) {
         publisher_spelling: builder.add_text_field("publisher_spelling", whole("raw")),
         terms: Terms::new(|term| {
             let options = match term {
-                // Nothing is counted or ordered by these, and they have most of the values.
+                // These have the most values and are never counted or sorted by, so they need no
+                // fast field.
                 Term::Address => whole("whitespace"),
                 Term::Refers | Term::About => whole("raw"),
                 _ => whole("raw").set_fast("raw"),
@@ -247,14 +247,14 @@ impl Terms {
 /// Returns the two halves of an id, which order hits that are otherwise equal.
 pub(crate) fn halves(id: &EntityId) -> (u64, u64) {
     let id = u128::from_be_bytes(*id.as_bytes());
-    #[expect(clippy::cast_possible_truncation, reason = "the lower half is meant")]
+    #[expect(clippy::cast_possible_truncation, reason = "only the lower half is needed")]
     let low = id as u64;
     ((id >> 64) as u64, low)
 }
 
-/// Returns what stands in the index for a name that is only ever looked for whole. Each byte of a
-/// term that no other entry has costs more than a whole word that many have. Who makes two names
-/// collide could as well have given an entry the other name.
+/// Returns the index key for a name that is only matched as a whole. It is a short hash, because
+/// each byte of a unique term costs more than a whole common word. A crafted collision gains
+/// nothing, since a publisher could use the other name directly.
 pub(crate) fn exact_key(name: &str) -> [u8; 7] {
     let hash = blake3::hash(name.trim().to_lowercase().as_bytes());
     hash.as_bytes().first_chunk().copied().unwrap_or_default()
@@ -265,7 +265,7 @@ pub(crate) fn specification_key(key: &str) -> [u8; 32] {
     *blake3::hash(key.as_bytes()).as_bytes()
 }
 
-/// Returns what a kind is called in queries, and in the API.
+/// Returns the name of a kind in queries and in the API.
 pub const fn kind_name(kind: DatasetKind) -> &'static str {
     match kind {
         DatasetKind::Dataset => "dataset",
@@ -276,7 +276,7 @@ pub const fn kind_name(kind: DatasetKind) -> &'static str {
     }
 }
 
-/// Returns the kind that is called so in queries.
+/// The inverse of [`kind_name`].
 pub(crate) fn kind_named(name: &str) -> Option<DatasetKind> {
     let kinds = [
         DatasetKind::Dataset,
@@ -288,33 +288,33 @@ pub(crate) fn kind_named(name: &str) -> Option<DatasetKind> {
     kinds.into_iter().find(|kind| kind_name(*kind) == name)
 }
 
-/// Fills the fields of one document.
+/// Converts entries to tantivy documents.
 pub(crate) struct DocumentBuilder {
     fields: Fields,
-    lexicon: TokenCache,
+    tokens: TokenCache,
     places: PlaceKeys,
-    /// Whether texts are left as they are, for the analyzers of the engine.
+    /// Whether texts are passed on unprocessed, for the engine's own analyzers.
     is_verbatim: bool,
-    /// The terms of all texts, by field: the engine has some work with each value, however short.
+    /// The terms of all texts, concatenated by field, because the engine has a fixed cost per
+    /// value.
     gathered: BTreeMap<Field, String>,
 }
 
-/// As much as most documents take, which else would be moved three times while they grow.
+/// The initial capacity of a document. It fits most, and saves three reallocations.
 const DOCUMENT_BYTES: usize = 4 * 1024;
 
 impl DocumentBuilder {
-    /// Returns a filler of these fields.
     pub(crate) fn new(fields: Fields) -> Self {
-        let (lexicon, places) = (TokenCache::new(), PlaceKeys::default());
-        Self { fields, lexicon, places, is_verbatim: false, gathered: BTreeMap::new() }
+        let (tokens, places) = (TokenCache::new(), PlaceKeys::default());
+        Self { fields, tokens, places, is_verbatim: false, gathered: BTreeMap::new() }
     }
 
-    /// Returns a filler for an engine that takes texts apart by itself.
+    /// Creates a builder that leaves tokenisation to the engine.
     pub(crate) fn verbatim(fields: Fields) -> Self {
         Self { is_verbatim: true, ..Self::new(fields) }
     }
 
-    /// Returns what is indexed of a dataset.
+    /// Builds the tantivy document for an entry.
     pub(crate) fn fill(&mut self, document: &Document) -> TantivyDocument {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = self.fields;
         let resource = &document.resource;
@@ -324,22 +324,22 @@ impl DocumentBuilder {
         for (texts, words, stems) in
             [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
         {
-            for said in texts {
+            for value in texts {
                 endings
-                    .push_str(&self.text(&mut filled, &said.text, words, stems.of(said)).endings);
+                    .push_str(&self.text(&mut filled, &value.text, words, stems.of(value)).endings);
             }
         }
         let forms = resource.distribution.iter();
         let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
-        for said in resource.description.iter().chain(of_forms) {
-            let plain = prose::has_markup(&said.text).then(|| prose::plain(&said.text));
-            let text = plain.as_deref().unwrap_or(&said.text);
-            self.text(&mut filled, text, body_words, body.of(said));
+        for value in resource.description.iter().chain(of_forms) {
+            let plain = prose::has_markup(&value.text).then(|| prose::plain(&value.text));
+            let text = plain.as_deref().unwrap_or(&value.text);
+            self.text(&mut filled, text, body_words, body.of(value));
         }
         for table in &document.tables {
             let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
-            for said in columns.chain([&table.title]).filter(|said| !said.is_empty()) {
-                self.text(&mut filled, said, body_words, [body.swedish, body.english].map(Some));
+            for value in columns.chain([&table.title]).filter(|value| !value.is_empty()) {
+                self.text(&mut filled, value, body_words, [body.swedish, body.english].map(Some));
             }
         }
         for place in resource.spatial.iter().filter(|place| !place.contains("://")) {
@@ -368,7 +368,7 @@ impl DocumentBuilder {
         filled
     }
 
-    /// Adds what names the dataset and what orders it.
+    /// Adds the entry's identifiers and sort keys.
     fn identify(&self, filled: &mut TantivyDocument, document: &Document) {
         let Fields { id, id_high, id_low, exact, modified, title_key, .. } = self.fields;
         let (high, low) = halves(&document.id);
@@ -384,7 +384,7 @@ impl DocumentBuilder {
         filled.add_text(title_key, analysis::sort_key(title));
     }
 
-    /// Adds what hits are filtered and counted by.
+    /// Adds the filter and facet values.
     fn count(&self, filled: &mut TantivyDocument, document: &Document) {
         let resource = &document.resource;
         let mut add = |term: Term, value: &str| filled.add_text(self.fields.term(term), value);
@@ -477,7 +477,7 @@ impl DocumentBuilder {
         }
     }
 
-    /// Adds what CKAN's clients search and sort by.
+    /// Adds the fields that CKAN clients search and sort by.
     fn package(&self, filled: &mut TantivyDocument, document: &Document) {
         let fields = &self.fields;
         filled.add_u64(fields.signed, document.signed_at.as_millis());
@@ -491,8 +491,8 @@ impl DocumentBuilder {
         filled.add_text(fields.term(Term::LicenceId), licence.id);
     }
 
-    /// Adds a text as its words, also without their dots and accents, and as Swedish and English
-    /// stems where there are fields for those.
+    /// Adds a text's words, with and without diacritics, and its Swedish and English stems if their
+    /// fields are given.
     fn text(
         &mut self,
         filled: &mut TantivyDocument,
@@ -501,7 +501,7 @@ impl DocumentBuilder {
         [swedish, english]: [Option<Field>; 2],
     ) -> &Forms {
         let text = analysis::composed(text);
-        let forms = self.lexicon.forms(&text);
+        let forms = self.tokens.forms(&text);
         for (field, terms, verbatim) in [
             (swedish, &forms.swedish, &*text),
             (english, &forms.english, &*text),
@@ -510,7 +510,7 @@ impl DocumentBuilder {
         ] {
             match field.filter(|_| !terms.is_empty()) {
                 Some(field) if self.is_verbatim => filled.add_text(field, verbatim),
-                // With one space more, no phrase reaches from one text into the next.
+                // The extra space leaves a gap in the positions, so that no phrase spans two texts.
                 Some(field) => self.gathered.entry(field).or_default().extend([terms, " "]),
                 None => {}
             }
@@ -519,14 +519,14 @@ impl DocumentBuilder {
     }
 }
 
-/// Returns the names of who publishes an entry, one for each, the Swedish first.
+/// Returns one name for each publisher of an entry, in Swedish if available.
 pub fn publishers_of(resource: &Resource) -> Vec<&str> {
     let names = resource.publisher.iter();
     let names = names.filter_map(|publisher| Text::in_languages(&publisher.name, &["sv", "en"]));
     names.map(str::trim).filter(|name| !name.is_empty() && name.len() <= FILTER_BYTES_MAX).collect()
 }
 
-/// Returns the words in the addresses of an entry's files and services, each once.
+/// Returns the distinct words in the URLs of an entry's files and services.
 fn address_words(resource: &Resource) -> Vec<&str> {
     let forms = resource.distribution.iter();
     let forms = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
@@ -541,8 +541,7 @@ fn address_words(resource: &Resource) -> Vec<&str> {
     words
 }
 
-/// Returns a moment as agencies write it, as seconds since 1970; what lies
-/// before or cannot be read is 0.
+/// Parses a published date into Unix seconds. Returns 0 if it is unreadable or before 1970.
 fn seconds(modified: &str) -> u64 {
     vocabulary::moment(modified).map_or(0, |moment| moment.as_millis() / 1_000)
 }
@@ -552,7 +551,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_read_as_agencies_write_them() {
+    fn published_date_formats_are_parsed() {
         let day = seconds("2024-05-06");
         assert_eq!(day, seconds("2024-05-06T00:00:00Z"));
         assert_eq!(day, seconds("2024-05-06T02:00:00+02:00"));

@@ -12,45 +12,43 @@ use crate::refinement::{Refinement, sort_keys};
 use crate::sort_keys::{Ranking, Rows};
 use crate::{Condition, LIMIT_MAX, Search, SearchError, Term};
 
-/// What is selected.
+/// A request for one page of matching entries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Selection {
-    /// What hits must fulfil.
+    /// The condition that hits must satisfy.
     pub condition: Condition,
-    /// In which order; by id, where that leaves them equal. At most
-    /// [`Order::KEYS_MAX`] count.
+    /// The sort keys, of which the first [`Order::KEYS_MAX`] are used. Ties are broken by id.
     pub order: Vec<Order>,
-    /// How many hits are passed over.
+    /// How many hits to skip.
     pub offset: usize,
     /// How many hits are returned, at most [`LIMIT_MAX`].
     pub limit: usize,
-    /// By what the hits are counted.
+    /// The terms whose values are counted.
     pub counted: Vec<Term>,
 }
 
-/// One thing to order by.
+/// A sort key with its direction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Order {
-    /// What.
+    /// The sort key.
     pub key: Key,
     /// Whether the largest comes first.
     pub descending: bool,
 }
 
 impl Order {
-    /// How many keys count: the longest order that clients are known to ask for
-    /// has two.
+    /// The maximum number of sort keys. Known clients use at most two.
     pub const KEYS_MAX: usize = 4;
 }
 
-/// What hits can be ordered by.
+/// A value by which hits can be sorted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Key {
-    /// How well it fits the words.
+    /// Its relevance score.
     Score,
     /// When its record was signed.
     Signed,
-    /// What CKAN calls it.
+    /// Its CKAN package name.
     Package,
     /// Its title.
     Title,
@@ -58,20 +56,20 @@ pub enum Key {
     Id,
 }
 
-/// What was selected.
+/// The result of a [`Selection`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Selected {
-    /// How many hits there are in all.
+    /// The total number of hits.
     pub total: u64,
     /// The hits from the offset on.
     pub ids: Vec<EntityId>,
-    /// How many hits have which values, the most frequent first, in the order
-    /// that was asked for.
+    /// For each term in [`Selection::counted`], its values with their hit counts, most frequent
+    /// first.
     pub counts: Vec<Vec<(String, u64)>>,
 }
 
 impl Search {
-    /// Finds what is selected.
+    /// Runs a selection.
     pub fn select(&self, selection: &Selection) -> Result<Selected, SearchError> {
         self.select_refined(selection, &Refinement::default())
     }
@@ -101,8 +99,8 @@ impl Search {
         Ok(Selected { total: rows.total, ids: rows.ids(), counts })
     }
 
-    /// Returns what CKAN calls everything that fulfils a condition, in order,
-    /// after passing over `offset` of them.
+    /// Returns the sorted CKAN package names of the entries that match a condition, from `offset`
+    /// on.
     pub fn package_names(
         &self,
         condition: &Condition,

@@ -14,7 +14,7 @@ use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 use crate::refinement::{CREATED, SortKey};
 use crate::selection::{Key, Order};
 
-/// Collects hits from an offset on, and counts all.
+/// Collects a page of hits from an offset, and counts all hits.
 pub(crate) struct Ranking<'a> {
     /// The keys, each with whether it descends.
     pub(crate) order: &'a [(SortKey, bool)],
@@ -22,29 +22,28 @@ pub(crate) struct Ranking<'a> {
     pub(crate) limit: usize,
 }
 
-/// What was collected, in order.
+/// The collected hits, in order.
 pub(crate) struct Rows {
-    /// How many hits there are in all.
+    /// The total number of hits.
     pub(crate) total: u64,
     rows: Vec<Row>,
 }
 
-/// A hit with what it is ordered by, comparable between segments.
+/// A hit's sort keys, comparable across segments.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Row {
-    keys: Vec<Part>,
-    id: Part,
+    keys: Vec<DirectedKey>,
+    id: DirectedKey,
 }
 
-/// Bytes that sort forwards or backwards. In one place of a row it is always the
-/// same of the two.
+/// A sort key in ascending or descending order. All rows use the same variant for the same key.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum DirectedKey {
     Up(Vec<u8>),
     Down(Reverse<Vec<u8>>),
 }
 
-impl Part {
+impl DirectedKey {
     fn new(bytes: Vec<u8>, descending: bool) -> Self {
         if descending { Self::Down(Reverse(bytes)) } else { Self::Up(bytes) }
     }
@@ -65,7 +64,7 @@ impl Rows {
         ids.collect()
     }
 
-    /// Returns what the hits are ordered by in the first place, as text.
+    /// Returns the first sort key of each hit, as text.
     pub(crate) fn first_keys(self) -> Vec<String> {
         let keys = self.rows.into_iter().filter_map(|row| {
             let key = row.keys.into_iter().next()?;
@@ -76,7 +75,7 @@ impl Rows {
 }
 
 impl Ranking<'_> {
-    /// Returns the keys that count: nothing after an id changes the order.
+    /// Returns the effective sort keys. Ids are unique, so keys after the id are dropped.
     fn keys(&self) -> impl Iterator<Item = (SortKey, bool)> {
         let until_id = self.order.iter().take_while(|(key, _)| *key != SortKey::Basic(Key::Id));
         until_id.take(Order::KEYS_MAX).copied()
@@ -144,7 +143,7 @@ enum KeySource {
 }
 
 impl KeySource {
-    /// Returns the key as a number that grows with it within the segment.
+    /// Returns the key as a number that preserves its order within the segment.
     fn number(&self, doc: DocId, score: Score) -> u64 {
         match self {
             // Scores are never negative, and such floats sort as their bits do.
@@ -167,11 +166,10 @@ impl KeySource {
     }
 }
 
-/// What a hit is ordered by within a segment: keys that are turned over where
-/// the largest comes first, then the id.
+/// A hit's sort key within a segment: the keys, bitwise inverted if descending, then the id.
 type SegmentSortKey = ([u64; Order::KEYS_MAX], (u64, u64));
 
-/// Collects in one segment.
+/// The collector for one segment.
 pub(crate) struct RankingOfSegment {
     keys: Vec<(KeySource, bool)>,
     id_descends: bool,
@@ -180,11 +178,11 @@ pub(crate) struct RankingOfSegment {
     /// How many of the best are kept.
     kept: usize,
     total: u64,
-    /// The best so far, the worst of them on top.
+    /// The best hits so far, in a heap with the worst on top.
     best: BinaryHeap<SegmentSortKey>,
 }
 
-const fn turned(number: u64, over: bool) -> u64 {
+const fn inverted_if(number: u64, over: bool) -> u64 {
     if over { !number } else { number }
 }
 
@@ -192,11 +190,14 @@ impl RankingOfSegment {
     fn row(&self, (numbers, (high, low)): SegmentSortKey) -> tantivy::Result<Row> {
         let mut keys = Vec::with_capacity(self.keys.len());
         for ((source, descending), number) in self.keys.iter().zip(numbers) {
-            keys.push(Part::new(source.bytes(turned(number, *descending))?, *descending));
+            keys.push(DirectedKey::new(
+                source.bytes(inverted_if(number, *descending))?,
+                *descending,
+            ));
         }
-        let mut id = turned(high, self.id_descends).to_be_bytes().to_vec();
-        id.extend(turned(low, self.id_descends).to_be_bytes());
-        Ok(Row { keys, id: Part::new(id, self.id_descends) })
+        let mut id = inverted_if(high, self.id_descends).to_be_bytes().to_vec();
+        id.extend(inverted_if(low, self.id_descends).to_be_bytes());
+        Ok(Row { keys, id: DirectedKey::new(id, self.id_descends) })
     }
 }
 
@@ -210,14 +211,15 @@ impl SegmentCollector for RankingOfSegment {
         }
         let mut numbers = [0; Order::KEYS_MAX];
         for (number, (source, descending)) in numbers.iter_mut().zip(&self.keys) {
-            *number = turned(source.number(doc, score), *descending);
+            *number = inverted_if(source.number(doc, score), *descending);
         }
         let is_full = self.best.len() >= self.kept;
-        // Ids are looked up only where they matter.
+        // Reject by key first, to avoid reading the id.
         if is_full && self.best.peek().is_some_and(|worst| numbers > worst.0) {
             return;
         }
-        let id = |column: &Column<u64>| turned(column.first(doc).unwrap_or(0), self.id_descends);
+        let id =
+            |column: &Column<u64>| inverted_if(column.first(doc).unwrap_or(0), self.id_descends);
         let place = (numbers, (id(&self.id_high), id(&self.id_low)));
         if !is_full {
             self.best.push(place);

@@ -15,34 +15,33 @@ use crate::analysis::Analysis;
 use crate::schema::Fields;
 use crate::{analysis, query_parser};
 
-/// Shorter words are as near to too many others.
+/// The minimum length of a corrected word. Shorter words have too many near neighbours.
 const CHARS_MIN: usize = 4;
 
-/// From here on two letters may be wrong, before only one.
+/// From this length an edit distance of two is allowed, and below it only one.
 const TWO_ERRORS_CHARS_MIN: usize = 7;
 
-/// Shorter words are not compared with the beginnings of others: as many begin
-/// nearly so as begin otherwise.
+/// The minimum length for comparing a word with prefixes. Shorter words are near too many prefixes.
 const BEGINNING_CHARS_MIN: usize = 7;
 
-/// How many letters of a beginning may be wrong: with two, every compound of a
-/// common word would be near to some other.
+/// The maximum edit distance to a prefix. With two, every compound of a common word would be near
+/// some other.
 const BEGINNING_ERRORS_MAX: u8 = 1;
 
-/// Longer words are compared with none: what a comparison costs grows with them,
-/// and nobody misspells a word of more letters in two places only.
+/// The maximum length of a corrected word. Comparisons get more expensive with length, and a longer
+/// word is unlikely to have only two errors.
 const CHARS_MAX: usize = 40;
 
-/// How many words are compared, found or not: who has more wrong is asking in
-/// another language, and each costs a walk through all words of the index.
+/// How many words of a query are looked up. Each lookup traverses the whole term dictionary, and a
+/// query with more unknown words is probably in another language.
 const WORDS_MAX: usize = 4;
 
-/// How many near words are compared: the engine finds them in the order of the
-/// alphabet, and there are seldom more than ten.
+/// How many candidates are read from a segment, in alphabetical order. There are seldom more than
+/// ten.
 const NEAR_MAX: usize = 200;
 
-/// Returns what was typed with the words that nothing has replaced by the
-/// nearest ones; `None` if that changes nothing.
+/// Replaces the words without matches by the nearest indexed words. Returns `None` if nothing was
+/// replaced.
 pub(crate) fn corrected(
     typed: &str,
     searcher: &Searcher,
@@ -72,8 +71,8 @@ pub(crate) fn corrected(
     Ok(replaced.then(|| chunks.join(" ")))
 }
 
-/// Returns the word nearest to one that nothing has, or the beginning of one,
-/// where no whole word is as near; of several, the one that most entries have.
+/// Returns the indexed word nearest to `word`, or a word prefix if no whole word is as near. Ties
+/// go to the one that most entries have.
 pub(crate) fn nearest(
     word: &str,
     searcher: &Searcher,
@@ -99,15 +98,14 @@ pub(crate) fn nearest(
     Ok(None)
 }
 
-/// With what of the words of the index a word is compared.
+/// Whether a word is compared with whole indexed words or with their prefixes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum MatchScope {
     Whole,
     Beginning,
 }
 
-/// Returns the most frequent of the words, or beginnings, with so many wrong
-/// letters at most.
+/// Returns the most frequent word or prefix within an edit distance of `errors`.
 fn near(
     word: &str,
     errors: u8,
@@ -119,14 +117,13 @@ fn near(
     for field in [fields.title_words, fields.name_words, fields.body_words] {
         collect(word, errors, compared, field, searcher, &mut near)?;
     }
-    // What is written with dots is indexed without them, too. Of equally frequent
-    // ones otherwise the first of the alphabet: always the same.
+    // Words are also indexed without diacritics, so on a tie prefer the form with them. Further
+    // ties go to the alphabetically first, which keeps the result deterministic.
     let rank = |(word, entries): &(String, u64)| (*entries, !word.is_ascii());
     Ok(near.into_iter().rev().max_by_key(rank).map(|(word, _)| word))
 }
 
-/// Adds the words of a field that are near, or their beginnings that are, with
-/// how many entries have them.
+/// Adds a field's near words or prefixes to `near`, with their document frequencies.
 fn collect(
     word: &str,
     errors: u8,
@@ -158,11 +155,10 @@ fn collect(
     Ok(())
 }
 
-/// Returns the beginning of `longer` that is nearest to a word, the shortest if
-/// there are several: it finds what the others find, too.
+/// Returns the prefix of `longer` that is nearest to `word`. Ties go to the shortest, whose matches
+/// include those of the others.
 ///
-/// Letters that are wrong, missing or too many count one each, and so do two that
-/// changed places, as the engine counts.
+/// As in the engine, a substitution, insertion, deletion or transposition counts as one edit.
 fn nearest_beginning(word: &str, longer: &str) -> String {
     let word: Vec<char> = word.chars().collect();
     let at = |row: &[usize], place: Option<usize>| {
@@ -171,7 +167,7 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
     let mut rows = (Vec::new(), (0..=word.len()).collect::<Vec<usize>>());
     let mut best = (word.len(), 0);
     let mut last = None;
-    // What is longer by more than may be wrong is no nearer.
+    // A prefix that is longer by more than the allowed edits cannot be nearer.
     let longest = word.len() + usize::from(BEGINNING_ERRORS_MAX);
     for (length, letter) in (1..).zip(longer.chars().take(longest)) {
         let mut row = vec![length];

@@ -3,7 +3,7 @@
 //! The lists are `synonyms.tsv` and the English–Swedish `glossary.tsv`, whose headers describe
 //! their formats. They were written for this search; to add a missing word, add a line.
 //!
-//! Invariant: synonyms only add matches and never remove any, and a word has at most `MEANT_MAX` of
+//! Invariant: synonyms only add matches and never remove any, and a word has at most `SYNONYMS_MAX` of
 //! them and `TRANSLATIONS_MAX` translations.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +14,8 @@ use crate::analysis::Analysis;
 const LIST: &str = include_str!("synonyms.tsv");
 const GLOSSARY: &str = include_str!("glossary.tsv");
 
-/// How many other names one word is looked for by: each costs some ten look-ups.
-const MEANT_MAX: usize = 12;
+/// The maximum number of synonyms for one word. Each costs about ten lookups.
+const SYNONYMS_MAX: usize = 12;
 
 /// The same for translations.
 const TRANSLATIONS_MAX: usize = 10;
@@ -23,10 +23,10 @@ const TRANSLATIONS_MAX: usize = 10;
 static SYNONYMS: LazyLock<Synonyms> =
     LazyLock::new(|| Synonyms::read(LIST).with_glossary(GLOSSARY));
 
-/// Another name for what somebody typed.
+/// A synonym or translation of a typed word.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Synonym {
-    /// Its words, which stand in one text.
+    /// Its words, which must all occur in one field.
     pub(crate) words: Vec<String>,
     pub(crate) kinship: Kinship,
 }
@@ -44,16 +44,16 @@ pub(crate) enum Kinship {
     InEnglish,
 }
 
-/// The list, by what is typed.
+/// The synonym lists, indexed by typed phrase.
 #[derive(Debug, Default)]
 pub(crate) struct Synonyms {
     lines: Vec<Vec<Synonym>>,
-    /// Which lines a phrase leads to, under the forms of its first word.
+    /// The phrases with their indexes in `lines`, keyed by the stems of their first word.
     typed: BTreeMap<String, Vec<(Vec<Forms>, usize)>>,
-    asking: [BTreeSet<String>; 2],
+    question_words: [BTreeSet<String>; 2],
 }
 
-/// The forms by which a word is compared: inflections have one in common.
+/// A word's Swedish and English stems. Inflections of one word share at least one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Forms {
     swedish: String,
@@ -61,7 +61,6 @@ pub(crate) struct Forms {
 }
 
 impl Forms {
-    /// Returns the forms of a word.
     pub(crate) fn of(word: &str, analysis: &mut Analysis) -> Self {
         Self {
             swedish: analysis.swedish(word).unwrap_or_else(|| word.to_owned()),
@@ -73,14 +72,14 @@ impl Forms {
         self.swedish == other.swedish || self.english == other.english
     }
 
-    /// Returns the names under which it is found.
+    /// Returns its distinct stems, for use as lookup keys.
     fn keys(&self) -> BTreeSet<&str> {
         BTreeSet::from([self.swedish.as_str(), self.english.as_str()])
     }
 }
 
 impl Synonyms {
-    /// Returns the list.
+    /// Returns the built-in lists.
     pub(crate) fn known() -> &'static Self {
         &SYNONYMS
     }
@@ -88,7 +87,7 @@ impl Synonyms {
     fn read(list: &str) -> Self {
         let mut analysis = Analysis::new();
         let mut all = Self::default();
-        let mut asking = 0;
+        let mut question_words = 0;
         for line in list.lines().filter(|line| !line.starts_with('#')) {
             let Some((typed, meant)) = line.split_once('\t') else { continue };
             let phrases = meant.split(',').map(|phrase| analysis.words(phrase));
@@ -96,10 +95,10 @@ impl Synonyms {
             match typed.trim() {
                 "-" => {
                     // One line for each language, Swedish first.
-                    if let Some(words) = all.asking.get_mut(asking) {
+                    if let Some(words) = all.question_words.get_mut(question_words) {
                         words.extend(phrases.into_iter().flatten());
                     }
-                    asking += 1;
+                    question_words += 1;
                 }
                 "=" => {
                     for (place, phrase) in phrases.iter().enumerate() {
@@ -167,13 +166,13 @@ impl Synonyms {
         }
     }
 
-    /// Returns, for each word of a question, what else it may be called.
+    /// Returns the synonyms and translations of each word of a query.
     pub(crate) fn meant(&self, question: &[Forms]) -> Vec<Vec<&Synonym>> {
         let mut meant: Vec<BTreeSet<&Synonym>> = vec![BTreeSet::new(); question.len()];
         for word in question {
             let lines = word.keys().into_iter().filter_map(|key| self.typed.get(key)).flatten();
             for (phrase, line) in lines {
-                // Several words are typed together to mean something.
+                // A phrase applies only if the query has all its words.
                 let places: Option<Vec<usize>> = phrase
                     .iter()
                     .map(|wanted| question.iter().position(|typed| typed.is_like(wanted)))
@@ -189,20 +188,20 @@ impl Synonyms {
             let (synonyms, translations): (Vec<&Synonym>, Vec<&Synonym>) =
                 all.into_iter().partition(|it| it.kinship <= Kinship::Related);
             let translations = translations.into_iter().take(TRANSLATIONS_MAX);
-            synonyms.into_iter().take(MEANT_MAX).chain(translations).collect()
+            synonyms.into_iter().take(SYNONYMS_MAX).chain(translations).collect()
         });
         limited.collect()
     }
 
-    /// Returns whether the lists have a word of its own with this Swedish stem.
+    /// Returns whether the lists have a single-word entry with this Swedish stem.
     pub(crate) fn is_listed(&self, stem: &str) -> bool {
         let mut phrases = self.typed.get(stem).into_iter().flatten();
         phrases.any(|(phrase, _)| matches!(phrase.as_slice(), [only] if only.swedish == stem))
     }
 
-    /// Returns whether a word only asks, in Swedish and in English.
-    pub(crate) fn only_asks(&self, word: &str) -> [bool; 2] {
-        self.asking.each_ref().map(|words| words.contains(word))
+    /// Returns whether a word is listed as a question word, in Swedish and in English.
+    pub(crate) fn is_question_word(&self, word: &str) -> [bool; 2] {
+        self.question_words.each_ref().map(|words| words.contains(word))
     }
 }
 
@@ -211,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_of_the_list_says_something() {
+    fn every_line_of_the_lists_has_both_sides() {
         let known = Synonyms::known();
         let lines = (1..).zip(LIST.lines()).chain((1..).zip(GLOSSARY.lines()));
         for (number, line) in lines.filter(|(_, line)| !line.starts_with('#')) {
@@ -219,11 +218,11 @@ mod tests {
             assert!(!typed.trim().is_empty() && !meant.trim().is_empty(), "line {number}");
         }
         assert!(known.lines.len() > 1_000);
-        assert!(known.asking.iter().all(|words| words.len() > 20));
+        assert!(known.question_words.iter().all(|words| words.len() > 20));
     }
 
     #[test]
-    fn what_is_typed_leads_to_what_catalogues_write() {
+    fn everyday_words_map_to_catalogue_terms() {
         let mut analysis = Analysis::new();
         let mut meant = |question: &str| -> Vec<String> {
             let words = analysis.words(question);

@@ -10,19 +10,19 @@ use dela_protocol::note::NoteKind;
 
 use crate::schema;
 
-/// What `api` is where there is one.
+/// The value of [`Term::Api`] for an entry that has an API.
 pub(crate) const YES: &str = "true";
 
 /// The value of [`Term::Api`] that marks a dataset with a shared table. [`Term`] is a released enum
 /// and cannot gain a variant, so [`Filter::HasTable`] is indexed in that term's field.
 pub(crate) const TABLE: &str = "table";
 
-/// Something that entries have values of.
+/// An exact-match field of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Term {
-    /// Whose catalogue it is in, by id.
+    /// The id of the agency whose catalogue it is in.
     Agency,
-    /// Who publishes it, by name: another than the agency where that one passes on.
+    /// Its publisher's name, which differs from the agency's if the agency republishes it.
     Publisher,
     /// Its EU data themes, by their codes: `ENVI`.
     Theme,
@@ -30,13 +30,13 @@ pub enum Term {
     Format,
     /// Its licences, by their keys: `CC-BY-4.0`.
     Licence,
-    /// Who may have it, by the codes of the EU: `PUBLIC`.
+    /// Its access rights, by EU code: `PUBLIC`.
     AccessRights,
     /// How often it is updated, by the codes of the EU: `MONTHLY`.
     Frequency,
     /// Its categories of high-value data, by their codes.
     HighValue,
-    /// `true`, if it can be asked over an API.
+    /// `true` if it is available through an API.
     Api,
     /// The languages of the data, by the codes of the EU: `SWE`.
     Language,
@@ -45,27 +45,26 @@ pub enum Term {
     Quality,
     /// Its kind: `dataset`.
     Kind,
-    /// What CKAN calls it.
+    /// Its CKAN package name.
     Package,
     /// Its keywords, as CKAN's tags.
     Tag,
     /// Its licence, by CKAN's id.
     LicenceId,
-    /// The IRIs of the series it is in and of what it serves.
+    /// The IRIs of its series and of the datasets that it serves.
     Refers,
     /// The specifications it follows, by IRI.
     ConformsTo,
-    /// The words in its addresses: `pxweb`, `wfs`.
+    /// The words in its URLs: `pxweb`, `wfs`.
     Address,
-    /// What a note is: `lesson`.
+    /// The kind of note: `lesson`.
     Note,
-    /// What a note is about and what it names as an answer, by IRI.
+    /// The IRIs of a note's subjects, and of the dataset that it offers as an answer.
     About,
 }
 
 impl Term {
-    /// Those that searches are narrowed by and hits are counted by, in the order
-    /// they are shown.
+    /// The terms that have both a filter and a facet, in display order.
     pub const FACETS: [Self; 12] = [
         Self::Agency,
         Self::Publisher,
@@ -81,11 +80,11 @@ impl Term {
         Self::Kind,
     ];
 
-    /// Those that searches are narrowed by beside the facets: what they are is known to
-    /// who asks, and not chosen from a list.
+    /// The terms that have a filter but no facet. Users supply their values instead of choosing
+    /// from a list.
     pub const BESIDE: [Self; 4] = [Self::ConformsTo, Self::Address, Self::Note, Self::About];
 
-    /// Returns its name: of its field, of its facet, and as a parameter.
+    /// Returns the name of its field, facet and query parameter.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Agency => "agency",
@@ -111,8 +110,8 @@ impl Term {
         }
     }
 
-    /// Returns what people call one of its values; agencies are known by name
-    /// elsewhere.
+    /// Returns the display label of one of its values. An agency's label is its id, since the index
+    /// has no agency names.
     pub fn label(self, value: &str, language: Language) -> String {
         let named = match self {
             Self::Licence => return vocabulary::licence(value).label,
@@ -126,7 +125,7 @@ impl Term {
         named.unwrap_or(value).to_owned()
     }
 
-    /// Returns the concept of a closed vocabulary that a value is.
+    /// Looks a value up in the term's controlled vocabulary.
     pub(crate) fn concept(self, value: &str) -> Option<&'static Concept> {
         match self {
             Self::Theme => vocabulary::theme(value),
@@ -139,7 +138,7 @@ impl Term {
     }
 }
 
-/// Returns what people call a kind of entry.
+/// Returns the display name of a kind of entry.
 pub const fn kind_words(kind: DatasetKind, language: Language) -> &'static str {
     let both = match kind {
         DatasetKind::Dataset => words("Datamängd", "Dataset"),
@@ -151,7 +150,7 @@ pub const fn kind_words(kind: DatasetKind, language: Language) -> &'static str {
     both.text(language)
 }
 
-/// Returns what people call a kind of note.
+/// Returns the display name of a kind of note.
 pub const fn note_words(kind: NoteKind) -> Words {
     match kind {
         NoteKind::Use => words("Användning", "Use"),
@@ -163,7 +162,7 @@ pub const fn note_words(kind: NoteKind) -> Words {
     }
 }
 
-/// Returns the kind of note that is called so in queries.
+/// Parses the name of a kind of note.
 fn note_named(name: &str) -> Option<NoteKind> {
     NoteKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
@@ -210,7 +209,7 @@ pub struct Filters {
 }
 
 impl Filters {
-    /// Returns the values of a term; none where any will do.
+    /// Returns the values of a term's filter, which are empty if it is not filtered.
     pub fn of(&self, term: Term) -> &[String] {
         self.terms.get(&term).map_or(&[], Vec::as_slice)
     }
@@ -231,7 +230,7 @@ impl Filters {
         self
     }
 
-    /// Lets any value of a term do.
+    /// Removes the filter on a term.
     #[must_use]
     pub fn without(mut self, term: Term) -> Self {
         self.terms.remove(&term);
@@ -269,7 +268,7 @@ impl Filters {
         self.terms().flat_map(|(term, values)| values.iter().map(move |value| (term, &**value)))
     }
 
-    /// Returns whether nothing is narrowed.
+    /// Returns whether no filter is set.
     pub fn is_empty(&self) -> bool {
         self.terms.is_empty() && self.table.is_none()
     }

@@ -15,22 +15,23 @@ use tantivy::tokenizer::{Token, TokenStream, Tokenizer, TokenizerManager};
 use crate::analysis;
 use crate::analysis::{Analysis, WORD_BYTES_MAX};
 
-/// More different words than a catalogue uses often, in 2 MB; what comes then, begins anew.
-const KNOWN_MAX: usize = 14_000;
+/// The maximum number of cached words, about 2 MB and more than a catalogue commonly uses. A full
+/// cache is cleared.
+const CACHED_WORDS_MAX: usize = 14_000;
 
-/// Words shorter than this are not made of others that somebody would look for.
+/// Shorter words are not treated as compounds.
 const COMPOUND_CHARS_MIN: usize = 7;
 
 /// The terms of a word or a text, each with a space after it.
 #[derive(Debug, Default)]
 pub(crate) struct Forms {
-    /// In lower case. A space alone stands for what is too long to be a word: it parts a phrase.
+    /// The words in lower case. A lone space replaces an overlong word, so that it breaks a phrase.
     pub(crate) words: String,
-    /// Those that lose dots or accents, without them.
+    /// The words that have diacritics, with those removed.
     pub(crate) folded: String,
     pub(crate) swedish: String,
     pub(crate) english: String,
-    /// The Swedish stems of long words, from their ends.
+    /// The reversed Swedish stems of long words.
     pub(crate) endings: String,
 }
 
@@ -54,7 +55,7 @@ impl Forms {
         [words, folded, swedish, english, endings]
     }
 
-    /// Adds the terms of a word, which lie in `terms`.
+    /// Appends a cached word's terms, which are at these bounds in `terms`.
     fn append(&mut self, terms: &str, [mut begin, ends @ ..]: Bounds) {
         for (form, end) in self.each().into_iter().zip(ends) {
             if begin < end {
@@ -64,8 +65,8 @@ impl Forms {
         }
     }
 
-    /// Puts its terms at the end of `terms`.
-    fn lay_down(mut self, terms: &mut String) -> Bounds {
+    /// Appends all forms to `terms`, and returns their bounds.
+    fn store_in(mut self, terms: &mut String) -> Bounds {
         let [words, folded, swedish, english, endings] = self.each();
         ["", words, folded, swedish, english, endings].map(|form| {
             terms.push_str(form);
@@ -74,14 +75,14 @@ impl Forms {
     }
 }
 
-/// Where the forms of a word begin, and where each of them ends.
+/// The start offset of a word's forms, followed by the end offset of each.
 type Bounds = [u32; 6];
 
-/// Takes texts apart, and remembers their words.
+/// Tokenises texts, and caches the forms of each word.
 pub(crate) struct TokenCache {
     analysis: Analysis,
     known: HashMap<Box<str>, Bounds, foldhash::fast::RandomState>,
-    /// The terms of all that are known, close together: to fetch them from memory is most of the work.
+    /// The forms of all cached words, stored contiguously because memory access dominates the cost.
     terms: String,
     of_text: Forms,
 }
@@ -107,11 +108,11 @@ impl TokenCache {
             } else if let Some(bounds) = self.known.get(word) {
                 self.of_text.append(&self.terms, *bounds);
             } else {
-                if self.known.len() >= KNOWN_MAX {
+                if self.known.len() >= CACHED_WORDS_MAX {
                     self.known.clear();
                     self.terms.clear();
                 }
-                let bounds = Forms::of_word(word, &mut self.analysis).lay_down(&mut self.terms);
+                let bounds = Forms::of_word(word, &mut self.analysis).store_in(&mut self.terms);
                 self.of_text.append(&self.terms, bounds);
                 self.known.insert(word.into(), bounds);
             }
@@ -120,7 +121,7 @@ impl TokenCache {
     }
 }
 
-/// Returns what reads [`Forms`], under the names that the fields have for their analyzers.
+/// Returns the tokenizers for [`Forms`], registered under the analyzer names in the schema.
 pub(crate) fn tokenizers() -> TokenizerManager {
     let manager = TokenizerManager::default();
     for name in [analysis::SWEDISH, analysis::ENGLISH, analysis::WORDS] {
@@ -129,7 +130,7 @@ pub(crate) fn tokenizers() -> TokenizerManager {
     manager
 }
 
-/// Reads terms with a space after each.
+/// A tokenizer for space-terminated terms.
 #[derive(Clone, Default)]
 struct SpaceTokenizer(Token);
 
@@ -184,8 +185,8 @@ mod tests {
     }
 
     #[test]
-    fn terms_are_those_of_the_analyzers_also_when_they_are_remembered() {
-        let (ours, theirs, mut lexicon) = (tokenizers(), analysis::analyzers(), TokenCache::new());
+    fn fresh_and_cached_terms_match_the_analyzers() {
+        let (ours, theirs, mut tokens) = (tokenizers(), analysis::analyzers(), TokenCache::new());
         let long = format!(
             "före {} efter {}",
             "ö".repeat(WORD_BYTES_MAX / 2),
@@ -193,12 +194,12 @@ mod tests {
         );
         let texts =
             ["", " – ", "Vägarna och the Roads, GTFS-RT!", "İZMİR ΟΔΟΣ Straße ½ ⑴ m² 東京", &long];
-        for said in texts.iter().chain(&texts) {
-            let forms = lexicon.forms(said);
-            let both = |name, terms, said| (read(&ours, name, terms), read(&theirs, name, said));
-            let folded = Analysis::new().folded(said);
+        for text in texts.iter().chain(&texts) {
+            let forms = tokens.forms(text);
+            let both = |name, terms, text| (read(&ours, name, terms), read(&theirs, name, text));
+            let folded = Analysis::new().folded(text);
             for (found, expected) in [
-                both(analysis::WORDS, &forms.words, said),
+                both(analysis::WORDS, &forms.words, text),
                 both(analysis::WORDS, &forms.folded, &folded),
             ] {
                 assert_eq!(found, expected);
@@ -207,20 +208,23 @@ mod tests {
             for (name, terms) in
                 [(analysis::SWEDISH, &forms.swedish), (analysis::ENGLISH, &forms.english)]
             {
-                let ((found, _), (expected, _)) = both(name, terms, said);
+                let ((found, _), (expected, _)) = both(name, terms, text);
                 assert_eq!(found, expected);
             }
         }
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
-        let mut lexicon = TokenCache::new();
-        lexicon.forms(&"ö".repeat(WORD_BYTES_MAX));
-        assert!(lexicon.known.is_empty());
-        for number in 0..=KNOWN_MAX {
-            lexicon.forms(&number.to_string());
+    fn the_cache_is_bounded() {
+        let mut tokens = TokenCache::new();
+        tokens.forms(&"ö".repeat(WORD_BYTES_MAX));
+        assert!(tokens.known.is_empty());
+        for number in 0..=CACHED_WORDS_MAX {
+            tokens.forms(&number.to_string());
         }
-        assert_eq!((lexicon.known.len(), lexicon.terms), (1, format!("{KNOWN_MAX} ").repeat(3)));
+        assert_eq!(
+            (tokens.known.len(), tokens.terms),
+            (1, format!("{CACHED_WORDS_MAX} ").repeat(3))
+        );
     }
 }

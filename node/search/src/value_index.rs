@@ -80,18 +80,18 @@ pub struct FileValues {
     name: String,
     edition: FileId,
     columns: Vec<(usize, String)>,
-    entries: Vec<Entry>,
+    entries: Vec<ValueSpan>,
     /// The values as they are written.
     text: String,
     /// Their words in lower case and without accents, with a line for each value.
     words: String,
-    /// Where the words begin, in the order of the rest of their lines.
+    /// The start offsets of the words, sorted by the rest of their line, as in a suffix array.
     starts: Vec<u32>,
 }
 
-/// One value, by where it ends in the two texts.
+/// One value, with its end offsets in `text` and `words`.
 #[derive(Debug, Clone, Copy, Default)]
-struct Entry {
+struct ValueSpan {
     text_end: u32,
     words_end: u32,
     column: u32,
@@ -128,7 +128,7 @@ impl FileValues {
                 }
                 words.push('\n');
                 text.push_str(value);
-                entries.push(Entry {
+                entries.push(ValueSpan {
                     text_end: offset(text.len()),
                     words_end: offset(words.len()),
                     column: offset(columns.len()),
@@ -156,8 +156,8 @@ impl FileValues {
             .map(move |start| self.entries.partition_point(|entry| entry.words_end <= *start))
     }
 
-    /// Returns the entry before a value's, whose ends are where that value begins.
-    fn before(&self, value: usize) -> Entry {
+    /// Returns the previous entry, whose end offsets are this value's start offsets.
+    fn before(&self, value: usize) -> ValueSpan {
         value.checked_sub(1).and_then(|it| self.entries.get(it)).copied().unwrap_or_default()
     }
 }
@@ -230,7 +230,7 @@ pub(crate) struct Overlap {
     pub(crate) extent: Extent,
     /// The question's words that the value has.
     pub(crate) words: u64,
-    /// Those of them that are wanted, and not optional in the value.
+    /// The subset that is searched for and is not optional in the value.
     pub(crate) names: u64,
     pub(crate) rows: u32,
     file: Arc<FileValues>,
@@ -291,7 +291,7 @@ impl Overlap {
 pub struct ValueIndex(RwLock<BTreeMap<(EntityId, String), Arc<FileValues>>>);
 
 impl ValueIndex {
-    /// Adds the values of a dataset's file, in place of those of the same name.
+    /// Adds the values of a dataset's file, replacing those of a file with the same name.
     pub fn insert(&self, dataset: EntityId, values: FileValues) {
         let mut files = self.0.write().unwrap_or_else(PoisonError::into_inner);
         files.insert((dataset, values.name.clone()), Arc::new(values));

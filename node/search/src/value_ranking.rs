@@ -77,7 +77,8 @@ impl RankedValues {
         Ok(ranked)
     }
 
-    /// Returns the ways to find the word at a position in values, which score `score_max` at most.
+    /// Returns the alternatives that match the word at `position` in cell values, with scores
+    /// capped at `score_max`.
     pub(crate) fn ways(&self, position: usize, score_max: u8, fields: &Fields) -> Vec<Alternative> {
         let bit = if position < 64 { 1_u64 << position } else { 0 };
         let mut by_score: BTreeMap<u8, Vec<Term>> = BTreeMap::new();

@@ -37,7 +37,7 @@ pub(crate) enum Familiarity {
     Unknown,
 }
 
-/// The words in one state of the index.
+/// Word lookups in one snapshot of the index.
 pub(crate) struct Vocabulary<'a> {
     pub(crate) searcher: &'a Searcher,
     pub(crate) fields: &'a Fields,

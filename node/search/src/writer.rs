@@ -12,23 +12,24 @@ use tantivy::{IndexWriter, Searcher, SegmentMeta, Term};
 use crate::schema::DocumentBuilder;
 use crate::{Document, Search, SearchError, schema};
 
-/// Memory for documents that are not yet written. It is taken as they come, so only while
-/// very many do: a segment then has some 25,000, and all of Sweden is not merged at all.
+/// The memory budget for unwritten documents, which is allocated as needed. A full budget makes a
+/// segment of about 25,000 entries, so all of Sweden's data is indexed without a merge.
 pub(crate) const MEMORY_BYTES: usize = 45_000_000;
 
-/// How many segments of a size are merged while more keep coming, where else it is eight: two
-/// million entries are then merged once instead of twice, and searches meanwhile stay usable.
+/// How many segments of similar size are merged at once while catching up, instead of the usual
+/// eight. Two million entries are then merged once instead of twice, and searches stay usable
+/// meanwhile.
 const SEGMENTS_WHILE_BEHIND: usize = 32;
 
-/// Segments up to so many entries count as of one size. With the engine's 10,000, every seventh
-/// single change would have as many entries merged again.
+/// Segments up to this size count as equally small. With the engine's default of 10,000, every
+/// seventh single change would merge that many entries again.
 const SMALL_SEGMENT_MAX: u32 = 1_000;
 
-/// Writes to the index. There is one at a time.
+/// The index writer. Only one can exist at a time.
 pub struct Writer {
     search: Search,
     engine: IndexWriter,
-    filler: DocumentBuilder,
+    builder: DocumentBuilder,
     seen: IdBloomFilter,
     is_behind: bool,
     progress: Progress,
@@ -36,12 +37,12 @@ pub struct Writer {
 
 /// The ids that may be in the index: a Bloom filter, whose hashes are the halves of an id.
 ///
-/// To remove an id the engine looks for it in every segment, and most that are put are new. Who
-/// fills the filter gains no more than that it does so for all.
+/// Deleting an id makes the engine search every segment, and most added ids are new, so the filter
+/// saves that work. Saturating the filter only loses the saving.
 struct IdBloomFilter(Vec<u8>);
 
 impl IdBloomFilter {
-    /// Of two million ids, one in twenty new ones then seems known.
+    /// With two million ids, the false positive rate is one in twenty.
     const BYTES: usize = 2 * 1024 * 1024;
 
     fn of(searcher: &Searcher) -> tantivy::Result<Self> {
@@ -77,7 +78,7 @@ impl IdBloomFilter {
     }
 }
 
-/// How far a log of changes was followed.
+/// The id of a change log and the position in it, stored as the payload of each commit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Progress {
     origin: u64,
@@ -109,28 +110,27 @@ impl Writer {
         let engine = inner.check_damage(engine)?;
         let payload = inner.check_damage(inner.index.load_metas())?.payload;
         let progress = payload.as_deref().and_then(Progress::read).unwrap_or_default();
-        let filler = DocumentBuilder::new(inner.fields);
+        let builder = DocumentBuilder::new(inner.fields);
         inner.check_damage(inner.reader.reload())?;
         let seen = inner.check_damage(IdBloomFilter::of(&inner.reader.searcher()))?;
-        let mut writer = Self { search, engine, filler, seen, is_behind: false, progress };
+        let mut writer = Self { search, engine, builder, seen, is_behind: false, progress };
         writer.set_behind(false);
         Ok(writer)
     }
 
-    /// Returns how far the log of changes was followed at the last commit; 0 for
-    /// an index that is empty or was never complete.
+    /// Returns the change log position of the last commit, or 0 if the index is empty or was never
+    /// complete.
     pub fn cursor(&self) -> u64 {
         self.progress.cursor
     }
 
-    /// Returns how many entries can be found.
+    /// Returns the number of searchable entries.
     pub fn entries(&self) -> u64 {
         self.search.len()
     }
 
-    /// Says which log of changes is followed from now on, by the number that
-    /// names it, and returns how far it was followed; if the index was made from
-    /// another log, it is cleared, and searches find nothing of it any more.
+    /// Sets the id of the change log to follow, and returns the position reached in it. An index
+    /// that was built from another log is cleared at once.
     pub fn follow(&mut self, origin: u64) -> Result<u64, SearchError> {
         if self.progress.origin != origin {
             self.clear()?;
@@ -140,7 +140,7 @@ impl Writer {
         Ok(self.progress.cursor)
     }
 
-    /// Adds a dataset, in place of what was indexed under its id.
+    /// Adds a document, replacing any with the same id.
     pub fn put(&mut self, document: &Document) -> Result<(), SearchError> {
         self.put_conforming(document, &[])
     }
@@ -153,7 +153,7 @@ impl Writer {
     ) -> Result<(), SearchError> {
         self.remove(&document.id);
         self.seen.add(&document.id);
-        let mut filled = self.filler.fill(document);
+        let mut filled = self.builder.fill(document);
         for key in keys {
             let field = self.search.inner.fields.specification;
             filled.add_bytes(field, &schema::specification_key(key));
@@ -161,7 +161,7 @@ impl Writer {
         self.search.inner.check_damage(self.engine.add_document(filled)).map(drop)
     }
 
-    /// Removes what is indexed under an id, if anything is.
+    /// Removes the document with this id, if there is one.
     pub fn remove(&mut self, id: &EntityId) {
         let field = self.search.inner.fields.id;
         if self.seen.may_have(id) {
@@ -169,8 +169,8 @@ impl Writer {
         }
     }
 
-    /// Says whether much more is to come: then segments are left as they are for longer, and merged
-    /// with the first commit after that.
+    /// Sets whether the indexer is catching up. Merges are then deferred until the first commit
+    /// after it has caught up.
     pub fn set_behind(&mut self, is_behind: bool) {
         let mut policy = LogMergePolicy::default();
         policy.set_min_layer_size(SMALL_SEGMENT_MAX);
@@ -181,8 +181,8 @@ impl Writer {
         self.is_behind = is_behind;
     }
 
-    /// Begins the merges that were put off, and lets searches see those that have ended. Only for
-    /// when all that was put is committed.
+    /// Starts deferred merges, and makes finished ones visible to searches. All changes must be
+    /// committed first.
     pub fn settle(&mut self) -> Result<(), SearchError> {
         if self.is_behind {
             self.set_behind(false);
@@ -196,8 +196,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Rewrites the segments that have deleted documents, and deletes their files. Only for when
-    /// all that was put is committed. It fails while one of them is being merged anyway.
+    /// Rewrites the segments that have deleted documents, and deletes their files. All changes must
+    /// be committed first. Fails if one of the segments is already being merged.
     pub(crate) fn erase_deleted(&mut self) -> tantivy::Result<()> {
         let inner = &self.search.inner;
         let segments = inner.index.searchable_segment_metas()?.into_iter();
@@ -215,8 +215,8 @@ impl Writer {
         self.search.inner.check_damage(self.engine.delete_all_documents()).map(drop)
     }
 
-    /// Writes what was put and removed, and that the log of changes was followed
-    /// to `cursor`; searches see it when this returns.
+    /// Commits the pending changes together with the log position `cursor`. They are searchable
+    /// when this returns.
     pub fn commit(&mut self, cursor: u64) -> Result<(), SearchError> {
         let inner = &self.search.inner;
         let progress = Progress { cursor, ..self.progress };
@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn merges_that_were_put_off_are_made_when_it_settles() {
+    fn settling_runs_the_deferred_merges() {
         let dir = tempfile::tempdir().unwrap();
         let search = Search::open(dir.path()).unwrap();
         let segments = || search.inner.reader.searcher().segment_readers().len();
@@ -247,7 +247,7 @@ mod tests {
         }
         assert_eq!(segments(), 10);
         writer.settle().unwrap();
-        // Only by giving it up can the engine be waited for.
+        // Waiting for merges consumes the engine's writer, so swap in a dummy.
         let other = tantivy::Index::create_in_ram(search.inner.index.schema());
         let other = other.writer_with_num_threads(1, MEMORY_BYTES).unwrap();
         core::mem::replace(&mut writer.engine, other).wait_merging_threads().unwrap();
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn progress_comes_back_and_nothing_else_counts() {
+    fn progress_round_trips_and_invalid_payloads_are_rejected() {
         let progress = Progress { origin: u64::MAX, cursor: 12 };
         assert_eq!(Progress::read(&progress.payload()), Some(progress));
         for payload in ["", "12", "x 12", "00 x"] {
